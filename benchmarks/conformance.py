@@ -48,9 +48,10 @@ def measured(model_name: str, entry: str, against: str, seconds: float, workers:
         workers=workers,
         stages=["transitions"],
     )
+    speed = found.transitions.steps / found.transitions.seconds
     print(
         f"{model_name:<24} {graph.edges:>9,} edges {rate:>9,.0f}/s  "
-        f"plan {longer:.2f}  {found.steps / found.seconds:>7,.0f} steps/s",
+        f"plan {longer:.2f}  {speed:>7,.0f} steps/s",
         flush=True,
     )
     return found.agreement in (ConformanceVerdict.CONFORMS, ConformanceVerdict.INCONCLUSIVE)

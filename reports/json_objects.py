@@ -60,33 +60,6 @@ _OF_CHECK = (
     "would_help",
     "state_bits",
 )
-_OF_CONFORMANCE = (
-    "control",
-    "cover",
-    "reasons",
-    "not_driven",
-    "not_checked",
-    "states",
-    "edges",
-    "wanted",
-    "covered",
-    "steps",
-    "sessions",
-    "attempts",
-    "bounded",
-    "excused",
-    "refused",
-    "compared",
-    "never_shown",
-    "pending",
-    "graph_seconds",
-    "stages",
-    "instances",
-    "larger",
-    "tried",
-    "cancellations",
-    "lost_answers",
-)
 
 
 def as_json(value: Any) -> Any:
@@ -139,30 +112,41 @@ def check_json(check: CheckSummary) -> Json:
 def conformance_json(test: ConformanceSummary) -> Json:
     """The object of `quorate conform`."""
     result = test.result
+    transitions = result.transitions
     overlaps = test.result.overlaps
     return {
         **_inputs(test.inputs),
         **_attributes(test, "against", "verdict", "about_the_spec", "divergences", "seconds"),
         "groups": [_without(group, "happened") for group in test.groups],
-        **_attributes(result, *_OF_CONFORMANCE),
+        **_attributes(result, "control", "reasons", "not_checked", "never_shown"),
+        **_attributes(result, "stages", "larger", "tried"),
+        **_attributes(transitions, "cover", "states", "edges", "wanted", "covered"),
+        **_attributes(transitions, "steps", "sessions", "graph_seconds", "instances"),
+        **_attributes(result.forbidden, "attempts", "bounded", "excused", "refused"),
+        **_attributes(result.faults, "cancellations", "lost_answers"),
+        "not_driven": list(transitions.bounds),
+        "compared": dict(result.comparison.variables),
+        "pending": list(result.comparison.pending),
         "stage": as_json(result.failed_stage),
         "never_ran": [
             {"function": x.text, "file": x.file, "line": x.line} for x in result.never_ran
         ],
         "evidence": evidence_json(result.evidence),
         "switched_off": as_json(result.switched_off),
-        "edges_driven": result.driven,
-        "actions": {name: {"driven": d, "edges": e} for name, (d, e) in result.actions.items()},
-        "least_steps": result.least,
-        "refused_halfway": dict(result.halfway),
+        "edges_driven": transitions.driven,
+        "actions": {
+            name: {"driven": d, "edges": e} for name, (d, e) in transitions.actions.items()
+        },
+        "least_steps": transitions.min_steps,
+        "refused_halfway": dict(result.forbidden.halfway),
         "steps_overlapped": bool(overlaps and overlaps.cases and overlaps.search.schedules),
         "overlaps": overlaps
         and _attributes(overlaps, "cases", "left_out", "same_node")
         | overlaps.search.document()
         | {"uninterrupted": overlaps.search.trivial},
-        "effects_not_looked_at": list(result.overlooked),
-        "crashes_within_steps": result.tears,
-        "crash_points": dict(result.crash_points),
+        "effects_not_looked_at": list(result.comparison.unchecked_effects),
+        "crashes_within_steps": result.faults.crashes,
+        "crash_points": dict(result.faults.crash_points),
         "guards": [
             {
                 **_attributes(
@@ -172,7 +156,9 @@ def conformance_json(test: ConformanceSummary) -> Json:
             }
             for guard in result.guards
         ],
-        "steps_per_second": result.steps / result.seconds if result.seconds > 0 else 0.0,
+        "steps_per_second": transitions.steps / transitions.seconds
+        if transitions.seconds > 0
+        else 0.0,
         **omission_keys(test.omissions),
     }
 

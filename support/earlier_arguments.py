@@ -1,26 +1,47 @@
-"""Lets a public dataclass accept the constructor arguments of earlier releases."""
+"""Lets a public dataclass keep the constructor arguments and the fields of earlier releases."""
 
 from __future__ import annotations
 
+import dataclasses
 import functools
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar, cast
 
 Class = TypeVar("Class", bound=type[Any])
+Value = TypeVar("Value")
+
+WITH_MOVED_FIELDS = True
+"""Quorate's own mypy takes this for false, and so refuses the old names in our source."""
+
+
+class MovedField(Generic[Value]):
+    """A read-only attribute for a field that has moved into a part, given as `part.field`."""
+
+    def __init__(self, path: str) -> None:
+        self.part, self.field = path.split(".")
+
+    def __get__(self, owner: object, kind: type | None = None) -> Value:
+        found = self if owner is None else getattr(getattr(owner, self.part), self.field)
+        return cast("Value", found)
 
 
 def earlier_arguments(
-    convert: Callable[[dict[str, Any]], None] | None = None, /, **renamed: str
+    convert: Callable[[dict[str, Any]], None] | None = None, order: str = "", /, **renamed: str
 ) -> Callable[[Class], Class]:
-    """Decorate a dataclass whose fields have changed in name or type.
+    """Decorate a dataclass whose fields have changed in name, type or place.
 
     `renamed` gives today's field for each earlier keyword. An earlier keyword takes precedence,
     since `dataclasses.replace` passes today's as well. `convert` then gets all arguments by name,
     positional ones included, and changes those that have an earlier type.
+
+    The argument for a `MovedField` goes into its part, which is a dataclass with a default factory.
+    `order` names the positional arguments, if they are no longer the fields.
     """
 
     def decorate(cls: Class) -> Class:
         initialize = cls.__init__
+        members = (member for base in cls.__mro__ for member in vars(base).items())
+        moved = {name: member for name, member in members if isinstance(member, MovedField)}
 
         @functools.wraps(initialize)
         def accept(self: object, *positional: Any, **keywords: Any) -> None:
@@ -31,8 +52,23 @@ def earlier_arguments(
                 raise TypeError(f"{cls.__name__}() got too many arguments, or one of them twice")
             if convert is not None:
                 convert(arguments)
+            for old in moved.keys() & arguments.keys():
+                name = moved[old].part
+                part = arguments.get(name) or cls.__dataclass_fields__[name].default_factory()
+                change = {moved[old].field: arguments.pop(old)}
+                arguments[name] = dataclasses.replace(part, **change)
             initialize(self, **arguments)
 
+        def unpickle(self: object, state: dict[str, Any]) -> None:
+            if moved.keys() & state.keys():
+                accept(self, **state)
+            else:
+                vars(self).update(state)
+
+        if moved:
+            cls.__setstate__ = unpickle
+        if order:
+            cls.__match_args__ = tuple(order.split())
         cls.__init__ = accept
         return cls
 

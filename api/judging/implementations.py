@@ -364,12 +364,12 @@ def _why_undecided(report: conform.ConformanceReport) -> str:
     from quorate.harness.evidence.verdict import NO_CODE
 
     result = report.result
-    wanted = counted(result.wanted, "step was tried", "steps were tried")
+    wanted = counted(result.transitions.wanted, "step was tried", "steps were tried")
     reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
     is_blocked = any(omission.kind is OmissionKind.BLOCKED_CALL for omission in result.left_out)
     if not (result.groups or is_blocked or NO_CODE in reasons):  # No size would change those.
         reasons.append("a smaller `instance` under [[implementations]] may help")
-    return f"{result.covered:,} of {wanted}: {'; '.join(reasons)}"
+    return f"{result.transitions.covered:,} of {wanted}: {'; '.join(reasons)}"
 
 
 def _with_divergence(

@@ -352,10 +352,10 @@ def _conformed(judged: JobResult) -> ConformanceRow:
         implementation=name,
         instance=judged.instance
         if shown
-        else ", ".join(instance.name for instance in result.instances),
+        else ", ".join(instance.name for instance in result.transitions.instances),
         answer=_answer(judged, test.verdict.value),
-        edges=result.edges,
-        driven=result.driven,
+        edges=result.transitions.edges,
+        driven=result.transitions.driven,
         notes=(*notes, *(f"not checked: {remark}" for remark in result.remarks)),
         tried=result.tried,
         shown=shown,

@@ -211,10 +211,11 @@ def timeline_lines(group: DivergenceGroup, *, whole: bool = False) -> Iterator[s
 def coverage_line(report: ConformanceReport) -> str:
     """The part of the spec's graph on which the code agreed."""
     result = report.result
-    what = _COVERED[result.cover.value]
-    states = counted(result.states, "state")
+    transitions = result.transitions
+    what = _COVERED[transitions.cover.value]
+    states = counted(transitions.states, "state")
     if CampaignStage.TRANSITIONS not in result.stages:
-        edges = counted(result.edges, "transition")
+        edges = counted(transitions.edges, "transition")
         return f"the spec has {edges} between {states}; {report.seconds:.1f} s"
-    told = f"the code agreed on {result.covered:,} of the spec's {result.wanted:,} {what}"
+    told = f"the code agreed on {transitions.covered:,} of the spec's {transitions.wanted:,} {what}"
     return f"{told}, between {states}; {report.seconds:.1f} s"

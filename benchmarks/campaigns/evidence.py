@@ -19,7 +19,8 @@ from quorate.api.catalog.registry import find
 from quorate.api.running.instances import runnable
 from quorate.checkers.code.conformance.campaign import run_campaign
 from quorate.checkers.code.conformance.inputs import ConformanceOptions, explore
-from quorate.checkers.code.conformance.result import Conformance, CoverageGoal, with_evidence
+from quorate.checkers.code.conformance.result import Conformance, with_evidence
+from quorate.checkers.code.result_parts import CoverageGoal
 from quorate.checkers.code.stages import CampaignStage
 from quorate.harness import Control
 from quorate.harness.evidence.record import recording
@@ -68,7 +69,7 @@ def measured(project: Path) -> None:
 
     result = recorded()
     ratio = statistics.median(_seconds(recorded) / _seconds(plain) for _ in range(_ROUNDS))
-    work = f"{result.steps:>7,} steps {result.evidence.lines_ran:>4} lines"
+    work = f"{result.transitions.steps:>7,} steps {result.evidence.lines_ran:>4} lines"
     print(f"{project.name:<12} {adapter.control.value:<11} {work}  {ratio:.2f}", flush=True)
     sys.exit(int(ratio > _BUDGET))
 

@@ -66,7 +66,8 @@ def _agreement(report: ConformanceReport) -> Iterator[Line]:
     from quorate.checkers.code.conformance.result import REMARKED
 
     result = report.result
-    if result.covered < result.wanted or result.agreement.status is not Status.HOLDS:
+    transitions = result.transitions
+    if transitions.covered < transitions.wanted or result.agreement.status is not Status.HOLDS:
         yield coverage_line(report)
     larger = result.larger
     if larger and larger.node_sets and len(larger.reached) > len(larger.node_sets):
@@ -84,7 +85,8 @@ def _titles(report: ConformanceReport) -> Iterator[Text]:
     if report.result.groups:
         yield title(report.model, report.settings, report.parameters)
         return
-    driven = {instance.name: instance.parameters for instance in report.result.instances}
+    instances = report.result.transitions.instances
+    driven = {instance.name: instance.parameters for instance in instances}
     for small in report.chosen:
         if small.explored.name in driven:
             yield title(report.model, small.settings, driven[small.explored.name])
@@ -161,35 +163,41 @@ def _schedules(result: Conformance) -> Iterator[str]:
 
 
 def _figures(result: Conformance) -> Iterator[str]:
-    rate = result.steps / result.seconds if result.seconds > 0 else 0.0
+    transitions = result.transitions
+    rate = transitions.steps / transitions.seconds if transitions.seconds > 0 else 0.0
     if CampaignStage.TRANSITIONS in result.stages:
-        took = f"{counted(result.steps, 'step')} in {counted(result.sessions, 'session')}"
-        yield f"the code took {took}, {result.seconds:.1f} s, {rate:,.0f} steps/s"
-        if result.least:
-            yield f"full coverage takes at least {counted(result.least, 'step')}"
+        took = f"{counted(transitions.steps, 'step')} in {counted(transitions.sessions, 'session')}"
+        yield f"the code took {took}, {transitions.seconds:.1f} s, {rate:,.0f} steps/s"
+        if transitions.min_steps:
+            yield f"full coverage takes at least {counted(transitions.min_steps, 'step')}"
     yield f"the adapter has `control = Control.{result.control.name}`"
     if CampaignStage.TRANSITIONS in result.stages or CampaignStage.LARGER in result.stages:
-        for times in sorted(set(result.compared.values()) - {0}, reverse=True):
-            names = (name for name, number in result.compared.items() if number == times)
+        compared = result.comparison.variables
+        for times in sorted(set(compared.values()) - {0}, reverse=True):
+            names = (name for name, number in compared.items() if number == times)
             yield f"variables compared with the spec, {_times(times)} in all: {', '.join(names)}"
-    if result.tears:
-        yield f"crashes tried inside steps: {result.tears:,}"
-    if result.crash_points:
-        counts = (f"{kind} {number:,}" for kind, number in result.crash_points.items())
+    if result.faults.crashes:
+        yield f"crashes tried inside steps: {result.faults.crashes:,}"
+    if result.faults.crash_points:
+        counts = (f"{kind} {number:,}" for kind, number in result.faults.crash_points.items())
         yield f"crashes by the kind of their point: {', '.join(counts)}"
-    if result.attempts:
-        told = f"{counted(result.attempts, 'step')} tried that the spec does not allow"
-        if result.bounded:
-            told += f"; {result.bounded:,} were taken that only the bounds of the instance forbid:"
+    forbidden = result.forbidden
+    if forbidden.attempts:
+        told = f"{counted(forbidden.attempts, 'step')} tried that the spec does not allow"
+        if forbidden.bounded:
+            told += (
+                f"; {forbidden.bounded:,} were taken that only the bounds of the instance forbid:"
+            )
         yield told
-        yield from (f"  {step}, {_times(number)}" for step, number in result.excused.items())
+        yield from (f"  {step}, {_times(number)}" for step, number in forbidden.excused.items())
 
 
 def _actions(result: Conformance) -> Iterator[Line]:
     yield heading("transitions on which the code agreed")
-    width = max((len(name) for name in result.actions), default=0)
-    digits = max((len(f"{driven:,}") for driven, _ in result.actions.values()), default=0)
-    for name, (driven, there) in result.actions.items():
+    actions = result.transitions.actions
+    width = max((len(name) for name in actions), default=0)
+    digits = max((len(f"{driven:,}") for driven, _ in actions.values()), default=0)
+    for name, (driven, there) in actions.items():
         told = f"of {there:,}" if there else "  the instance has none"
         yield f"  {name:<{width}}  {driven:>{digits},} {told}"
 

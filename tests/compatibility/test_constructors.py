@@ -1,6 +1,7 @@
 """Public classes accept the constructor arguments of earlier releases, with their meaning."""
 
 import inspect
+import pickle
 import pkgutil
 from dataclasses import replace
 
@@ -23,28 +24,60 @@ EARLIER = {
 CHECK = CheckResult("explore", Verdict.HOLDS, "", 1, 0.0, 0, {}, ())
 
 
+def example(name):
+    """A value that no other field has, and that `convert_texts` can look into."""
+    return EARLIER.get(name, {name.encode(): ()})
+
+
 def test_every_earlier_call_is_accepted():
     for place, *parameters in listed("constructors.txt"):
         cls = pkgutil.resolve_name(f"quorate.{place}")
         signature = inspect.signature(cls)
         names = [parameter.rstrip("=") for parameter in parameters if parameter != "*"]
         positional = names[: [*parameters, "*"].index("*")]
-        signature.bind(**dict.fromkeys(filter(str.isidentifier, parameters)))
+        required = dict.fromkeys(filter(str.isidentifier, parameters))
         if set(names) <= signature.parameters.keys():
+            signature.bind(**required)
             assert list(signature.bind_partial(*positional).arguments) == positional, place
         else:
-            assert_arguments_are_read_back(cls, names)
+            cls(**required)
+            assert_arguments_are_read_back(cls, names, positional)
 
 
-def assert_arguments_are_read_back(cls, names):
-    arguments = {name: EARLIER.get(name, object()) for name in names}
+def assert_arguments_are_read_back(cls, names, positional):
+    arguments = {name: example(name) for name in names}
     if cls is Interleaving:
         arguments["obstacle"] = None
     elif "notes" in arguments:
         arguments["notes"] = list(arguments["notes"])
-    for made in cls(**arguments), cls(*arguments.values()):
+    keywords = {name: arguments[name] for name in names if name not in positional}
+    for made in cls(**arguments), cls(*map(arguments.get, positional), **keywords):
         assert {name: getattr(made, name) for name in names} == arguments
         assert replace(made) == made
+
+
+@pytest.fixture(params=["checkers.result:CheckResult", "checkers.code.conformance:Conformance"])
+def flat(request):
+    """A class that has parts, and a value for each field that it had without them."""
+    latest = {place: parameters for place, *parameters in listed("constructors.txt")}
+    names = [name.rstrip("=") for name in latest[request.param] if name != "*"]
+    return pkgutil.resolve_name(f"quorate.{request.param}"), {name: example(name) for name in names}
+
+
+def test_replacing_an_earlier_field_changes_no_other(flat):
+    cls, arguments = flat
+    result = cls(**arguments)
+    for changed in arguments:
+        made = replace(result, **{changed: ()})
+        assert {name: getattr(made, name) for name in arguments} == arguments | {changed: ()}
+
+
+def test_a_result_is_unpickled_with_or_without_parts(flat):
+    cls, arguments = flat
+    earlier = object.__new__(cls)
+    vars(earlier).update(arguments)
+    for result in earlier, cls(**arguments):
+        assert vars(pickle.loads(pickle.dumps(result))) == vars(cls(**arguments))
 
 
 def test_texts_become_what_the_fields_hold_today():

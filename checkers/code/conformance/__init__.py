@@ -20,10 +20,17 @@ from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 from quorate.support.omissions.strictness import Strictness, validate_strictness
 
+from ..result_parts import (
+    CoverageGoal,
+    FaultCoverage,
+    ForbiddenSteps,
+    StateComparison,
+    TransitionCoverage,
+)
 from ..stages import CampaignStage, stages_named
 from .inputs import ConformanceOptions
 from .one_instance import run_from
-from .result import Conformance, ConformanceVerdict, CoverageGoal, Divergence, DivergenceGroup
+from .result import Conformance, ConformanceVerdict, Divergence, DivergenceGroup
 
 __all__ = [
     "ConformanceVerdict",
@@ -31,6 +38,10 @@ __all__ = [
     "CoverageGoal",
     "Divergence",
     "DivergenceGroup",
+    "FaultCoverage",
+    "ForbiddenSteps",
+    "StateComparison",
+    "TransitionCoverage",
     "conform",
 ]
 

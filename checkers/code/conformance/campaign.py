@@ -200,7 +200,7 @@ class _Campaign:
         if not options.are_stages_named or self._work.plan.is_scheduled:
             return []
         impossible = {CampaignStage.OVERLAPS}
-        if not result.can_tear:
+        if not result.faults.can_tear:
             impossible.add(CampaignStage.CRASHES)
         return OmissionKind.UNRUN_STAGE.each(x.value for x in options.stages if x in impossible)
 

@@ -11,9 +11,9 @@ from quorate.support.omissions.strictness import Strictness
 from quorate.traces.trace import Setting
 
 from ...specs.explorer.queries.graph import StateGraph, graph_of
+from ..result_parts import CoverageGoal
 from ..stages import CampaignStage
 from .python_graph import python_graph
-from .result import CoverageGoal
 
 
 @dataclass(frozen=True)

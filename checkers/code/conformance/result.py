@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from quorate.harness.adapter import Control
@@ -25,8 +24,16 @@ from quorate.support.results import Status, VerdictEnum
 from quorate.traces.differences import FieldDiff, unified
 from quorate.traces.partial_states import Named
 from quorate.traces.spec_run import SpecRun
-from quorate.traces.trace import Outcome, Setting, Trace, TraceMeta, stored
+from quorate.traces.trace import Outcome, Trace, TraceMeta, stored
 
+from ..result_parts import (
+    ARGUMENT_ORDER,
+    EarlierConformanceFields,
+    FaultCoverage,
+    ForbiddenSteps,
+    StateComparison,
+    TransitionCoverage,
+)
 from ..stages import CampaignStage
 from ..switches import SwitchedOff
 from .tested_guards import GuardVerdict, TestedGuard
@@ -56,18 +63,6 @@ REMARKED = (
     OmissionKind.UNCALLED_FUNCTION,
 )
 """The kinds of omission that `Conformance.remarks` has."""
-
-
-class CoverageGoal(Enum):
-    """The coverage criterion.
-
-    EDGES: every transition (0-switch coverage). ACTIONS: every action once. PATHS: every pair of
-    consecutive transitions (1-switch coverage), which exposes hidden state in the code.
-    """
-
-    EDGES = "edges"
-    ACTIONS = "actions"
-    PATHS = "paths"
 
 
 class ConformanceVerdict(VerdictEnum):
@@ -197,17 +192,6 @@ class LargerCoverage:
 
 
 @dataclass(frozen=True)
-class DrivenInstance:
-    """An instance of a campaign: the size of its graph, and the edges on which the code agreed."""
-
-    name: str
-    parameters: Mapping[str, Setting]
-    states: int
-    edges: int
-    driven: int
-
-
-@dataclass(frozen=True)
 class CrashCoverage:
     """The crashes and the cancellations that were judged inside steps, and what was left out.
 
@@ -232,91 +216,49 @@ def _from_texts(arguments: dict[str, Any]) -> None:
     convert_texts(arguments, "unjudged", OmissionKind.OUT_OF_SCOPE.of)
 
 
-@earlier_arguments(_from_texts, not_checked="unjudged")
-@dataclass(frozen=True)
-class Conformance:
-    """Coverage and divergences of a conformance check.
+@earlier_arguments(_from_texts, ARGUMENT_ORDER, not_checked="unjudged")
+@dataclass(frozen=True, kw_only=True)
+class Conformance(EarlierConformanceFields):
+    """Coverage and divergences of a conformance check."""
 
-    1. `states` and `edges` measure the spec's graphs. The implementation agreed on `driven` edges.
-       These and the other counts are sums over the `instances`.
-    2. `covered` of `wanted` is the progress in edges, actions or edge pairs. `actions` has the
-       driven and total edges per action.
-    3. `steps`, `sessions` and `seconds` are the cost, without building the graph. `least` is a
-       lower bound on the steps; None for action coverage.
-    4. `divergences` has every step that disagreed; `groups` groups them.
-    5. `attempts` counts the forbidden steps tried. `refused` counts, per action, those that changed
-       nothing; `excused`, per step, those taken that only bounds forbid (total: `bounded`).
-    6. `reasons` explain incomplete coverage.
-    7. `not_driven` lists the steps that the spec's own bounds and constraint cut off.
-    8. `compared` counts the states in which each variable was compared. `hidden` has the parts that
-       the adapter never showed, `overlooked` the kinds of effect never checked.
-    9. `tears` counts the crashes inside steps: at an await or, with `can_tear`, between two
-       effects. `cancellations` counts the requests that were cancelled at an await.
-    10. `halfway` counts, per action, the attempts that ended between two events of one step, in a
-       state that the spec cannot judge.
-    11. `unjudged` names the claims that agreement on every step does not carry over,
-       and the overlaps that the spec cannot judge.
-    12. `pending` names the tasks, timers and threads that were unfinished at the end of a step.
-    13. `overlaps` is None unless the adapter is `SCHEDULED` and single steps have agreed.
-    14. `early` has the actions whose work was done only some time after they had answered.
-    15. `stages` are those that ran, and `failed_stage` is the one that has the divergences.
-    16. `left_out` has the omissions of the campaign, such as work that was cut short.
-    17. `never_ran` has the functions of the implementation that no stage has called.
-    18. `larger` is None unless that stage ran.
-    19. `crash_points` counts the crashes of the stage `crashes` by the kind of their point.
-    20. `lost_answers` counts the commits whose answer was lost in that stage.
-    21. `tolerated` has the findings that are only doubts, since the project is not strict.
-    22. `guards` has the guards that claims need, and those that are assumed. `guard_steps` counts
-       the steps in which they were tested.
-    23. `unseen` pairs each hidden variable with the actions that change it or could lose it.
-    24. `evidence` has the lines of the code that ran, and the tests of each action.
-    """
-
-    cover: CoverageGoal
     control: Control
-    states: int
-    edges: int
-    driven: int
-    wanted: int
-    covered: int
-    actions: Mapping[str, tuple[int, int]]
-    steps: int
-    sessions: int
-    least: int | None
-    graph_seconds: float
-    seconds: float
+    """The degree of control that the adapter has over the code."""
     divergences: tuple[Divergence, ...]
+    """Every step on which the code and the spec disagreed."""
     groups: tuple[DivergenceGroup, ...]
-    attempts: int
-    bounded: int
-    reasons: tuple[str, ...]
-    refused: Mapping[str, int] = field(default_factory=dict)
-    excused: Mapping[str, int] = field(default_factory=dict)
-    compared: Mapping[str, int] = field(default_factory=dict)
-    hidden: tuple[str, ...] = ()
-    not_driven: tuple[str, ...] = ()
-    overlooked: tuple[str, ...] = ()
-    tears: int = 0
-    halfway: Mapping[str, int] = field(default_factory=dict)
-    unjudged: tuple[Omission, ...] = ()
-    pending: tuple[str, ...] = ()
-    overlaps: OverlapCoverage | None = None
-    instances: tuple[DrivenInstance, ...] = ()
-    stages: tuple[CampaignStage, ...] = (CampaignStage.TRANSITIONS,)
-    failed_stage: CampaignStage | None = None
-    left_out: tuple[Omission, ...] = ()
-    never_ran: tuple[SourceLine, ...] = ()
-    larger: LargerCoverage | None = None
-    can_tear: bool = False
-    cancellations: int = 0
-    early: tuple[str, ...] = ()
-    crash_points: Mapping[str, int] = field(default_factory=dict)
-    lost_answers: int = 0
+    """The divergences, grouped by action, outcome and variables."""
     tolerated: tuple[DivergenceGroup, ...] = ()
+    """The findings that are only doubts, since the project is not strict."""
+    reasons: tuple[str, ...]
+    """The reasons why coverage is incomplete."""
+    stages: tuple[CampaignStage, ...] = (CampaignStage.TRANSITIONS,)
+    """The stages that ran."""
+    failed_stage: CampaignStage | None = None
+    """The stage that found the divergences."""
+    transitions: TransitionCoverage = field(default_factory=TransitionCoverage)
+    """The transitions that were driven, and their cost."""
+    forbidden: ForbiddenSteps = field(default_factory=ForbiddenSteps)
+    """The forbidden steps that were tried with `beyond`."""
+    comparison: StateComparison = field(default_factory=StateComparison)
+    """The variables and effects that were compared, and those that were not."""
+    faults: FaultCoverage = field(default_factory=FaultCoverage)
+    """The crashes, cancellations and lost acknowledgements inside steps."""
+    overlaps: OverlapCoverage | None = None
+    """The overlapping steps. None unless the adapter is `SCHEDULED` and single steps agreed."""
+    larger: LargerCoverage | None = None
+    """The random runs in larger instances. None unless that stage ran."""
     guards: tuple[TestedGuard, ...] = ()
+    """The guards that claims need, and those that are assumed."""
     guard_steps: int = 0
-    unseen: tuple[tuple[str, str], ...] = ()
+    """The number of steps in which guards were tested."""
     evidence: Evidence = field(default_factory=Evidence, compare=False)
+    """The lines of the code that ran, and the tests of each action."""
+    never_ran: tuple[SourceLine, ...] = ()
+    """The functions of the code that no stage called."""
+    unjudged: tuple[Omission, ...] = ()
+    """The claims that agreement does not carry over, and overlaps that the spec cannot judge."""
+    left_out: tuple[Omission, ...] = ()
+    """The other omissions of the campaign, such as work that was cut short."""
     switched_off: tuple[SwitchedOff, ...] = ()
     """The settings with which the user has narrowed the campaign."""
 
@@ -325,14 +267,17 @@ class Conformance:
         """The work of the stages, in words."""
         schedules = self.overlaps.search.schedules if self.overlaps else 0
         needed = sum(guard.verdict is not GuardVerdict.UNTRIED for guard in self.needed_guards)
+        driven = self.transitions.driven
+        faults = self.faults
+        crashes = counted(faults.crashes, "crash inside a step", "crashes inside steps")
         parts = [
-            (self.driven, counted(self.driven, "transition")),
+            (driven, counted(driven, "transition")),
             (self.larger and self.larger.runs, str(self.larger)),
-            (self.tears, counted(self.tears, "crash inside a step", "crashes inside steps")),
-            (self.cancellations, counted(self.cancellations, "cancellation")),
-            (self.lost_answers, counted(self.lost_answers, "lost answer")),
+            (faults.crashes, crashes),
+            (faults.cancellations, counted(faults.cancellations, "cancellation")),
+            (faults.lost_answers, counted(faults.lost_answers, "lost answer")),
             (schedules, counted(schedules, "schedule")),
-            (needed or (self.guard_steps and not self.driven), counted(needed, "needed guard")),
+            (needed or (self.guard_steps and not driven), counted(needed, "needed guard")),
         ]
         return ", ".join(text for number, text in parts if number) or "nothing was tried"
 
@@ -346,8 +291,8 @@ class Conformance:
         """True if no stage has done any work."""
         runs = self.larger.runs if self.larger else 0
         schedules = self.overlaps.search.schedules if self.overlaps else 0
-        faults = self.tears + self.cancellations + self.lost_answers
-        return not (self.driven or runs or faults or schedules or self.guard_steps)
+        faults = self.faults.crashes + self.faults.cancellations + self.faults.lost_answers
+        return not (self.transitions.driven or runs or faults or schedules or self.guard_steps)
 
     @property
     def remarks(self) -> tuple[str, ...]:
@@ -378,7 +323,8 @@ class Conformance:
     @property
     def never_shown(self) -> tuple[str, ...]:
         """The variables, and the parts of others, that the adapter hid in every state."""
-        return (*(name for name, times in self.compared.items() if not times), *self.hidden)
+        compared = self.comparison.variables
+        return (*(name for name, times in compared.items() if not times), *self.comparison.hidden)
 
     @property
     def not_checked(self) -> tuple[str, ...]:
@@ -388,33 +334,34 @@ class Conformance:
     def _hidden_state(self, part: str) -> Omission:
         """The doubt about a hidden variable or part, which names the steps that it leaves open."""
         variable = re.split(r"\W", part)[0]
-        steps = tuple(action for name, action in self.unseen if name == variable)
+        steps = tuple(action for name, action in self.comparison.hidden_changes if name == variable)
         return replace(OmissionKind.HIDDEN_STATE.of(part), steps=steps)
 
     def omissions(self, *, beyond: bool) -> Iterator[Omission]:
         """List the omissions. `beyond` is true if forbidden steps were to be tried."""
         yield from (group.doubt for group in self.tolerated if group.doubt)
         undecided = list(self._undecided())
-        if self.sessions or not undecided:  # Otherwise nothing was asked of `project`.
+        if self.transitions.sessions or not undecided:  # Otherwise nothing was asked of `project`.
             yield from map(self._hidden_state, self.never_shown)
-        for effect in self.overlooked:
+        for effect in self.comparison.unchecked_effects:
             is_all = effect == ALL_EFFECTS
             yield OmissionKind.EFFECTS.of() if is_all else OmissionKind.UNCOMPARED_EFFECT.of(effect)
         taken = self.larger.actions if self.larger else {}
-        undriven = [n for n, (driven, _) in self.actions.items() if not (driven or taken.get(n))]
+        actions = self.transitions.actions
+        undriven = [n for n, (driven, _) in actions.items() if not (driven or taken.get(n))]
         if not any(omission.kind in _EXPLAINING for omission in self.left_out):
             yield from undecided
         if undecided:  # They are why the code has not taken the actions that are enabled.
-            undriven = [name for name in undriven if not self.actions[name][1]]
+            undriven = [name for name in undriven if not actions[name][1]]
         if {CampaignStage.TRANSITIONS, CampaignStage.LARGER}.intersection(self.stages):
             yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
-        yield from OmissionKind.PARTIAL_REFUSAL.each(self.halfway)
-        yield from pending_work(self.pending)
+        yield from OmissionKind.PARTIAL_REFUSAL.each(self.forbidden.halfway)
+        yield from pending_work(self.comparison.pending)
         if not {CampaignStage.CRASHES, CampaignStage.OVERLAPS}.issubset(self.stages):
-            yield from OmissionKind.EARLY_ANSWER.each(self.early)
+            yield from OmissionKind.EARLY_ANSWER.each(self.comparison.early_answers)
         yield from self._of_guards(beyond=beyond)
         if self.control is not Control.SCHEDULED:
-            crashes = "" if self.can_tear else "crashes inside steps and "
+            crashes = "" if self.faults.can_tear else "crashes inside steps and "
             detail = ""
             if self.control is Control.PROCESS_NETWORK:
                 detail = "a separate program cannot have it, but can run as free nodes"
@@ -434,12 +381,12 @@ class Conformance:
         yield from self.unjudged
         yield from self.left_out
         yield from OmissionKind.UNCALLED_FUNCTION.each(function.text for function in self.never_ran)
-        yield from OmissionKind.BOUND.each(self.not_driven)
+        yield from OmissionKind.BOUND.each(self.transitions.bounds)
         yield from OmissionKind.STOPPED.each(self.reasons)
 
     def _of_guards(self, *, beyond: bool) -> Iterator[Omission]:
         if beyond:
-            unrefused = (name for name, times in self.refused.items() if not times)
+            unrefused = (name for name, times in self.forbidden.refused.items() if not times)
             yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()
@@ -472,7 +419,8 @@ class Conformance:
             return ConformanceVerdict.ERROR
         if outcomes - {Outcome.INCONCLUSIVE}:
             return ConformanceVerdict.DIVERGED
-        if outcomes or self.reasons or (self.covered < self.wanted and not self.is_cut_short):
+        is_partial = self.transitions.covered < self.transitions.wanted
+        if outcomes or self.reasons or (is_partial and not self.is_cut_short):
             return ConformanceVerdict.INCONCLUSIVE
         return ConformanceVerdict.CONFORMS
 

@@ -13,27 +13,15 @@ from quorate.language.ir.bounds import highest_bounds
 from quorate.language.ir.nodes import SpecIR
 
 from ..judge.claims import broken_claim_doubt
+from ..result_parts import (
+    ForbiddenSteps,
+    TransitionCoverage,
+)
 from ..stages import CampaignStage
 from .result import Conformance, OverlapCoverage
 
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
-
-_ADDED = (
-    "states",
-    "edges",
-    "driven",
-    "wanted",
-    "covered",
-    "steps",
-    "sessions",
-    "graph_seconds",
-    "seconds",
-    "attempts",
-    "bounded",
-    "tears",
-)
-_JOINED = "divergences", "groups", "tolerated", "instances"
 
 
 def total(parts: Sequence[Conformance], specs: Iterable[SpecIR] = ()) -> Conformance:
@@ -41,31 +29,50 @@ def total(parts: Sequence[Conformance], specs: Iterable[SpecIR] = ()) -> Conform
 
     A bound that the instances' `specs` have at several heights is named once, at the highest.
     """
+    last = parts[-1]
+    variables = dict(item for part in parts for item in part.comparison.variables.items())
+    return replace(
+        last,
+        **_sums(parts, ("divergences", "groups", "tolerated"), start=()),
+        transitions=_total_transitions([part.transitions for part in parts], specs),
+        forbidden=_total_forbidden([part.forbidden for part in parts]),
+        comparison=replace(last.comparison, variables=variables),
+        faults=replace(last.faults, crashes=sum(part.faults.crashes for part in parts)),
+        reasons=tuple(dict.fromkeys(reason for part in parts for reason in part.reasons)),
+        unjudged=tuple(dict.fromkeys(claim for part in parts for claim in part.unjudged)),
+    )
+
+
+def _total_transitions(
+    parts: Sequence[TransitionCoverage], specs: Iterable[SpecIR]
+) -> TransitionCoverage:
     highest = highest_bounds(specs)
-    bounds = (highest.get(bound, bound) for part in parts for bound in part.not_driven)
-    found: dict[str, Any] = _sums(parts, _ADDED)
-    found |= {name: sum((getattr(part, name) for part in parts), ()) for name in _JOINED}
+    bounds = (highest.get(bound, bound) for part in parts for bound in part.bounds)
     actions: dict[str, tuple[int, int]] = {}
-    refused = Counter[str]()
-    excused = Counter[str]()
     for part in parts:
         for name, (driven, there) in part.actions.items():
             before = actions.get(name, (0, 0))
             actions[name] = before[0] + driven, before[1] + there
-        refused.update(part.refused)
-        excused.update(part.excused)
+    min_steps = sum(part.min_steps or 0 for part in parts)
     return replace(
         parts[-1],
-        **found,
+        **_sums(parts, ("states", "edges", "driven", "wanted", "covered")),
+        **_sums(parts, ("steps", "sessions", "seconds", "graph_seconds")),
+        instances=tuple(instance for part in parts for instance in part.instances),
         actions=actions,
-        refused=dict(refused),
-        excused=excused,
-        least=None if parts[0].least is None else sum(part.least or 0 for part in parts),
-        compared={name: times for part in parts for name, times in part.compared.items()},
-        reasons=tuple(dict.fromkeys(reason for part in parts for reason in part.reasons)),
-        unjudged=tuple(dict.fromkeys(claim for part in parts for claim in part.unjudged)),
-        not_driven=tuple(dict.fromkeys(bounds)),
+        min_steps=None if parts[0].min_steps is None else min_steps,
+        bounds=tuple(dict.fromkeys(bounds)),
     )
+
+
+def _total_forbidden(parts: Sequence[ForbiddenSteps]) -> ForbiddenSteps:
+    refused = Counter[str]()
+    excused = Counter[str]()
+    for part in parts:
+        refused.update(part.refused)
+        excused.update(part.excused)
+    sums = _sums(parts, ("attempts", "bounded"))
+    return replace(parts[-1], refused=dict(refused), excused=excused, **sums)
 
 
 def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
@@ -116,5 +123,5 @@ def with_broken_claims(
     return result if result.divergences else replace(result, left_out=(*result.left_out, *doubts))
 
 
-def _sums(parts: Sequence[object], names: Iterable[str]) -> dict[str, Any]:
-    return {name: sum(getattr(part, name) for part in parts) for name in names}
+def _sums(parts: Sequence[object], names: Iterable[str], start: Any = 0) -> dict[str, Any]:
+    return {name: sum((getattr(part, name) for part in parts), start) for name in names}

@@ -49,12 +49,14 @@ class CrashSearch(CaseSearch[CrashTester]):
     ) -> Conformance:
         """See `Search`."""
         every = [search.coverage for search in searches]
-        return replace(
-            with_omissions(result, [*_unmet(every), *_limits(work, every)]),
-            tears=result.tears + sum(found.crashes for found in every),
+        faults = replace(
+            result.faults,
+            crashes=result.faults.crashes + sum(found.crashes for found in every),
             cancellations=sum(found.cancellations for found in every),
             crash_points=dict(sum((Counter(found.points) for found in every), Counter[str]())),
         )
+        omissions = [*_unmet(every), *_limits(work, every)]
+        return replace(with_omissions(result, omissions), faults=faults)
 
 
 class LostAnswerSearch(CaseSearch[LostAnswerTester]):
@@ -94,7 +96,8 @@ class LostAnswerSearch(CaseSearch[LostAnswerTester]):
             why = "the adapter has `lost_answers = False`"
             omissions.append(OmissionKind.NO_LOST_ANSWER.of(why))
         count = sum(search.tested for search in searches)
-        return replace(with_omissions(result, omissions), lost_answers=count)
+        faults = replace(result.faults, lost_answers=count)
+        return replace(with_omissions(result, omissions), faults=faults)
 
 
 def _has_crashes(small: StartStates) -> bool:

@@ -108,4 +108,5 @@ class LargerSearch(Search):
             keys=found.keys,
         )
         result = with_omissions(result, found.omissions)
-        return replace(result, larger=coverage, tears=result.tears + found.tears)
+        faults = replace(result.faults, crashes=result.faults.crashes + found.tears)
+        return replace(result, larger=coverage, faults=faults)

@@ -27,12 +27,20 @@ from quorate.traces.claims.lassos import finite_runs_note
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
 
+from ...result_parts import (
+    CoverageGoal,
+    DrivenInstance,
+    FaultCoverage,
+    ForbiddenSteps,
+    StateComparison,
+    TransitionCoverage,
+)
 from ...stages import CampaignStage, shrinking
 from ..graph import SpecGraph
 from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
-from ..result import Conformance, CoverageGoal, DrivenInstance
+from ..result import Conformance
 from ..runner.lockstep import Runner, RunPhase
 from ..runner.timeouts import StopReason
 from ..runner.workers import WorkerChannel, together
@@ -302,39 +310,46 @@ class TransitionTester:
         constraint = [str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []
         if isinstance(ir, SpecOutline) and ir.semantics.machine.action_constraint:
             constraint.append("what follows steps outside the action constraint")
+        cover = self.options.cover
+        unchecked = sorted(n for n, seen in done.compared.effects.items() if not seen)
         return Conformance(
-            cover=self.options.cover,
             control=self.adapter.control,
-            states=graph.states,
-            edges=graph.edges,
-            driven=int(driven.sum()),
-            wanted=wanted,
-            covered=covered,
-            actions={n: (d, t) for n, d, t in counts if t or n not in made_up},
-            steps=done.steps,
-            sessions=done.sessions,
-            least=None if self.options.cover is CoverageGoal.ACTIONS else least_steps(self.moves),
-            graph_seconds=self.explored.seconds,
-            seconds=self.seconds,
             divergences=tuple(map(findings.divergence, done.failures)),
             groups=findings.groups(done.failures),
-            attempts=done.attempts,
-            refused={label.action: done.refused[label.action] for label in self.spec.others},
-            bounded=done.excused.total(),
-            excused=done.excused,
-            compared={name: done.compared.times.get(name, 0) for name in shown},
-            hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
-            unseen=tuple(sorted(done.compared.unseen)),
             reasons=tuple(self._reasons()),
-            not_driven=(*bounds(ir), *constraint),
-            overlooked=tuple(sorted(n for n, seen in done.compared.effects.items() if not seen)),
-            instances=(instance,),
-            tears=done.torn_steps,
-            can_tear=done.compared.can_tear,
             unjudged=tuple(finite_runs_note(ir)),
-            halfway=done.compared.halfway,
-            pending=tuple(sorted(done.compared.pending)),
-            early=tuple(sorted(done.compared.early)),
+            transitions=TransitionCoverage(
+                cover=cover,
+                states=graph.states,
+                edges=graph.edges,
+                driven=int(driven.sum()),
+                wanted=wanted,
+                covered=covered,
+                actions={n: (d, t) for n, d, t in counts if t or n not in made_up},
+                steps=done.steps,
+                sessions=done.sessions,
+                min_steps=None if cover is CoverageGoal.ACTIONS else least_steps(self.moves),
+                graph_seconds=self.explored.seconds,
+                seconds=self.seconds,
+                bounds=(*bounds(ir), *constraint),
+                instances=(instance,),
+            ),
+            forbidden=ForbiddenSteps(
+                attempts=done.attempts,
+                refused={label.action: done.refused[label.action] for label in self.spec.others},
+                bounded=done.excused.total(),
+                excused=done.excused,
+                halfway=done.compared.halfway,
+            ),
+            comparison=StateComparison(
+                variables={name: done.compared.times.get(name, 0) for name in shown},
+                hidden=tuple(sorted(set().union(*done.compared.hidden.values()))),
+                hidden_changes=tuple(sorted(done.compared.unseen)),
+                unchecked_effects=tuple(unchecked),
+                pending=tuple(sorted(done.compared.pending)),
+                early_answers=tuple(sorted(done.compared.early)),
+            ),
+            faults=FaultCoverage(crashes=done.torn_steps, can_tear=done.compared.can_tear),
         )
 
     def _progress(self) -> tuple[int, int]:

@@ -126,7 +126,7 @@ class TransitionSearch(Search):
         specs = [tester.instance.ir for tester in self.testers]
         result = total([tester.result() for tester in self.testers], specs)
         reasons = list(result.reasons)
-        if not result.edges:
+        if not result.transitions.edges:
             reasons.insert(0, "the instance has no step that could be tried")
         omissions = [doubt for tester in self.testers for doubt in tester.spec.unasked_guards()]
         omissions += self._omissions
