@@ -23,7 +23,7 @@ PUBLIC = {
             "the result of a check",
             "CheckResult PropertyVerdict Verdict Violation",
         ),
-        PublicModule("support.omissions", "limits and doubts", "Omission OmissionKind"),
+        PublicModule("support.omissions", "limits and doubts", "Cause Omission OmissionKind"),
         PublicModule("traces", "traces in memory"),
         PublicModule("traces.itf", "traces as files"),
     ],

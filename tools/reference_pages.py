@@ -25,9 +25,8 @@ from typing import Any
 from quorate import moved
 from quorate.api.catalog.schema import descriptions
 from quorate.language.declare.temporal import ClaimDecorator
-from quorate.support import toml
 from quorate.support.installation import ROOT
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Cause, OmissionKind
 
 from .public_modules import PUBLIC, PublicModule
 
@@ -88,25 +87,20 @@ def _public() -> Iterator[str]:
 
 
 def _doubts() -> Iterator[str]:
-    """A row for each kind of doubt, in the groups of the source."""
-    lines = inspect.getsource(OmissionKind).splitlines()
-    node = _definition(OmissionKind)
-    assert isinstance(node, ast.ClassDef)
-    meanings = toml.read(ROOT / "support/omissions/meanings.toml").value
-    heading = ""
-    for member, _ in _documented(node.body):
-        heading = _comment(lines, member) or heading
-        kind = OmissionKind.__members__.get(_target(member))
-        if kind is None or not kind.is_doubt:
-            continue
-        meaning = meanings.get(kind.name)
-        if not meaning:
-            raise LookupError(f"OmissionKind.{kind.name} has no line in meanings.toml")
-        if heading:
-            yield _section(heading.replace("Of ", "About ", 1), "kind", "meaning", "remedy")
-            heading = ""
-        remedy = re.sub(r"`.*?`|--[a-z-]+", lambda code: f"`{code[0].strip('`')}`", kind.remedy)
-        yield f"| `{kind.name.lower()}` | {meaning} | {remedy[0].upper()}{remedy[1:]}. |"
+    """A row for each kind of omission, under its cause. The doubts come first."""
+    kinds = sorted(OmissionKind, key=lambda kind: (not kind.is_doubt, kind.name))
+    for cause in Cause:
+        yield _section(str(cause).capitalize(), "kind", "shown as", "meaning", "remedy")
+        yield from (_kind_row(x) for x in kinds if x.cause is cause and not x.is_retired)
+    yield _section("Retired kinds", "kind", "meaning")
+    yield from (f"| `{x.name.lower()}` | {x.meaning} |" for x in kinds if x.is_retired)
+
+
+def _kind_row(kind: OmissionKind) -> str:
+    shown = "doubt" if kind.is_doubt else "not checked"
+    remedy = re.sub(r"`.*?`|--[a-z-]+", lambda code: f"`{code[0].strip('`')}`", kind.remedy)
+    remedy = remedy[0].upper() + remedy[1:]
+    return f"| `{kind.name.lower()}` | {shown} | {kind.meaning} | {remedy}. |"
 
 
 def _entry(module: ModuleType, asked: str) -> Iterator[str]:

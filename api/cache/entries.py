@@ -29,6 +29,7 @@ def engine_version() -> str:
     """
     files = [file for package in TOOL_PACKAGES for file in sorted((ROOT / package).rglob("*.py"))]
     files += sorted((ROOT / "language").rglob("*.tla"))
+    files += sorted((ROOT / "support").rglob("*.toml"))
     digest = hashlib.sha256(f"{sys.version} {platform.machine()}".encode())
     for package in ("llvmlite", "numba"):
         digest.update(importlib.metadata.version(package).encode())

@@ -17,10 +17,12 @@ from .lists import (
 )
 from .omission import BaseKind, Omission
 from .places import CodeLine, SourceLine
+from .table import Cause
 
 __all__ = [
     "INTERRUPTION",
     "BaseKind",
+    "Cause",
     "CodeLine",
     "Omission",
     "OmissionKind",

@@ -152,6 +152,7 @@ def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, obj
         keys["doubts" if one.is_doubt else "limits"].append(
             {
                 "kind": one.kind.name.lower(),
+                "cause": one.cause.value,
                 "subject": one.subject,
                 "place": one.place and {"file": one.place.file, "line": one.place.line},
                 "scope": one.scope or None,

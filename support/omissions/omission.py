@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import Self
 
 from .places import SourceLine
-from .remedies import REMEDIES
+from .table import RECORDS, Cause
 
 _SHORT = 45  # characters
 
@@ -16,20 +15,26 @@ _SHORT = 45  # characters
 class BaseKind(Enum):
     """The methods of `OmissionKind`, which has all members."""
 
-    def __new__(cls, *_: object) -> Self:
-        """Number the kinds, since several have the same words."""
-        kind = object.__new__(cls)
-        kind._value_ = len(cls.__members__)
-        return kind
+    def __init__(self, _number: int) -> None:
+        record = RECORDS[self.name]
+        self.cause = record.cause
+        self.template = record.text
+        self.short = record.short
+        self.meaning = record.meaning
+        self.remedy = record.remedy
+        self.is_doubt = record.is_doubt
+        self.is_retired = record.is_retired
 
-    def __init__(self, is_doubt: bool, template: str) -> None:
-        self.is_doubt = is_doubt
-        self.template = template
-        self.remedy = REMEDIES[self.name]
-
-    def of(self, subject: str = "", detail: str = "", place: SourceLine | None = None) -> Omission:
-        """An omission of this kind."""
-        return Omission(self, self.is_doubt, subject, detail, place)
+    def of(
+        self,
+        subject: str = "",
+        detail: str = "",
+        place: SourceLine | None = None,
+        *,
+        cause: Cause | None = None,
+    ) -> Omission:
+        """An omission of this kind, with another `cause` if the usual one is not true of it."""
+        return Omission(self, self.is_doubt, subject, detail, place, own_cause=cause)
 
     def each(self, subjects: Iterable[str]) -> list[Omission]:
         """An omission of this kind for each subject."""
@@ -48,9 +53,9 @@ class Omission:
     `subject` is an action, a variable, a property or a phrase, and `place` its line in the user's
     files. In a result of several runs, `scope` names those that it is true of. If the subject is a
     list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
-    `accepted` is the reason with which a manifest accepts a doubt. `own_remedy` replaces the remedy
-    of its kind. A doubt with a version in `since` stops only projects whose `strict` names that
-    version or a later one.
+    `accepted` is the reason with which a manifest accepts a doubt. `own_remedy` and `own_cause`
+    replace those of its kind. A doubt with a version in `since` stops only projects whose `strict`
+    names that version or a later one.
     """
 
     kind: BaseKind
@@ -64,6 +69,12 @@ class Omission:
     accepted: str = field(default="", repr=False)
     own_remedy: str = field(default="", repr=False)
     since: str = field(default="", repr=False)
+    own_cause: Cause | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def cause(self) -> Cause:
+        """The reason why the result leaves it out."""
+        return self.own_cause or self.kind.cause
 
     @property
     def subjects(self) -> tuple[str, ...]:

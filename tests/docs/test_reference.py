@@ -64,7 +64,9 @@ def test_every_optional_method_of_an_adapter_is_there() -> None:
     assert optional <= {*entries("adapters.md")}
 
 
-def test_every_kind_of_doubt_is_there_by_its_name_in_json() -> None:
-    doubts = omission_keys(kind.of() for kind in OmissionKind)["doubts"]
-    listed = re.findall(r"^\| `(\w+)` \| .+\. \| .+\. \|$", text_of("doubts.md"), re.MULTILINE)
-    assert listed == [doubt["kind"] for doubt in doubts]
+def test_every_kind_of_omission_is_there_by_its_name_in_json() -> None:
+    keys = omission_keys(kind.of() for kind in OmissionKind if not kind.is_retired)
+    for key, shown in (("doubts", "doubt"), ("limits", "not checked")):
+        row = rf"^\| `(\w+)` \| {shown} \| .+\. \| .+\. \|$"
+        listed = re.findall(row, text_of("doubts.md"), re.MULTILINE)
+        assert sorted(listed) == sorted(omission["kind"] for omission in keys[key])

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from quorate.support.omissions import OmissionKind, SourceLine, doubt_lines, merged, sentences
-from quorate.support.omissions.remedies import REMEDIES
+from quorate.support.omissions.table import RECORDS
 
 HIDDEN = OmissionKind.HIDDEN_STATE
 
@@ -34,5 +34,5 @@ def test_a_list_names_the_steps_of_all_its_parts():
     )
 
 
-def test_each_remedy_has_its_kind():
-    assert REMEDIES.keys() == OmissionKind.__members__.keys()
+def test_each_record_has_its_kind():
+    assert RECORDS.keys() == OmissionKind.__members__.keys()
