@@ -7,6 +7,7 @@ module's source, if it still has one, followed by an import of each old name fro
 """
 
 import ast
+import hashlib
 import os
 import runpy
 import shutil
@@ -121,13 +122,20 @@ def _imports(module: str, names: set[str]) -> str:
 def write_editable(folder: Path = TYPING) -> None:
     """Write `quorate-stubs` into a folder: the stubs, and links to the sources around them."""
     package = folder.resolve() / "quorate-stubs"
+    texts = stubs()
+    linked = [sorted(map(str, (ROOT / path.parent).glob("[a-z]*"))) for path in texts]
+    digest = hashlib.sha256(repr((texts, linked)).encode()).hexdigest()
+    stamp = package / ".digest"
+    if stamp.exists() and stamp.read_text(encoding="utf-8") == digest:
+        return  # Several `make` share the folder, and a type checker may be reading it.
     if package.exists():
         shutil.rmtree(package)
-    for path, text in stubs().items():
+    for path, text in texts.items():
         (package / path).parent.mkdir(parents=True, exist_ok=True)
         (package / path).write_text(text, encoding="utf-8")
     for source in (ROOT / "moved.py", *(mark.parent for mark in ROOT.glob("*/py.typed"))):
         _link(source, package / source.name)
+    stamp.write_text(digest, encoding="utf-8")
 
 
 def _link(source: Path, link: Path) -> None:
