@@ -83,7 +83,8 @@ class ClearingAudit:
         result = replace(self.result, code_evidence=self._reader.evidence)
         played = [step for step in self._deciding() if self._is_played(step)]
         undeclared = [step for step in played if not result.step_evidence[step].is_declared]
-        doubts = [*map(self._played_doubt, undeclared[:1]), *self._false_states()]
+        false_states = [x for x in self._reader.false_states() if x.subject not in self._unrelated]
+        doubts = [*map(self._played_doubt, undeclared[:1]), *false_states]
         if doubts:
             result = replace(result, ran_no_code=self._ran_no_code())
             first = doubts[0]
@@ -94,7 +95,7 @@ class ClearingAudit:
             action = self._labels[self._flawed_steps[0] - 1].action
             detail = f"the adapter plays {action}, in which the flaw acts"
             return replace(result, finding=FlawFinding(FlawEvidence.ASSUMED, detail))
-        return result
+        return omitting(result, list(self._reader.undecided(self._unrelated)))
 
     def _ran_no_code(self) -> bool:
         """False if an action of another lane or key, which the trace lacks, may have run some."""
@@ -200,11 +201,12 @@ class ClearingAudit:
         doubt = OmissionKind.UNCLEARED_TRACE.of(self.trace.meta.property or "conformance", detail)
         return replace(doubt, steps=(label.action,), own_remedy=_CALL_IT, since=RULES)
 
-    def _false_states(self) -> Iterator[Omission]:
-        """The doubts about the shown states, but for variables that the flaw does not concern."""
+    @cached_property
+    def _unrelated(self) -> set[str]:
+        """The variables that the flaw does not concern."""
         claim = self.trace.meta.property
         unrelated = set(self.trace.variables if claim else ())
         unrelated -= variables_read(claim, self.correct.ir)
         for step in range(1, len(self._run)):
             unrelated -= self._contested(step)
-        return (doubt for doubt in self._reader.false_states() if doubt.subject not in unrelated)
+        return unrelated

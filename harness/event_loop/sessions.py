@@ -120,6 +120,8 @@ class SessionDriver:
         self._progressed = self.loop.scheduler.now
         try:
             yield
+            if self._record is not None:
+                self._record.applied(label)
         finally:
             self.applying -= 1
             self._progressed = self.loop.scheduler.now

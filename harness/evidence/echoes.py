@@ -12,12 +12,20 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
 from .probes import ProbedFunction
-from .syntax import READING, STORING, Definition, Work, called_name, nodes_in
+from .syntax import (
+    PASSING,
+    STORING,
+    Definition,
+    Work,
+    called_name,
+    constant_text,
+    named_entries,
+    nodes_in,
+)
 
 RESULT = "the result of `apply`"
 _WHOLE = "*"  # the state, or a variable whose name is computed
 _CONVERTED = "~"  # before a variable that has gone through a pure function of the code
-_PASSING = {*READING, "plain", "next", "replace", "Map", "Set", "Seq", "Bag"}
 _ITERATING = "list", "sorted", "tuple", "set", "iter", "len"
 
 
@@ -42,7 +50,7 @@ class EchoSearch:
         self._ran = {x for x in nodes if isinstance(x, ast.stmt) and x.lineno in nodes[x]}
         self._fixed_keys = fixed_keys
         definitions = (node for node in nodes if isinstance(node, Definition))
-        self._functions = [node for node in definitions if self._ran.intersection(node.body)]
+        self.functions = [node for node in definitions if self._ran.intersection(node.body)]
         classes = [node for node in nodes if isinstance(node, ast.ClassDef)]
         self._of_others = {
             member for one in classes if not _may_be_session(one) for member in one.body
@@ -53,7 +61,7 @@ class EchoSearch:
         self._handed: set[str] = set()  # to calls that are not followed
 
     def _named(self, name: str) -> list[Definition]:
-        return [function for function in self._functions if function.name == name]
+        return [function for function in self.functions if function.name == name]
 
     def echoed(self, variables: Collection[str]) -> set[str]:
         """Those of the variables that `project` has from `after`, and perhaps RESULT."""
@@ -75,22 +83,14 @@ class EchoSearch:
                 self._holds[f"apply.{name}"].add(_WHOLE)
         known = 0
         while known < (known := sum(map(len, self._holds.values()))):
-            for function in self._functions:
+            for function in self.functions:
                 self._scope = function.name
                 self._follow(function, set())
         self._scope = "project"
         return {name for one in self._named("project") for name in self._shown(one, variables)}
 
     def _shown(self, project: Definition, variables: Collection[str]) -> Iterator[str]:
-        entries: list[tuple[object, ast.expr]] = []
-        for node in ast.walk(project):
-            match node:
-                case ast.Dict(keys, values):
-                    entries += zip(map(_text, keys), values, strict=True)
-                case ast.keyword(name, value):
-                    entries.append((name, value))
-                case ast.Assign([ast.Subscript(slice=key)], value):
-                    entries.append((_text(key), value))
+        entries = list(named_entries(project))
         for variable in variables:
             own = [self._sources(value) for name, value in entries if name == variable]
             same = {variable, _WHOLE, _CONVERTED + variable, _CONVERTED + _WHOLE}
@@ -131,7 +131,7 @@ class EchoSearch:
             self._store(target, self._sources(value) | deciding)
 
     def _call(self, call: ast.Call) -> None:
-        if not self._callees(call) and called_name(call) not in (*_PASSING, "apply"):
+        if not self._callees(call) and called_name(call) not in (*PASSING, "apply"):
             self._handed.update(*map(self._sources, (*call.args, *call.keywords)))
         for function in self._callees(call):
             given = [*zip(_parameters(function), call.args, strict=False)]
@@ -139,7 +139,9 @@ class EchoSearch:
                 self._holds[f"{function.name}.{name}"] |= self._sources(value)
         match call:
             case ast.Call(ast.Name("setattr"), [owner, key, value]):
-                self._store(ast.Attribute(owner, _text(key) or _WHOLE), self._sources(value))
+                self._store(
+                    ast.Attribute(owner, constant_text(key) or _WHOLE), self._sources(value)
+                )
             case ast.Call(ast.Attribute(target, method)) if method in self._storing:
                 for argument in (*call.args, *call.keywords):
                     # An object of a library may have such a method too. Its attributes are its own.
@@ -174,7 +176,10 @@ class EchoSearch:
             self._holds[place + part] |= sources
 
     def _items(self, collection: ast.expr) -> set[str]:
-        if isinstance(collection, ast.Subscript) and _text(collection.slice) in self._fixed_keys:
+        if (
+            isinstance(collection, ast.Subscript)
+            and constant_text(collection.slice) in self._fixed_keys
+        ):
             return set()
         return self._sources(collection)
 
@@ -194,7 +199,7 @@ class EchoSearch:
                 return {source for place in places for source in self._holds[place]}
             case ast.Subscript(value, key) | ast.Call(ast.Attribute(value, "get"), [key, *_]):
                 sources = self._sources(value)
-                return {_text(key) or _WHOLE} if _WHOLE in sources else sources
+                return {constant_text(key) or _WHOLE} if _WHOLE in sources else sources
             case ast.Call():
                 return self._returned(node)
             case ast.comprehension():
@@ -209,12 +214,12 @@ class EchoSearch:
             return set(self._holds[f"{name}()"])
         if name in _ITERATING and call.args:
             return self._items(call.args[0])
-        if name in self._pure - _PASSING and len(call.args) == 1 and not call.keywords:
+        if name in self._pure - PASSING and len(call.args) == 1 and not call.keywords:
             return {_CONVERTED + x.removeprefix(_CONVERTED) for x in self._sources(call.args[0])}
-        if name not in _PASSING:
+        if name not in PASSING:
             return set()
         parts: list[ast.AST] = [*call.args, *call.keywords]
-        if isinstance(call.func, ast.Attribute) and not name.endswith("copy"):
+        if isinstance(call.func, ast.Attribute) and name not in ("copy", "deepcopy"):
             parts = [call.func.value]
         elif isinstance(call.func, ast.Attribute):
             parts.append(call.func.value)
@@ -228,10 +233,6 @@ def _may_be_session(kind: ast.ClassDef) -> bool:
 def _parameters(function: Definition) -> list[str]:
     names = (one.arg for one in (*function.args.posonlyargs, *function.args.args))
     return [name for name in names if name != "self"]
-
-
-def _text(node: ast.expr | None) -> str:
-    return node.value if isinstance(node, ast.Constant) and isinstance(node.value, str) else ""
 
 
 def _is_name_of(key: ast.expr, value: ast.expr) -> bool:

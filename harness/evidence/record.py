@@ -64,8 +64,7 @@ class Fact(StrEnum):
     ONLY_READ = auto()  # in a step that the spec allows
     ELSEWHERE = auto()  # A step had work done without probes.
     HEARTBEAT = auto()
-    HELPER = auto()  # A function ran that stands beside the session.
-    HELPER_WROTE = auto()  # It may have changed something, so it may be the code.
+    HELPER_WROTE = auto()  # A function beside the session may have changed something, as code does.
     IN_PLACE = auto()  # A crash has marked no node as down, so it includes a restart.
     CHANGED = auto()  # with the variable
     NEW_KEYS = auto()  # of a variable
@@ -78,10 +77,12 @@ class _Step:
     label: Label
     is_alone: bool
     is_watched: bool = True
+    is_credited: bool = True
     is_sample: bool = False
     wants_search: bool = False
     work: Work = Work.NONE
     is_elsewhere: bool = False
+    has_returned: bool = False
     search: CallSearch | None = None
     caught: list[tuple[Handler, bool, tuple[str, ...]]] = field(default_factory=list)
 
@@ -93,6 +94,7 @@ class SessionNotes:
     objects: HostedObjects
     has_crashed: bool = False
     initial: Named = field(default_factory=dict)
+    is_scheduled_case: bool = False
 
     def forked(self) -> SessionNotes:
         """The notes for a copy of the session, which has other objects."""
@@ -203,17 +205,23 @@ class StepRecord(LineRecorder):
     def _begin_unattended(self, label: Label, *, is_overlapping: bool) -> None:
         """Begin a step of a scheduled case, which lasts until the next one begins.
 
-        Lines of other steps may run in it, so it is watched only if its action has no better test.
+        Lines of other steps may run in it, so they count only if its action has no better test.
         """
         self.table.count(Fact.STEPS, label.action)
         self._finish()
-        self.session = None
+        if self.session is None or not self.session.is_scheduled_case:
+            self.session = SessionNotes(HostedObjects(self.table), is_scheduled_case=True)
+        # A call that a crash has struck never ends, so all later ones seem to overlap it.
+        self.session.has_crashed |= is_overlapping and label.kind is Kind.CRASH
+        if is_overlapping and not self.session.has_crashed:
+            return
+        self.session.objects.entered.clear()  # A crash may have left a `with` open.
         has = self.table.has
+        self._step = step = _Step(label, is_alone=False)
         is_known = has(Fact.RAN, label.action) or has(Fact.ALONE, label.action)
-        if not (is_known or is_overlapping):
-            wants_search = not self.table.has(Fact.SEARCHED, label.action)
-            self._step = _Step(label, is_alone=False, wants_search=wants_search)
-            self._arm()
+        step.is_credited = not (is_known or is_overlapping)
+        step.wants_search = step.is_credited and not has(Fact.SEARCHED, label.action)
+        self._arm()
 
     def applying(self, label: Label, *, is_overlapping: bool = False) -> None:
         """Hear that this thread calls `apply`."""
@@ -225,10 +233,17 @@ class StepRecord(LineRecorder):
             self.table.note(Fact.SEARCHED, label.action)
             step.search = CallSearch(self._on_call, self._on_exit)
 
+    def applied(self, label: Label) -> None:
+        """Hear that `apply` has returned on the scheduled loop."""
+        if self._step is not None and self._step.label is label:
+            self._step.has_returned = True
+
     def end_unattended(self) -> None:
         """End the last step, unless its caller will."""
         if self._step is not None and not self._step.is_alone:
             self._finish()
+        if self.session is not None and self.session.is_scheduled_case:
+            self.session = None
 
     def _finish(self) -> None:
         step = self._step
@@ -239,8 +254,19 @@ class StepRecord(LineRecorder):
         self._arm()
         if step.search is not None:
             step.search.is_over = True
-        if (step.is_elsewhere or self._has_unseen_thread) and step.work < Work.WRITER:
+        is_unseen = step.is_elsewhere or self._has_unseen_thread
+        if step.is_credited and is_unseen and step.work < Work.WRITER:
             self.table.note(Fact.ELSEWHERE, step.label.action)
+        if self.session is not None and self._has_skipped_restart(step):
+            self.session.objects.kept()
+
+    def _has_skipped_restart(self, step: _Step) -> bool:
+        """True if a restart has run no code after a fault, although it always does without one."""
+        if step.is_credited or step.work or not step.has_returned or step.label.kind not in REBOOTS:
+            return False
+        action = step.label.action
+        is_usual = self.table.has(Fact.BUILT, action) and not self.table.has(Fact.ALONE, action)
+        return is_usual and self.without_lines(action) is CodeRan.NO
 
     def end(self, *, forbidden: bool, is_refused: bool) -> StepEvidence:
         """End a step that was taken alone."""
@@ -342,14 +368,13 @@ class StepRecord(LineRecorder):
             is_helper = site.is_entry and self.code.is_beside_session(function.code)
             file.usual[number] = False
             file.alert[number] = is_helper
-            if is_helper and step is not None:
+            if is_helper and step is not None and step.is_credited:
                 self._note_helper(step, function)
 
     def _note_helper(self, step: _Step, function: ProbedFunction) -> None:
         """Note a call in the adapter's file, where a class may well be a part of the code."""
         if function.code.co_name not in CONSTRUCTORS or step.label.kind in REBOOTS:
             step.is_elsewhere |= function.is_method
-            self.table.note(Fact.HELPER, step.label.action)
             if function.work is Work.WRITER:
                 self.table.note(Fact.HELPER_WROTE)
 
@@ -377,19 +402,27 @@ class StepRecord(LineRecorder):
             elif name == "project" or (name == "quiet" and site.function.work < Work.WRITER):
                 return
         label = step.label
-        if label.kind not in _BY_TIME and _is_heartbeat(stack):
+        is_building = stack[-1].function.code.co_name in CONSTRUCTORS
+        if len(stack) == 1 and not is_building and label.kind not in REBOOTS:
+            self._note_target(site, frame)
+        if not step.is_credited:
+            step.work = max(step.work, site.function.work)
+            self._arm()
+        elif label.kind not in _BY_TIME and _is_heartbeat(stack):
             self.table.note(Fact.HEARTBEAT, label.action)
-            return
-        if stack[-1].function.code.co_name in CONSTRUCTORS:
+        elif is_building:
             self.table.note(Fact.BUILT, label.action)
             self._credit(step, Work.WRITER if label.kind in REBOOTS else Work.GETTER)
-            return
-        self.table.note(Fact.WORKED, label.action)
-        self._credit(step, site.function.work)
-        is_called = site.is_entry and site.function.is_method and len(stack) == 1
+        else:
+            self.table.note(Fact.WORKED, label.action)
+            self._credit(step, site.function.work)
+
+    def _note_target(self, site: Site, frame: FrameType) -> None:
+        """Note the object whose method the adapter calls in a host."""
+        is_called = site.is_entry and site.function.is_method
         if is_called and self.session and self.session.objects.entered:
             target = frame.f_locals.get("self")
-            if target is not None and label.kind not in REBOOTS:
+            if target is not None:
                 self.session.objects.called(target, has_memory=site.function.has_memory)
 
     def _credit(self, step: _Step, work: Work) -> None:
@@ -437,9 +470,10 @@ class StepRecord(LineRecorder):
         if not raised_by_code(error, self.adapter):
             return
         is_bug = isinstance(error, BUGS)
+        is_in_case = self.session is None or self.session.is_scheduled_case
         if step is not None and step.is_alone:
             step.caught.append((handler, is_bug, _origin(error)))
-        elif self.session is None and (handler.is_empty or (handler.is_broad and is_bug)):
+        elif is_in_case and (handler.is_empty or (handler.is_broad and is_bug)):
             self.table.note(Fact.CAUGHT, *_origin(error)[:2])
 
     def close(self) -> None:

@@ -61,6 +61,12 @@ class HostedObjects:
             if life < self.lives.get(host, 0) and old() is not None and not is_replaced:
                 self.table.note(_OUTLIVED, host, kind.__name__)
 
+    def kept(self) -> None:
+        """Note the old objects that a restart has left in their places."""
+        for (host, kind), (old, life) in self._working.items():
+            if life < self.lives.get(host, 0) and old() is not None:
+                self.table.note(_OUTLIVED, host, kind.__name__)
+
 
 def survivors(table: SharedTable) -> list[str]:
     """The classes whose objects have kept their memory through a crash."""

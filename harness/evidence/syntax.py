@@ -19,7 +19,10 @@ READING = {
     "plain",  # of the harness
 }
 """The functions and methods that are known to change nothing."""
-_CHANGING = {*STORING, "clear", "discard", "pop", "popleft", "remove"}
+PASSING = {*READING, "next", "replace", "Map", "Set", "Seq", "Bag"}
+"""The calls whose result is made of what they are given."""
+CHANGING = {*STORING, "clear", "discard", "pop", "popleft", "remove"}
+"""The methods that change a collection."""
 _LOGGING = {"print", "print_exc", "debug", "info", "warning", "error", "exception"}
 
 
@@ -46,6 +49,23 @@ def called_name(node: ast.AST) -> str:
 def nodes_in(statements: Iterable[ast.AST]) -> Iterator[ast.AST]:
     """All nodes of some statements."""
     return (node for statement in statements for node in ast.walk(statement))
+
+
+def constant_text(node: ast.expr | None) -> str:
+    """The value of a literal string; empty for any other node."""
+    return node.value if isinstance(node, ast.Constant) and isinstance(node.value, str) else ""
+
+
+def named_entries(function: Definition) -> Iterator[tuple[str, ast.expr]]:
+    """Yield the values that a function puts into dicts, each with its key if that is a literal."""
+    for node in ast.walk(function):
+        match node:
+            case ast.Dict(keys, values):
+                yield from zip(map(constant_text, keys), values, strict=True)
+            case ast.keyword(str(name), value):
+                yield name, value
+            case ast.Assign([ast.Subscript(slice=key)], value):
+                yield constant_text(key), value
 
 
 def work_of(function: Definition, methods: set[str]) -> Work:
@@ -87,7 +107,7 @@ def has_memory(kind: ast.ClassDef) -> bool:
                         made |= _attributes(target) or {ast.unparse(target)}
                 case ast.Subscript(ctx=ast.Store() | ast.Del()) if not is_setup:
                     changed |= _attributes(node.value)
-                case ast.Call() if called_name(node) in _CHANGING and not is_setup:
+                case ast.Call() if called_name(node) in CHANGING and not is_setup:
                     changed |= _attributes(node.func)
     return bool(made & changed)
 

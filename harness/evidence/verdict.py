@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
-from pathlib import Path
 
 from quorate.language.base.diagnostics import read_source
 from quorate.language.base.kinds import Kind
@@ -15,12 +14,14 @@ from quorate.support.files import from_here
 from quorate.support.omissions import Omission, OmissionKind, SourceLine
 from quorate.support.suggestions import suggestion
 
+from .copies import CopySearch
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
 from .lines import Gap
 from .record import ADAPTER_LINES, OF_NETWORK, REBOOTS, Fact, StepRecord
 from .summary import ActionEvidence, CodeRan, Evidence
 from .survivors import survivors
+from .syntax import PASSING, Work, called_name, imported_names, nodes_in
 
 _ONLY_PERIODIC = "a loop that sleeps did run, but its lines count for no step"
 NO_CODE = "no step ran any of the code, apart from its constructors: let `apply` call it"
@@ -120,31 +121,33 @@ class RecordReader:
         if any(table.has(Fact.HEARTBEAT, action.action) for action in others):
             return False
         tests_recovery = table.notes(Fact.RAN) and all(action.is_declared for action in others)
-        return self._has_unused_code() and not tests_recovery
+        return not (tests_recovery or self._may_be_the_code())
 
-    def _has_unused_code(self) -> bool:
-        """False if the files may only be helpers of a session that is itself the code."""
-        functions = self._record.functions
-        names = {function.code.co_qualname for function in functions}
-        missed = {place.text for place in self.never_ran()}
-        imported = {name for module in self._record.code.adapter_modules for name in vars(module)}
-        if self._table.notes(Fact.HELPER) or "sqlite3" in self._record.code.imports:
-            # The code may be those functions of the adapter's file, or its SQL.
-            if not self.evidence.lines_ran:
-                return False
-            imported.clear()
-        for function in (one for one in functions if one.code.co_qualname in missed):
-            owner = function.code.co_qualname.partition(".")[0]
-            if function.has_memory or f"{owner}.__init__" in names:
-                return True
-            if not function.is_method and imported & {owner, Path(function.code.co_filename).stem}:
-                return True
-        return False
+    def _may_be_the_code(self) -> bool:
+        """True if the session may itself be the code, and the other files only its helpers.
+
+        An import decides nothing. The session is no code if it echoes the spec, or if it sets up a
+        class or a module and leaves its work undone.
+        """
+        if self._echo_search.echoed(self._variables_of_code()):
+            return False
+        nodes = list(nodes_in(self._trees.values()))
+        assigned = {x.id for x in nodes if isinstance(x, ast.Name) and type(x.ctx) is ast.Store}
+        used = set(map(called_name, nodes_in(self._echo_search.functions))) - assigned
+        idle = set()
+        for function, first in self._record.functions.items():
+            file = function.code.co_filename
+            owner = function.code.co_qualname.partition(".")[0] if function.is_method else file
+            if first.lines[0] in self._ran[file]:
+                used.add(owner)
+            elif function.is_expected and function.work is Work.WRITER:
+                idle.add(owner)
+        return used.isdisjoint(idle)
 
     def omissions(self) -> list[Omission]:
         """The doubts that the record raises, what it leaves open, and idle declarations."""
         doubts = [*self._played(), *self.false_states(), *self._dropped()]
-        return [*doubts, *self._undecided({doubt.subject for doubt in doubts}), *self._misspelt()]
+        return [*doubts, *self.undecided({doubt.subject for doubt in doubts}), *self._misspelt()]
 
     def false_states(self) -> list[Omission]:
         """The doubts that the states which the adapter has shown were those of the real code."""
@@ -178,25 +181,46 @@ class RecordReader:
             for name, _ in self._table.notes(Fact.CHANGED)
             if not self._table.has(Fact.NEW_KEYS, name)
         }
+        return EchoSearch(self._trees, self._ran, fixed_keys, self._record.functions)
+
+    @cached_property
+    def _trees(self) -> dict[str, ast.Module]:
         trees = {}
         for file in filter(self._ran.get, self._table.sets(ADAPTER_LINES)):
             with suppress(OSError, SyntaxError):  # It has been edited since.
                 trees[file] = ast.parse(read_source(file))
-        return EchoSearch(trees, self._ran, fixed_keys, self._record.functions)
+        return trees
+
+    def _copies(self) -> set[str]:
+        """The variables that change in steps of the code, but that the session keeps by itself."""
+        changed = {
+            name
+            for name, action in self._table.notes(Fact.CHANGED)
+            if self._table.has(Fact.WORKED, action) and self._kinds.get(action) not in REBOOTS
+        }
+        imported = {name for tree in self._trees.values() for name in imported_names(tree)}
+        return changed & CopySearch(self._echo_search.functions, imported - PASSING).kept()
 
     def _variables_of_code(self) -> set[str]:
         changes = self._table.notes(Fact.CHANGED)
         return {name for name, action in changes if action not in self._record.declared}
 
-    def _undecided(self, doubted: set[str]) -> Iterator[Omission]:
-        """The habits that can hide a mistake, but that right adapters have too."""
-        if names := ", ".join(
-            sorted(self._echo_search.suspected(self._variables_of_code() - doubted))
-        ):
+    def undecided(self, settled: set[str]) -> Iterator[Omission]:
+        """The habits that can hide a mistake, but that right adapters have too.
+
+        It leaves out the `settled` variables and exceptions.
+        """
+        variables = self._variables_of_code() - settled
+        suspected = self._echo_search.suspected(variables)
+        if names := ", ".join(sorted(self._copies() & (variables - suspected))):
+            text = f"whether the code computes {names}: the adapter keeps its own copy"
+            remedy = "let `project` read the code's state, if the code has such a value"
+            yield replace(OmissionKind.OUT_OF_SCOPE.of(text), own_remedy=remedy)
+        if names := ", ".join(sorted(suspected)):
             text = f"whether the code computes {names}: the adapter uses `before` or `after`"
             yield replace(OmissionKind.OUT_OF_SCOPE.of(text), own_remedy="use only `label`")
         caught = {f"{error} in {function}" for error, function in self._table.notes(Fact.CAUGHT)}
-        if names := ", ".join(sorted(caught - doubted)):
+        if names := ", ".join(sorted(caught - settled)):
             text = (
                 f"exceptions that the adapter has dropped in tests of overlaps or faults: {names}"
             )

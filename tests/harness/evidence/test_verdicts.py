@@ -59,6 +59,10 @@ class Till:
     async def later(self, error):
         self.redeem(error)
 
+    async def slowly(self):
+        await asyncio.sleep(0.1)
+        self.redeem()
+
     async def beat(self):
         while True:
             await asyncio.sleep(0.1)
@@ -199,6 +203,53 @@ def test_a_function_in_the_adapters_file_may_be_the_code_beside_unused_classes(t
         "self.disk.paid = more(self.disk.paid)", top=f"{top}\ndef more(n): return n + 1"
     )
     assert result.agreement is ConformanceVerdict.CONFORMS
+
+
+@pytest.mark.parametrize(
+    ("make", "redeem", "verdict"),
+    [
+        ("", PLAY, "CONFORMS"),
+        ("shop_code.Made(self.disk).is_used()", PLAY, "INCONCLUSIVE"),
+        ("", "self.disk.paid = after['paid']", "INCONCLUSIVE"),
+    ],
+    ids=["imported", "set up", "echo"],
+)
+def test_an_import_does_not_show_that_the_session_is_no_code(
+    tested, monkeypatch, make, redeem, verdict
+):
+    plain = ADAPTER.replace("Disk()", "types.SimpleNamespace(paid=0)").replace("Till(", "(")
+    monkeypatch.setitem(globals(), "ADAPTER", plain)
+    top = "import shop_code\nfrom shop_late import pay"
+    result = tested(redeem, top=top, begin=make, reboot="pass")
+    assert result.agreement.name == verdict
+    assert "redeem" in doubted(result)
+
+
+@pytest.mark.parametrize(
+    ("redeem", "shown", "is_named"),
+    [
+        (f"{CALL}; self.paid += 1", "self.paid", True),
+        (f"{CALL}; self.inbox.append(label.action)", "len(self.inbox)", True),
+        (f"if {CALL}: raise StepRefused()\nself.paid = min(self.paid + 1, 2)", "self.paid", True),
+        (f"{CALL}; now = self.disk.paid; self.paid = now", "self.paid", False),
+        (f"if not {CALL}: self.paid += 1", "self.paid", False),
+        (f"if {CALL}: return\nself.paid += 1", "self.paid", False),
+        (f"{CALL}; self.paid += 1", "min(self.paid, self.disk.paid)", False),
+    ],
+)
+def test_a_copy_that_the_code_cannot_influence_is_named(tested, redeem, shown, is_named):
+    assert ("keeps its own copy" in left_open(tested(redeem, shown=shown))) == is_named
+
+
+@pytest.mark.parametrize(("keeps", "doubts"), [("self.paid", ["the memory of Till"]), ("0", [])])
+def test_an_object_that_is_kept_only_after_an_interrupted_step_is_named(tested, keeps, doubts):
+    result = tested(
+        "self.paid = 1; await self.till.slowly(); self.paid = 0",
+        reboot=f"self.till = self.till if {keeps} else Till(self.disk)",
+        control="SCHEDULED",
+        options={"stages": ["transitions", "crashes"], "schedules": 4},
+    )
+    assert doubted(result) == doubts
 
 
 def test_code_may_have_the_methods_project_and_close(with_module):
