@@ -6,7 +6,8 @@ spec's. The ways a replay can end are kept apart (`Outcome`); each names the ste
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass, field
@@ -44,16 +45,12 @@ from .lockstep.collisions import COLLISION, collides
 from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anything
 from .lockstep.derived import history_shows_claim
 from .lockstep.fair_runs import LassoExitTester
-from .lockstep.session_run import (
-    LONG_WAIT,
-    UNAIMED,
-    ReasonParts,
-    ReplayStopped,
-    SessionRun,
-    is_passive,
-)
+from .lockstep.runner import Runner, RunPhase, RunStop
+from .lockstep.session_run import UNAIMED
 from .lockstep.setup import SessionSetup
-from .lockstep.torn_steps import states_after_crash, steps_from
+from .lockstep.steps import AllowedStep, BreakOff, ForbiddenStep, ProposedStep
+from .lockstep.stops import ReasonParts, ReplayStopped
+from .lockstep.torn_steps import steps_from
 
 SPEC = "spec"
 IMPLEMENTATION = "implementation"
@@ -274,7 +271,7 @@ def replay_on_code(
         strict=strict and not trace.meta.flaws,
     )
     with outside.recording() as record:
-        result = code.replay(chosen, LONG_WAIT)
+        result = code.replay(chosen, waits=True)
     has_failed = result.outcome not in (*_FOLLOWED, Outcome.INCONCLUSIVE)
     if has_failed and result.has_drawn and code.meets_leftover(chosen):
         result = changed(result, outcome=Outcome.INCONCLUSIVE, reason=COLLISION, reason_parts=None)
@@ -313,7 +310,7 @@ def follow(
     chosen = trace.meta.flaws if flaws is None else flaws
     return _CodeReplay(
         trace=trace, ir=ir, adapter=adapter, judge=judge, limit=step_limit, semantics=semantics
-    ).replay(chosen, 0)
+    ).replay(chosen)
 
 
 def follow_in(
@@ -450,8 +447,10 @@ _OF_WHAT_FOLLOWS = ("always_possible", "deadlock")
 """Kinds of property that equal states do not settle between a flawed design and correct code."""
 
 
-@dataclass(frozen=True)
+@dataclass
 class _CodeReplay:
+    """Proposes a trace to the runner, once, and judges its claim."""
+
     trace: Trace
     ir: SpecIR
     adapter: AnyAdapter
@@ -462,87 +461,97 @@ class _CodeReplay:
     instance: Instance | None = None
     strict: bool = False
     seed: int = 0
-    _evidence: dict[int, StepEvidence] = field(default_factory=dict, init=False)
+
+    def __post_init__(self) -> None:
+        self._evidence: dict[int, StepEvidence] = {}
+        self._seen: list[Named] = []
+        self._step = 0  # the number of the one that is under way
 
     def meets_leftover(self, flaws: tuple[str, ...]) -> bool:
         def agrees(seed: int) -> bool:
-            result = changed(self, seed=seed).replay(flaws, 0)
+            result = changed(self, seed=seed).replay(flaws)
             return result.has_drawn and result.outcome in _FOLLOWED
 
         return collides(agrees)
 
-    def replay(self, flaws: tuple[str, ...], wait: float) -> ReplayResult:
-        """Replay, and give the work that is pending after the last step up to `wait` seconds."""
-        setup = SessionSetup.of_trace(self.trace, self.ir, self.semantics, self.adapter, self.limit)
-        seen: list[Named] = []
-        with setup.threaded() as run:
-            run.seed = self.seed
-            try:
-                result = self._finished(run, self._steps(run, flaws, seen), wait)
-                result = changed(result, compared=run.compared, seen=tuple(seen))
-                if result.outcome in _WITH_STATE and run.has_session:
-                    with suppress(ReplayStopped):
-                        result = changed(result, stopped_in=deepcopy(dict(run.project())))
-            finally:
-                problem = run.close()
-        result = changed(result, has_drawn=run.has_drawn, step_evidence=self._evidence)
-        if not problem:
+    def replay(self, flaws: tuple[str, ...], *, waits: bool = False) -> ReplayResult:
+        """Replay. With `waits`, work that is pending after the last step gets real time."""
+        trace = self.trace
+        setup = SessionSetup.of_trace(trace, self.ir, self.semantics, self.adapter, self.limit)
+        with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
+            stops = runner.take(
+                trace.named(0),
+                self._steps(runner, flaws),
+                seed=self.seed,
+                waits=waits,
+                before_close=partial(self._conclude, runner),
+            )
+        result = changed(
+            self._result,
+            compared=runner.compared,
+            seen=tuple(self._seen),
+            has_drawn=runner.session.has_drawn,
+            step_evidence=self._evidence,
+        )
+        if not (problem := runner.close_problem):
             return result
         if result.outcome in _FOLLOWED:
-            outcome = Outcome.RAISED if run.has_raised else Outcome.ADAPTER_ERROR
-            return changed(result, outcome=outcome, reason=problem)
+            return changed(result, outcome=stops[-1].stopped.outcome, reason=problem)
         return changed(result, notes=(*result.notes, problem))
 
-    def _finished(self, run: SessionRun, result: ReplayResult, wait: float) -> ReplayResult:
-        last = len(self.trace.states) - 1
-        try:
-            if result.outcome in _FOLLOWED:
-                run.finish(self.trace.named(last), wait, passive=is_passive(self.ir))
-        except ReplayStopped as stopped:
-            return self._stopped(last, stopped)
-        return result
-
-    def _steps(self, run: SessionRun, flaws: tuple[str, ...], seen: list[Named]) -> ReplayResult:
+    def _steps(self, runner: Runner, flaws: tuple[str, ...]) -> Iterator[ProposedStep]:
+        """Propose the steps, and a lasso's loop twice: equal projections can hide a counter."""
         trace = self.trace
-        shown: Named = {}
-        for index in range(len(trace.states)):
-            try:
-                if index == 0:
-                    shown = run.start(trace.meta.parameters, flaws, trace.named(0))
-                else:
-                    before = trace.named(index - 1)
-                    after = trace.named(index)
-                    shown = run.step(trace.labels[index - 1], before, after)
-                    is_needed = trace.meta.needs_result and index == len(trace.labels)
-                    if is_needed or (self.strict and run.result is not None):
-                        run.require_result()
-                    if index == len(trace.labels) and trace.meta.engine == "conform":
-                        self._tear(run, trace.states[index - 1], trace.labels[index - 1])
-            except ReplayStopped as stopped:
-                return self._stopped(index, stopped)
-            finally:
-                if index:
-                    self._evidence[index] = run.evidence
-            seen.append(deepcopy(dict(shown)))  # it may be the code that goes on changing it
+        last = len(trace.labels)
+        self._note_agreed(runner)
+        for self._step in range(1, last + 1):
+            is_last = self._step == last
+            step = AllowedStep.of(trace, self._step)
+            if is_last and trace.meta.engine == "conform":  # It may have found a crash within it.
+                step = step._replace(torn_from=trace.states[-2])
+            yield step
+            has_result = runner.session.result is not None
+            if (is_last and trace.meta.needs_result) or (self.strict and has_result):
+                runner.session.require_result()
+            self._note_agreed(runner)
+        every = tuple(self._seen)
         if trace.meta.forbidden is not None:
-            return self._forbidden(run, trace.meta.forbidden)
-        every = tuple(seen)
-        return self._again(run, seen) or changed(self._judged(run, every, flaws), shown=every)
+            yield from self._forbidden(runner, trace.meta.forbidden)
+        else:
+            for self._step in filter(trace.repeats, range(last + 1) if trace.is_lasso else ()):
+                yield AllowedStep.of(trace, self._step)
+                self._note_agreed(runner)
+            self._result: ReplayResult = changed(self._judged(runner, every, flaws), shown=every)
+        if self._result.outcome not in _FOLLOWED:
+            yield BreakOff()
 
-    def _again(self, run: SessionRun, seen: list[Named]) -> ReplayResult | None:
-        """Repeat the loop of a lasso, since equal projections can hide a counter. None: agreed."""
-        trace = self.trace
-        for index in filter(trace.repeats, range(len(trace)) if trace.is_lasso else ()):
-            before = trace.named(index - 1)
-            after = trace.named(index)
-            try:
-                shown = run.step(trace.labels[index - 1], before, after)
-            except ReplayStopped as stopped:
-                return self._stopped(index, stopped, "the second time around the loop: ")
-            seen.append(deepcopy(dict(shown)))
-        return None
+    def _note_agreed(self, runner: Runner) -> None:
+        self._seen.append(deepcopy(dict(runner.shown)))  # The code may go on changing it.
+        self._note_evidence(runner)
 
-    def _for_ever(self, run: SessionRun, shown: Named, last: int) -> ReplayResult:
+    def _note_evidence(self, runner: Runner) -> None:
+        if self._step:
+            self._evidence.setdefault(self._step, runner.session.evidence)
+
+    def _conclude(self, runner: Runner, stop: RunStop | None) -> None:
+        if stop is not None:
+            self._result = self._failed(runner, stop)
+        if self._result.outcome in _WITH_STATE and runner.session.has_session:
+            with suppress(ReplayStopped):
+                self._result = changed(self._result, stopped_in=runner.look())
+
+    def _failed(self, runner: Runner, stop: RunStop) -> ReplayResult:
+        last = len(self.trace.labels)
+        if stop.phase is RunPhase.PENDING:
+            return self._stopped(last, stop.stopped)
+        if self._step > last:
+            ended = self._stopped(last, stop.stopped)
+            return changed(ended, label=self.trace.meta.forbidden, step=last + 1, steps=last)
+        self._note_evidence(runner)
+        when = "the second time around the loop: " if len(self._seen) > last else ""
+        return self._stopped(self._step, stop.stopped, when)
+
+    def _for_ever(self, runner: Runner, shown: Named, last: int) -> ReplayResult:
         """Decide if the code, which has followed a lasso, can stay in its loop in a fair run."""
         trace = self.trace
         adapter = self.adapter
@@ -561,7 +570,7 @@ class _CodeReplay:
         loop = LassoCycle(trace, evaluator, self.ir)
         tester = LassoExitTester(
             loop=loop,
-            run=run,
+            runner=runner,
             evaluator=evaluator,
             assumptions=Assumptions.of(adapter),
             is_assumed=is_assumed,
@@ -571,7 +580,7 @@ class _CodeReplay:
             tester.require_fair()
         except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
-        result = self._equal(run, shown, last)
+        result = self._equal(runner, shown, last)
         if result.outcome is not Outcome.REPRODUCED:
             return result
         reason = f"{agree}, and the implementation has no further step that fairness demands"
@@ -579,38 +588,29 @@ class _CodeReplay:
         doubts = [OmissionKind.HIDDEN_PROGRESS.of(name) for name in unseen]
         return omitting(changed(result, reason=reason), doubts)
 
-    def _tear(self, run: SessionRun, before: State, struck: Label) -> None:
-        """Try crashes within the last step again: conformance may have found one of them."""
-        if (semantics := self.semantics) is not None:
-            labels = [label for label, _ in steps_from(before, semantics)]
-            crashed = partial(states_after_crash, before, semantics, struck)
-            run.tear(labels, lambda: map(self._named, crashed()))
-
-    def _named(self, state: State) -> Named:
-        return dict(zip(self.trace.variables, state, strict=True))
-
-    def _forbidden(self, run: SessionRun, label: Label) -> ReplayResult:
+    def _forbidden(self, runner: Runner, label: Label) -> Iterator[ProposedStep]:
         """Check if the code still takes the forbidden step after the last state."""
         last = len(self.trace.states) - 1
         state = self.trace.states[last]
-        here = self.trace.named(last)
         semantics = self.semantics
         steps = steps_from(state, semantics) if semantics and label.kind in UNAIMED else ()
-        targets = [self._named(target) for other, target in steps if other.kind is label.kind]
-        try:
-            run.attempt(label, here, lambda s: any(not state_differences(t, s) for t in targets))
-        except ReplayStopped as stopped:
-            ended = self._stopped(last, stopped)
-            return changed(ended, label=label, step=last + 1, steps=last)
-        self._evidence[last + 1] = run.evidence
-        if run.compared.halfway:
+        targets = [runner.named(target) for other, target in steps if other.kind is label.kind]
+
+        def is_allowed(shown: Named) -> bool:
+            return any(not state_differences(target, shown) for target in targets)
+
+        self._step = last + 1
+        yield ForbiddenStep(label, self.trace.named(last), is_allowed, Counter())
+        self._note_evidence(runner)
+        if runner.compared.halfway:
             reason = f"all steps agree; {step_text(label)} is refused after a part of it was taken"
-            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
-        reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
-        return self._agreed(Outcome.REPRODUCED, last, reason)
+            self._result = self._agreed(Outcome.INCONCLUSIVE, last, reason)
+        else:
+            reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
+            self._result = self._agreed(Outcome.REPRODUCED, last, reason)
 
     def _judged(
-        self, run: SessionRun, seen: Sequence[Named], flaws: tuple[str, ...]
+        self, runner: Runner, seen: Sequence[Named], flaws: tuple[str, ...]
     ) -> ReplayResult:
         """Check the trace's claim on the implementation, after all steps agreed."""
         last = len(self.trace.states) - 1
@@ -625,11 +625,11 @@ class _CodeReplay:
         if not about.property:
             return self._agreed(Outcome.REPRODUCED, last, ALL_AGREE)
         if about.property_kind == TEMPORAL and self.trace.loop is None:
-            return self._equal(run, shown, last)
+            return self._equal(runner, shown, last)
         if about.property_kind in OF_RUNS:
-            return self._for_ever(run, shown, last)
+            return self._for_ever(runner, shown, last)
         try:
-            told = run.violates(about.property)
+            told = runner.session.violates(about.property)
         except ReplayStopped as stopped:
             return self._agreed(stopped.outcome, last, stopped.reason)
         if told is None and self.judge is not None:
@@ -642,7 +642,7 @@ class _CodeReplay:
                 "those are others with other flaws"
             )
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
-        result = self._equal(run, shown, last)
+        result = self._equal(runner, shown, last)
         is_doubtful = result.outcome is Outcome.INCONCLUSIVE or result.omissions
         # Rules may derive less than happened, so a history without the violation clears nothing.
         if is_doubtful and self.instance and history_shows_claim(self.instance, self.trace, seen):
@@ -658,7 +658,7 @@ class _CodeReplay:
         reason = f"all steps agree, but the implementation does not show {claim}"
         return self._agreed(Outcome.NOT_REPRODUCED, last, reason)
 
-    def _equal(self, run: SessionRun, shown: Named, last: int) -> ReplayResult:
+    def _equal(self, runner: Runner, shown: Named, last: int) -> ReplayResult:
         """Decide the claim from equal states, if the property's variables are visible."""
         name = self.trace.meta.property
         read = variables_read(name, self.ir) or frozenset(self.trace.variables)
@@ -669,7 +669,7 @@ class _CodeReplay:
             return self._agreed(Outcome.INCONCLUSIVE, last, reason)
         reason = f"all steps agree with the trace, and {name} is judged in its last state"
         result = self._agreed(Outcome.REPRODUCED, last, reason)
-        parts = (part for name in read for part in run.compared.hidden.get(name, ()))
+        parts = (part for name in read for part in runner.compared.hidden.get(name, ()))
         if hidden := ", ".join([*unseen, *sorted(parts)]):
             return omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
         return result

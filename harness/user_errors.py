@@ -16,8 +16,9 @@ from typing import Any
 from quorate.language import Spec
 from quorate.language.base.sources import is_generated
 from quorate.support.passwords import error_without_passwords
+from quorate.traces.trace import Outcome
 
-from .adapter import AnyAdapter, Control
+from .adapter import AnyAdapter, Control, NondeterministicStep, StepRefused, is_threaded
 
 BUGS = (AssertionError, ArithmeticError, AttributeError, LookupError, NameError, TypeError)
 """The exceptions that no caller is expected to handle."""
@@ -60,6 +61,27 @@ def error_line(error: BaseException) -> str:
         last = frames[-1]
         text += f" ({place(last.filename, last.lineno)}, in {last.name})"
     return text
+
+
+def outcome_of(error: BaseException, adapter: AnyAdapter) -> Outcome:
+    """The meaning of an exception out of a session, which is the same in every kind of run."""
+    match error:
+        case StepRefused():
+            return Outcome.STEP_REFUSED
+        case UnhandledTaskError():
+            return Outcome.RAISED
+        case NondeterministicStep():
+            return Outcome.INCONCLUSIVE
+    is_on_loop = adapter.control is Control.SCHEDULED and not is_threaded(adapter)
+    if lacks_loop(error) and not is_on_loop:  # The adapter has called the code without one.
+        return Outcome.ADAPTER_ERROR
+    return Outcome.RAISED if raised_by_code(error, adapter) else Outcome.ADAPTER_ERROR
+
+
+def lacks_loop(error: BaseException) -> bool:
+    """Return True if a plain function has failed because it needs an event loop."""
+    words = "no running event loop", "no current event loop"
+    return isinstance(error, RuntimeError) and any(phrase in str(error) for phrase in words)
 
 
 def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:

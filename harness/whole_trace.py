@@ -8,7 +8,6 @@ this run goes on after a difference, so that an unrelated one hides nothing.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Any
@@ -35,8 +34,11 @@ from .lockstep.derived import ShownStep
 from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.result_record import wrong_result_doubt
 from .lockstep.results import SpecResults, result_differences
-from .lockstep.session_run import UNAIMED, ReplayStopped, SessionRun
+from .lockstep.runner import Runner, RunStop
+from .lockstep.session_run import UNAIMED
 from .lockstep.setup import SessionSetup
+from .lockstep.steps import AllowedStep, BreakOff, ProposedStep, TriedStep, UncomparedStep
+from .lockstep.stops import ReplayStopped
 from .lockstep.torn_steps import only_discards
 
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
@@ -89,11 +91,9 @@ class WholeTraceTest:
             self.trace, correct.ir, correct.reference(), self.adapter, _STEP_LIMIT
         )
         # The walk judges the results itself, since it goes on after a wrong one.
-        with replace(setup, results=None).threaded() as session:
-            try:
-                return _Walk(self, session, setup.results).walked()
-            finally:
-                session.close()
+        plain = replace(setup, results=None)
+        with Runner.threaded(plain, self.trace.meta.parameters, self.switches) as runner:
+            return _Walk(self, runner, setup.results).walked()
 
 
 class _End(Exception):
@@ -106,12 +106,10 @@ class _End(Exception):
 class _Walk:
     """One session on its way. `_state` is the correct design's, and `_wrong` the code's errors."""
 
-    def __init__(
-        self, test: WholeTraceTest, session: SessionRun, results: SpecResults | None
-    ) -> None:
+    def __init__(self, test: WholeTraceTest, runner: Runner, results: SpecResults | None) -> None:
         self._test = test
         self._trace = test.trace
-        self._session = session
+        self._runner = runner
         self._semantics = test.correct.evaluator()
         self._results = results
         self._claimed = variables_read(test.trace.meta.property, test.correct.ir)
@@ -124,19 +122,28 @@ class _Walk:
         self._answered: set[str] = set()
 
     def walked(self) -> WholeTraceResult:
+        starts = [x for x in self._semantics.initial_states() if not isinstance(x, Trap)]
+        starts.sort(key=lambda state: self._distance(state, self._trace.named(0)))
+        initial = self._named(starts[0])
+        self._runner.take(initial, self._steps(starts), may_differ=True, before_close=self._note)
+        return self._found
+
+    def _note(self, stop: RunStop | None) -> None:
+        if stop is not None:
+            self._found.finding = self._broken_off(stop.stopped)
+
+    def _steps(self, starts: Sequence[State]) -> Iterator[ProposedStep]:
         try:
-            self._start()
+            self._start(starts)
             for step, label in enumerate(self._trace.labels, start=1):
                 self._step = step
                 if options := self._options(label):
-                    self._take(options)
+                    yield from self._take(options)
                 else:
-                    self._offer(label)
+                    yield from self._offer(label)
         except _End as end:
             self._found.finding = end.finding
-        except ReplayStopped as stopped:
-            self._found.finding = self._broken_off(stopped)
-        return self._found
+        yield BreakOff()
 
     def _named(self, state: State) -> Named:
         return dict(zip(self._trace.variables, state, strict=True))
@@ -144,21 +151,10 @@ class _Walk:
     def _distance(self, state: State, other: Named) -> int:
         return len(state_differences(self._named(state), other))
 
-    def _shown(self) -> Named:
-        return deepcopy(dict(self._session.project()))
-
     # -- steps -------------------------------------------------------------------------------------
 
-    def _start(self) -> None:
-        starts = [x for x in self._semantics.initial_states() if not isinstance(x, Trap)]
-        starts.sort(key=lambda state: self._distance(state, self._trace.named(0)))
-        try:
-            parameters = self._trace.meta.parameters
-            self._session.start(parameters, self._test.switches, self._named(starts[0]))
-        except ReplayStopped as stopped:
-            if stopped.outcome is not Outcome.STATE_MISMATCH:
-                raise
-        shown = self._shown()
+    def _start(self, starts: Sequence[State]) -> None:
+        shown = self._runner.look()
         self._state = min(starts, key=lambda state: self._distance(state, shown))
         self._wrong = mismatches(self._named(self._state), shown)
         self._history.append(ShownStep(None, shown))
@@ -177,23 +173,23 @@ class _Walk:
 
         return sorted(options, key=rank)
 
-    def _take(self, options: Sequence[_Option]) -> None:
+    def _take(self, options: Sequence[_Option]) -> Iterator[ProposedStep]:
         """Take a step that the correct design has. The code may make any of its choices."""
         offered = options[:_MOST_OPTIONS]
         effects = ""
         for option in offered:
-            try:
-                self._session.step(option[0], self._named(self._state), self._named(option[1]))
-            except ReplayStopped as stopped:
+            step = AllowedStep(option[0], self._named(self._state), self._named(option[1]))
+            yield (tried := TriedStep(step))
+            if stopped := tried.failure:
                 if stopped.outcome is Outcome.STEP_REFUSED and option is not offered[-1]:
                     continue
                 if stopped.outcome is Outcome.UNEXPECTED_EFFECT:
                     effects = stopped.reason
                 elif stopped.outcome is not Outcome.STATE_MISMATCH:
-                    raise
+                    raise stopped
             break
-        self._found.step_evidence[self._step] = self._session.evidence
-        shown = self._shown()
+        self._found.step_evidence[self._step] = self._runner.session.evidence
+        shown = self._runner.look()
         label, target = min([option, *options], key=lambda other: self._distance(other[1], shown))
         self._judge_state(target, shown)
         if effects:  # Nothing says which design they belong to.
@@ -202,7 +198,7 @@ class _Walk:
         self._state = target
         self._history.append(ShownStep(label, shown))
 
-    def _offer(self, label: Label) -> None:
+    def _offer(self, label: Label) -> Iterator[ProposedStep]:
         """Pass a step that the correct design refuses. If the flaw allows it, the code gets it."""
         if self._trace.move(self._step) is not None:  # Its process cannot go on without it.
             raise _End
@@ -211,13 +207,12 @@ class _Walk:
         if not self._test.must_refuse(self._step, self._state):
             return
         here = self._named(self._state)
-        try:
-            self._session.take(label, here, here, forbidden=True)
-        except ReplayStopped as stopped:
-            if stopped.partly or stopped.outcome is not Outcome.STEP_REFUSED:
-                raise _End from None  # The spec has no state for the code to be in.
-        self._found.step_evidence[self._step] = self._session.evidence
-        shown = self._shown()
+        yield (tried := TriedStep(UncomparedStep(label, here, here, is_forbidden=True)))
+        stopped = tried.failure
+        if stopped and (stopped.partly or stopped.outcome is not Outcome.STEP_REFUSED):
+            raise _End  # The spec has no state for the code to be in.
+        self._found.step_evidence[self._step] = self._runner.session.evidence
+        shown = self._runner.look()
         if only_discards(label, here, shown, self._claimed, Assumptions.of(self._test.adapter)):
             raise _End  # The spec has no state without that message.
         others = self._semantics.successors(self._state) if label.kind in UNAIMED else ()
@@ -227,7 +222,7 @@ class _Walk:
         self._judge_state(target, shown)
         if target != self._state:  # Another action has taken that timer or message.
             raise _End
-        if effects := self._session.effects():
+        if effects := self._runner.session.effects():
             told = f"the spec does not allow that step; it did: {', '.join(effects)}"
             raise self._not_cleared(told, shown)
         self._history.append(ShownStep(None, shown))
@@ -281,7 +276,7 @@ class _Walk:
         results = self._results
         if results is None:
             return
-        result = self._session.result
+        result = self._runner.session.result
         answer = partial(results.step, self._snapshots, label, self._named(target))
         self._snapshots, differences = answer(result)
         if label.action not in results.returning:

@@ -17,6 +17,7 @@ from contextlib import AbstractContextManager, contextmanager
 from typing import Any, Self, cast
 
 from ..adapter import Control
+from ..user_errors import lacks_loop
 from .background import adopt, watching
 
 __all__ = ["AsyncCaller", "lacks_loop", "never_ran", "strict_awaiting", "with_loop"]
@@ -130,12 +131,6 @@ class AsyncCaller:
         else:
             if not future.cancelled():
                 future.set_result(result)
-
-
-def lacks_loop(error: BaseException) -> bool:
-    """Return True if a plain function has failed because it needs an event loop."""
-    words = "no running event loop", "no current event loop"
-    return isinstance(error, RuntimeError) and any(phrase in str(error) for phrase in words)
 
 
 def with_loop(function: Callable[[], Any]) -> Any:

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import sys
 from collections.abc import Callable, Collection, Coroutine, Iterator, Mapping
 from contextlib import contextmanager, nullcontext, suppress
 from contextvars import copy_context
 from copy import deepcopy
 from enum import Enum
 from functools import partial
+from traceback import walk_tb
 from typing import Any, cast
 
 from quorate.language.cpython.library import is_frozen
@@ -19,18 +21,22 @@ from quorate.language.values.labels import Label
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show
 from quorate.traces.partial_states import Named
-from quorate.traces.trace import Setting
+from quorate.traces.trace import Outcome, Setting
 
 from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
 from ..evidence.record import current_record
+from ..servers.protocols import DATABASE_LIBRARIES
+from ..user_errors import is_foreign, outcome_of
 from .frames import await_stack, innermost_line
 from .loop import SimulatedLoop
 from .patience import PATIENCE, Patience
-from .scheduler import TASK_GROUP, TaskGroup
+from .scheduler import TASK_GROUP, AbortKind, AbortReason, TaskGroup
 from .threaded.threads import ThreadedService, in_thread
 
 LATE = 2.0
 """Virtual seconds for which work is watched that goes on after a step has answered."""
+ADAPTER = "the adapter"
+"""The name under which an exception ends a run, if it is not the code's."""
 _ATOMS = {int, bool, str, float, bytes, type(None), Node}
 
 
@@ -131,6 +137,14 @@ class SessionDriver:
         if self.has("begin"):
             await self.call("begin", dict(initial))
         await self.settle()
+
+    async def connect(self) -> None:
+        """Let the drivers of databases connect, and see if `project` waits for them."""
+        if self.loop.servers.is_used or not sys.modules.keys().isdisjoint(DATABASE_LIBRARIES):
+            await self.shown()
+
+    async def follow(self, step: Any) -> None:
+        """Is called after each step of the way to a case. A subclass may look at the state."""
 
     async def close(self) -> None:
         """Close the session. One for processes need not have the method."""
@@ -247,12 +261,34 @@ class SessionDriver:
             await self.loop.idle()
             raise StepBlocked(f"it waits for ever ({line})")
         result = task.result()
+        if await self.complete(before, expected):
+            self.early.add(label.action)
+        return result
+
+    async def complete(self, before: Named, expected: Named) -> bool:
+        """End a step once `apply` has returned and the loop is idle. True if that took time."""
         waited = await self._until_quiet()
         # A step that must change nothing has no work to finish: time would only undo a mistake.
         may_lag = self.loop.deadlines() and before != expected
-        if (may_lag and await self.catch_up(expected)) or waited:
-            self.early.add(label.action)
-        return result
+        return bool(may_lag and await self.catch_up(expected)) or waited
+
+    def end_unless_codes(self, error: Exception) -> bool:
+        """End the run for an exception that says nothing about the code. False for any other."""
+        outcome = outcome_of(error, self.adapter)
+        if outcome is Outcome.INCONCLUSIVE:
+            not_controlled(self.loop, error)
+            return True
+        files = (frame.f_code.co_filename for frame, _ in walk_tb(error.__traceback__))
+        if outcome is not Outcome.ADAPTER_ERROR or not any(map(is_foreign, files)):
+            return False  # Without a frame of the user's, it is our own.
+        self.loop.find_unretrieved()  # A task that has raised is the likelier cause.
+        self.loop.raised(ADAPTER, error, handled=True)
+        return True
+
+
+def not_controlled(loop: SimulatedLoop, error: object) -> None:
+    """End a run that says nothing about the code."""
+    loop.scheduler.end(AbortReason(AbortKind.ESCAPED, f"not under the adapter's control: {error}"))
 
 
 def differs(expected: Named, shown: Named) -> bool:

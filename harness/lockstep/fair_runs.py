@@ -6,9 +6,10 @@ the spec lacks, does not stay in the loop, although every state so far has agree
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Fairness, Kind
@@ -25,7 +26,10 @@ from quorate.traces.trace import Outcome
 
 from ..adapter import RunningTimer
 from ..assumptions import Assumptions
-from .session_run import BY_ENVIRONMENT, UNAIMED, ReplayStopped, SessionRun
+from .runner import Runner
+from .session_run import BY_ENVIRONMENT, UNAIMED
+from .steps import AllowedStep, ForbiddenStep
+from .stops import ReplayStopped
 from .torn_steps import steps_from
 
 
@@ -34,7 +38,7 @@ class LassoExitTester:
     """One more time around a loop, trying the ways out that break no assumption."""
 
     loop: LassoCycle
-    run: SessionRun
+    runner: Runner
     evaluator: IREvaluator | OutlineSemantics
     assumptions: Assumptions
     is_assumed: Callable[[Assumptions, State, Label], bool] | None = None
@@ -64,9 +68,8 @@ class LassoExitTester:
             raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
 
     def _step(self, at: int) -> None:
-        trace = self.loop.trace
         try:
-            self.run.step(trace.labels[at], trace.named(at), trace.named(at + 1))
+            self.runner.step(AllowedStep.of(self.loop.trace, at + 1))
         except ReplayStopped as stopped:  # without `fork`, the attempts may be the cause
             if stopped.outcome is Outcome.RAISED:
                 raise
@@ -116,12 +119,15 @@ class LassoExitTester:
 
     def _moves(self, label: Label, at: int) -> bool:
         """True if the code acts on a step that changes nothing in the spec."""
-        run = self.run.fork() if self.run.forks else self.run
+        runner = self.runner
+        own = runner.session
+        runner.session = own.fork() if own.forks else own
         text = step_text(label)
         moves = False
         try:
             here = self.loop.trace.named(at)
-            same = run.attempt(label, here, lambda shown: self._is_other(label.kind, at, shown))
+            is_other = partial(self._is_other, label.kind, at)
+            same = runner.step(ForbiddenStep(label, here, is_other, Counter())) is not None
         except ReplayStopped as stopped:
             if stopped.outcome is Outcome.RAISED:
                 raise
@@ -131,12 +137,13 @@ class LassoExitTester:
             same = False
             moves = True
         finally:
-            if run is not self.run:
-                run.close()
+            if own.forks:
+                runner.end()
+                runner.session = own
         if not moves and label.action in self._invisible:
             reason = f"the adapter does not show what {text} would change"
             raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
-        if same or run is not self.run:
+        if same or own.forks:
             return moves
         if moves and self.loop.trace.stops:
             raise _goes_on(f"{text} in state {at}")
@@ -150,7 +157,7 @@ class LassoExitTester:
     @cached_property
     def _invisible(self) -> set[str]:
         """The actions that write only variables which the adapter has never shown."""
-        unshown = set(self.run.compared.never_shown(self.loop.trace.variables))
+        unshown = set(self.runner.compared.never_shown(self.loop.trace.variables))
         written = {action.name: state_written(action.body) for action in self.loop.ir.actions}
         return {name for name, variables in written.items() if variables and variables <= unshown}
 
@@ -171,7 +178,7 @@ class LassoExitTester:
         cut = [
             label for label in self.evaluator.cut(trace.states[at]) if label.kind is Kind.TIMEOUT
         ]
-        for timer in self.run.running():
+        for timer in self.runner.session.running():
             idle = not state_differences(trace.named(at), timer.shown)
             known = idle or self._is_other(Kind.TIMEOUT, at, timer.shown)
             if not (

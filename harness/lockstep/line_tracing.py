@@ -11,9 +11,9 @@ import inspect
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
-from copy import deepcopy
 from dataclasses import dataclass, field
 from enum import Enum, auto
+from functools import partial
 from types import CodeType, FrameType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
@@ -30,8 +30,10 @@ from ..event_loop.scheduler import here
 from ..event_loop.servers.connections import ServerConnections
 from ..event_loop.servers.recording import StatementRecorder
 from .external import ExternalAdapter
-from .session_run import LONG_WAIT, ReplayStopped, SessionRun, is_passive
+from .runner import Runner, RunPhase, RunStop
 from .setup import SessionSetup
+from .steps import BreakOff, ProposedStep, UncomparedStep
+from .stops import ReplayStopped
 
 _STEP_LIMIT = 10.0
 _MOST = 100_000  # lines recorded for one step: the code may poll
@@ -136,70 +138,73 @@ def trace_code_lines(
     In the steps that are watched, the lines come with their changes.
     """
     tracer = LineTracer(adapter, is_wanted)
-    found = LineTrace()
-    outer = threading.gettrace()
-    threading.settrace(tracer.entered)  # the session runs in a thread that starts below
+    found = LineTrace(before=trace.named(0), expected=trace.named(0))
     traced = adapter if isinstance(adapter, ExternalAdapter) else tracer  # It has no lines here.
     setup = SessionSetup.of_trace(trace, instance.ir, instance.reference(), traced, _STEP_LIMIT)
-    with setup.threaded() as run:
-        try:
-            found.before = found.expected = trace.named(0)
+    outer = threading.gettrace()
+    threading.settrace(tracer.entered)  # the session runs in a thread that starts below
+    try:
+        with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
             tracer.record(found.start)
-            with suppress(ReplayStopped):
-                run.start(trace.meta.parameters, flaws, found.expected)
-            _follow(trace, run, tracer, found, is_watched, passive=is_passive(instance.ir))
-        except ReplayStopped as stopped:
-            found.has_failed = stopped.outcome is not Outcome.UNEXPECTED_EFFECT
-        finally:
-            tracer.record(None)
-            threading.settrace(outer)
-            found.is_blocked = run.calls.stuck and tracer.is_reading
-            found.statements = tracer.statements.rows() if tracer.statements else ()
-            run.close()
+            steps = _traced_steps(trace, runner, tracer, found, is_watched)
+            conclude = partial(_conclude, runner, tracer, found)
+            runner.take(found.before, steps, waits=True, before_close=conclude)
+    finally:
+        threading.settrace(outer)
     return found
 
 
-def _follow(
+def _traced_steps(
     trace: Trace,
-    run: SessionRun,
+    runner: Runner,
     tracer: LineTracer,
     found: LineTrace,
     is_watched: Callable[[Label], bool],
-    *,
-    passive: bool,
-) -> None:
-    if not run.has_session:
-        return
+) -> Iterator[ProposedStep]:
+    """Propose the steps up to the first that disagrees. Pending work counts for the last."""
     tracer.record(None)
-    found.shown = deepcopy(dict(run.project()))
-    for label, before, after in _steps(trace):
+    found.shown = runner.look()
+    for step in _steps(trace):
         if not found.agrees:
-            return
-        found.label = label
-        found.before = before
-        found.expected = after
+            break
+        found.label = step.label
+        found.before = step.before
+        found.expected = step.after
         found.shown = {}
         found.visits.append([])
         if tracer.statements is not None:
             tracer.statements.clear()
-        tracer.record(found.visits[-1], after if is_watched(label) else None)
-        run.take(label, before, after)
+        tracer.record(found.visits[-1], step.after if is_watched(step.label) else None)
+        yield step
         tracer.record(None)
-        found.shown = deepcopy(dict(run.project()))
+        found.shown = runner.look()
     if found.label and not trace.meta.property and found.agrees:
+        found.shown = {}
         tracer.record(found.visits[-1], found.expected if is_watched(found.label) else None)
+    else:
+        yield BreakOff()
+
+
+def _conclude(runner: Runner, tracer: LineTracer, found: LineTrace, stop: RunStop | None) -> None:
+    tracer.record(None)
+    if stop and stop.phase is not RunPhase.START:
+        found.has_failed = stop.stopped.outcome is not Outcome.UNEXPECTED_EFFECT
+    is_within_step = stop and stop.phase is RunPhase.STEP
+    if runner.session.has_session and not (found.shown or is_within_step):
         try:
-            run.finish(found.expected, LONG_WAIT, passive=passive)
-        finally:
-            tracer.record(None)
-            found.shown = deepcopy(dict(run.project()))
+            found.shown = runner.look()
+        except ReplayStopped:
+            found.has_failed = True
+    found.is_blocked = runner.session.calls.stuck and tracer.is_reading
+    found.statements = tracer.statements.rows() if tracer.statements else ()
 
 
-def _steps(trace: Trace) -> Iterator[tuple[Label, Named, Named]]:
+def _steps(trace: Trace) -> Iterator[UncomparedStep]:
     for at, label in enumerate(trace.labels):
-        yield label, trace.named(at), trace.named(at + 1)
+        yield UncomparedStep(label, trace.named(at), trace.named(at + 1))
     if trace.meta.forbidden is not None:
-        yield trace.meta.forbidden, trace.named(-1), trace.named(-1)
+        last = trace.named(-1)
+        yield UncomparedStep(trace.meta.forbidden, last, last, is_forbidden=True)
 
 
 class LineTracer:

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 import itertools
-import queue
-import threading
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from concurrent.futures import Future, wait
 from contextlib import ExitStack, suppress
 from copy import deepcopy
 from functools import wraps
-from typing import TYPE_CHECKING, Any, Concatenate, NamedTuple, ParamSpec, Protocol, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 from quorate.language.declare.processes import ALL_ENDED, ProcessTable
 from quorate.language.ir.nodes import Kind, SpecIR
@@ -20,13 +17,11 @@ from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.plurals import counted
-from quorate.support.stalls import OVERTIME, abandon_thread, charged_time, ending_within
-from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Setting
 
-from .. import outside
 from ..adapter import (
     Adapter,
     AnyAdapter,
@@ -35,28 +30,27 @@ from ..adapter import (
     HasTimers,
     JudgesProperty,
     ListsEffects,
-    NondeterministicStep,
     ReportsEffects,
     ReportsQuiescence,
     ReportsTornSteps,
     RunningTimer,
     SelectsKey,
     Session,
-    StepRefused,
     TakesInitialState,
     model_mismatch,
 )
-from ..coroutines import AsyncCaller, lacks_loop, never_ran, with_loop
+from ..coroutines import never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
 from ..evidence.record import SessionNotes, StepRecord, current_record
 from ..evidence.summary import StepEvidence
 from ..servers import leases
 from ..servers.contract import Unschedulable
-from ..user_errors import UnhandledTaskError, error_line, raised_by_code
+from .calls import Call, CallExecutor, call_text
 from .coverage import ComparedVariableCounts, misplaced_text
 from .external import ExternalAdapter
 from .result_record import wrong_result_reason
 from .results import ResultTrail, SpecResults
+from .stops import ReasonParts, ReplayStopped, stop_for
 from .torn_steps import described, is_covered
 
 if TYPE_CHECKING:
@@ -64,10 +58,7 @@ if TYPE_CHECKING:
 
 P = ParamSpec("P")
 T = TypeVar("T")
-_Calls = queue.SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None]
 
-Call = str | Label
-"""A call of a session, for messages: a name, or the step that is applied."""
 UNAIMED = Kind.DELIVER, Kind.TIMEOUT
 """Kinds of step that may trigger another step of the same kind, because several actions share one
 timer or message. All other steps must happen exactly as labelled.
@@ -80,156 +71,9 @@ SHORT_WAIT = 0.1
 LONG_WAIT = 2.0
 """Seconds to wait for pending work; the longer time is for timers, after the last step."""
 
-_GRACE = 0.5
-"""Seconds that a coroutine has to end once it is cancelled."""
 _METHODS = "apply", "project", "close"  # what every session has
 _PAUSES = 0.0002, 0.05  # first and longest interval for polling `quiet`, in seconds
 _TURNS = 20  # iterations of the event loop that ready tasks get, however short the wait
-
-
-class ReasonParts(NamedTuple):
-    """The reason why a run ended: what happened, the work that was still `running`, and advice.
-
-    With `only_states`, the first part says no more than the differences do.
-    """
-
-    happened: str = ""
-    running: str = ""
-    advice: str = ""
-    only_states: bool = False
-
-    def __str__(self) -> str:
-        return "; ".join(filter(None, (self.happened, self.running, self.advice)))
-
-
-class ReplayStopped(Exception):
-    """The run ends here, with this outcome. `error` is the exception of a call, if one raised."""
-
-    error: BaseException | None = None
-
-    def __init__(
-        self,
-        outcome: Outcome,
-        reason: str | ReasonParts,
-        differences: tuple[FieldDiff, ...] = (),
-        *,
-        partly: bool = False,
-    ) -> None:
-        super().__init__(str(reason))
-        self.outcome = outcome
-        self.reason_parts = ReasonParts(reason) if isinstance(reason, str) else reason
-        self.reason = str(reason)
-        self.differences = differences
-        self.partly = partly
-
-    def __reduce__(self) -> tuple[Any, ...]:
-        """A copy has no `error`, which keeps the session alive and may not leave its process."""
-        return ReplayStopped, (self.outcome, self.reason_parts), {**vars(self), "error": None}
-
-
-class CallExecutor(Protocol):
-    """An executor for the methods of a session."""
-
-    def __call__(self, what: Call, function: Callable[[], T]) -> T:
-        """Return the function's result. Raises ReplayStopped if it fails or hangs."""
-
-    def pause(self, seconds: float) -> None:
-        """Let the session's tasks run for a time. Raises ReplayStopped if one of them hangs."""
-
-    def close(self) -> None:
-        """No more calls come."""
-
-    @property
-    def stuck(self) -> bool:
-        """True if the last call has not returned, which blocks further calls."""
-
-
-class InlineExecutor:
-    """Makes calls in the current thread. This is fast, but the caller must enforce time limits.
-
-    `number` counts the calls.
-    """
-
-    stuck = False
-
-    def __init__(self) -> None:
-        self.number = 0
-        self._what: Call = ""
-        self._waiter = AsyncCaller()
-
-    @property
-    def doing(self) -> str:
-        """The latest call, in words."""
-        return _described(self._what)
-
-    def __call__(self, what: Call, function: Callable[[], T]) -> T:
-        """Call it."""
-        self.number += 1
-        self._what = what
-        try:
-            return cast(T, self._waiter.result(function))
-        except BaseException as error:  # noqa: BLE001 - whatever an adapter raises
-            raise _stopped(what, error) from None
-
-    def pause(self, seconds: float) -> None:
-        """Run the loop, if there is one."""
-        self("a pending task", lambda: self._waiter.pause(seconds))
-
-    def close(self) -> None:
-        """Cancel the tasks that coroutines left running."""
-        self._waiter.close()
-
-
-class ThreadExecutor:
-    """Calls in a thread of their own, each with a time limit."""
-
-    def __init__(self, time_limit: float) -> None:
-        self.stuck = False
-        self._limit = time_limit
-        self._calls: _Calls = queue.SimpleQueue()
-        self._waiter = AsyncCaller()
-        # A daemon: an adapter that never returns must not keep the process from ending.
-        self._thread = threading.Thread(
-            target=_serve, args=(self._calls, self._waiter), daemon=True
-        )
-        self._thread.start()
-
-    def __call__(self, what: Call, function: Callable[[], T]) -> T:
-        """Have it called, and wait."""
-        future: Future[T] = Future()
-        self._calls.put((function, future))
-        self.stuck = True
-        with ending_within(self._limit + OVERTIME):
-            end = charged_time() + self._limit
-            while not future.done() and (left := end - charged_time()) > 0:
-                wait([future], left)
-        if not future.done():
-            future.cancel()
-            self.stuck = not self._answers()
-            reason = f"{_described(what)} did not return within {counted(self._limit, 'second')}"
-            if self.stuck and (line := leave_behind(self._thread)):
-                reason += f" ({line})"
-            raise ReplayStopped(Outcome.INCONCLUSIVE, reason)
-        self.stuck = False
-        if (error := future.exception()) is not None:
-            raise _stopped(what, error)
-        return future.result()
-
-    def pause(self, seconds: float) -> None:
-        """Have the loop run, if there is one."""
-        self("a pending task", lambda: self._waiter.pause(seconds))
-
-    def _answers(self) -> bool:
-        """Return True if calls work again. A coroutine can be cancelled; a function cannot."""
-        future: Future[None] = Future()
-        self._calls.put((lambda: None, future))
-        return bool(wait([future], _GRACE).done)
-
-    def close(self) -> None:
-        """End the thread, and wait for that, so that no fork inherits a lock that it holds."""
-        self._calls.put(None)
-        if not self.stuck:
-            self._thread.join(_GRACE)
 
 
 def _unless_unreached(
@@ -629,13 +473,22 @@ class SessionRun:
         try:
             return self.calls(what, function)
         except ReplayStopped as stopped:
-            error = stopped.error
-            if isinstance(error, UsageError) and isinstance(self._adapter, ExternalAdapter):
-                raise error from None
-            if error is not None and not lacks_loop(error) and raised_by_code(error, self._adapter):
-                stopped.outcome = Outcome.RAISED
-            self.has_raised |= stopped.outcome is Outcome.RAISED
-            raise
+            raise self._attributed(stopped) from None
+
+    def _pause(self, seconds: float) -> None:
+        try:
+            self.calls.pause(seconds)
+        except ReplayStopped as stopped:
+            raise self._attributed(stopped) from None
+
+    def _attributed(self, stopped: ReplayStopped) -> Exception:
+        error = stopped.error
+        if isinstance(error, UsageError) and isinstance(self._adapter, ExternalAdapter):
+            return error
+        if error is not None:
+            stopped = stop_for(error, self._adapter, stopped.reason)
+        self.has_raised |= stopped.outcome is Outcome.RAISED
+        return stopped
 
     def _work(self, what: Call, function: Callable[[], object]) -> object:
         """Make a call that does work. If it fails, a task that has raised is the likelier cause."""
@@ -666,11 +519,11 @@ class SessionRun:
         for turn in itertools.count():
             spent = time.monotonic() - began
             if turn < _TURNS and background.is_due(0):
-                self.calls.pause(0)
+                self._pause(0)
             elif (spent < seconds and background.is_due(seconds - spent)) or (
                 (not turn or spent < min(seconds, SHORT_WAIT)) and background.may_wake()
             ):
-                self.calls.pause(pause := min(2 * pause, longest))
+                self._pause(pause := min(2 * pause, longest))
             else:
                 break
             if until():
@@ -694,10 +547,10 @@ class SessionRun:
         while not (quiet := self._call("quiet", session.quiet)):
             self._require_sound()
             if deadline.is_over:
-                after = _described(what, "")
+                after = call_text(what, "")
                 reason = f"not quiet within {counted(self._patience, 'second')} after {after}"
                 raise ReplayStopped(Outcome.INCONCLUSIVE, ReasonParts(reason, self.still_running()))
-            self.calls.pause(pause)
+            self._pause(pause)
             pause = min(2 * pause, longest)
         _done("quiet", quiet)
 
@@ -748,51 +601,14 @@ def _having(session: Any, method: str) -> Any:
     return session if callable(getattr(session, method, None)) else None
 
 
-def _described(what: Call, method: str = "apply ") -> str:
-    return what if isinstance(what, str) else method + step_text(what)
-
-
 def _done(what: Call, result: object) -> None:
     """Raise ReplayStopped if a method returned without running its body, as a generator does."""
     if kind := never_ran(result):
         raise ReplayStopped(
-            Outcome.ADAPTER_ERROR, f"{_described(what)} is a {kind} that is never run"
+            Outcome.ADAPTER_ERROR, f"{call_text(what)} is a {kind} that is never run"
         )
-
-
-def leave_behind(thread: threading.Thread) -> str:
-    """Give up a thread whose call does not return. Return the program's line there, if any."""
-    from ..event_loop.threaded.threads import standing_line
-
-    abandon_thread()
-    if line := standing_line(thread):
-        outside.note(outside.Contact.BLOCKED, line)
-    return line
 
 
 def is_passive(ir: SpecIR) -> bool:
     """Return True if a spec has no step that the code could take by itself."""
     return all(action.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for action in ir.actions)
-
-
-def _serve(calls: _Calls, waiter: AsyncCaller) -> None:
-    with waiter:
-        while (call := calls.get()) is not None:
-            waiter.serve(*call)
-
-
-def _stopped(what: Call, error: BaseException) -> ReplayStopped:
-    """Translate a session's exception into an outcome."""
-    match error:
-        case StepRefused():
-            reason = str(error) or "no reason given"
-            return ReplayStopped(Outcome.STEP_REFUSED, reason, partly=error.partly)
-        case UnhandledTaskError():
-            return ReplayStopped(Outcome.RAISED, str(error))
-        case NondeterministicStep():
-            return ReplayStopped(Outcome.INCONCLUSIVE, f"not under the adapter's control: {error}")
-    advice = "; only methods with `async def` run on the event loop" if lacks_loop(error) else ""
-    reason = f"{_described(what, '')} raised {error_line(error)}{advice}"
-    stopped = ReplayStopped(Outcome.ADAPTER_ERROR, reason)
-    stopped.error = error
-    return stopped

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from contextlib import closing, contextmanager
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from quorate.language.declare.processes import ProcessTable
@@ -15,11 +14,11 @@ from quorate.language.semantics import Semantics
 from quorate.traces.trace import Trace
 
 from ..adapter import AnyAdapter, Control
-from ..coroutines import strict_awaiting
+from .calls import CallExecutor, ThreadExecutor
 from .coverage import ComparedVariableCounts
 from .external import ExternalAdapter
 from .results import SpecResults
-from .session_run import CallExecutor, SessionRun, ThreadExecutor
+from .session_run import SessionRun, is_passive
 
 
 @dataclass(frozen=True)
@@ -37,6 +36,7 @@ class SessionSetup:
     processes: Sequence[ProcessTable]
     semantics: Semantics | None
     results: SpecResults | None
+    is_passive: bool
 
     @classmethod
     def of(cls, instance: Instance, adapter: AnyAdapter, patience: float) -> SessionSetup:
@@ -72,6 +72,7 @@ class SessionSetup:
             processes=processes,
             semantics=semantics,
             results=SpecResults.of(semantics, adapter),
+            is_passive=is_passive(ir),
         )
 
     @property
@@ -95,16 +96,6 @@ class SessionSetup:
             semantics=self.semantics,
         )
 
-    @contextmanager
-    def threaded(self) -> Iterator[SessionRun]:
-        """A new session in a thread of its own, with a time limit for each call.
-
-        The caller closes the session, since a problem in that may be part of its result.
-        """
-        calls = ThreadExecutor(self.call_limit)
-        with strict_awaiting(self.adapter), closing(calls):
-            yield self.session(calls)
-
 
 def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
     """The time for a call of a session. Steering its processes may take many runs in one."""
@@ -125,6 +116,6 @@ def threaded_run(
     seconds: float,
     semantics: Semantics | None = None,
 ) -> SessionRun:
-    """A session as from `SessionSetup.threaded`, for a caller that also closes its `calls`."""
+    """A session in a thread of its own, for a caller that also closes its `calls`."""
     setup = SessionSetup.of_trace(trace, ir, semantics, adapter, seconds)
     return setup.session(ThreadExecutor(setup.call_limit))

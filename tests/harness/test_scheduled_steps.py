@@ -26,8 +26,10 @@ from quorate.harness import Control
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
+from quorate.harness.lockstep.calls import InlineExecutor
 from quorate.harness.lockstep.coverage import pending_work
-from quorate.harness.lockstep.session_run import InlineExecutor, ReplayStopped, SessionRun
+from quorate.harness.lockstep.session_run import SessionRun
+from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.replay import replay_on_code
 from quorate.language import Spec, instantiate, parameter, request, require, within
 from quorate.language.ir.nodes import Kind

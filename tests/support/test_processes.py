@@ -17,7 +17,8 @@ from pathlib import Path
 
 import pytest
 
-from quorate.harness.lockstep.session_run import ReplayStopped, ThreadExecutor
+from quorate.harness.lockstep.calls import ThreadExecutor
+from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.support import lifeline
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.processes import ProcessDied, ProcessPool, apart, shared

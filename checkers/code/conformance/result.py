@@ -12,7 +12,8 @@ from quorate.harness.evidence.record import StepRecord
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.evidence.verdict import NO_CODE, RecordReader
 from quorate.harness.lockstep.coverage import pending_work
-from quorate.harness.lockstep.session_run import ALL_EFFECTS, ReasonParts, ReplayStopped
+from quorate.harness.lockstep.session_run import ALL_EFFECTS
+from quorate.harness.lockstep.stops import ReasonParts, ReplayStopped
 from quorate.harness.replay import IMPLEMENTATION, SPEC
 from quorate.language.instance import Instance
 from quorate.language.values.core import State

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from quorate.harness.lockstep.result_record import WrongResult
-from quorate.harness.lockstep.session_run import ReasonParts, ReplayStopped
+from quorate.harness.lockstep.stops import ReasonParts, ReplayStopped
 from quorate.language.instance import Instance
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome

@@ -13,7 +13,8 @@ import numpy as np
 
 from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
-from quorate.harness.lockstep.session_run import ReplayStopped
+from quorate.harness.lockstep.stops import ReplayStopped
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.harness.replay import follow_in
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import SourceSpan
@@ -23,8 +24,7 @@ from ...specs.explorer.queries.graph import graph_of
 from ..conformance.graph import SpecGraph
 from ..conformance.moves import CoverageGraph, edge_coverage
 from ..conformance.planning import ShortestPathTree, plan_walks
-from ..conformance.runner.lockstep import Runner
-from ..conformance.runner.timeouts import StopReason
+from ..conformance.runner.lockstep import judged_runner
 from ..conformance.transitions.driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 
 STATES = 10_000
@@ -101,7 +101,7 @@ class MutantConformanceCheck:
 
     def _drive(self) -> CodeWalkDriver:
         done = WalkResults.empty(self._spec.moves.number)
-        runner = Runner(self.instance, self.adapter(), self.instance.flaws, STEP)
+        runner = judged_runner(self.instance, self.adapter(), self.instance.flaws, STEP)
         return CodeWalkDriver(self._spec, runner, done)
 
     def _copied(self, start: int) -> bool:

@@ -132,7 +132,7 @@ def test_code_that_cannot_be_imported_twice_is_taken_from_the_caller_with_a_doub
 
 def test_a_call_that_keeps_the_interpreters_lock_is_given_up(monkeypatch):
     monkeypatch.setattr("quorate.api.running.conform.STEP_LIMIT", 0.5)
-    monkeypatch.setattr("quorate.checkers.code.conformance.runner.timeouts.OVERTIME", 1.0)
+    monkeypatch.setattr("quorate.harness.lockstep.timeouts.OVERTIME", 1.0)
     write("adding.py", LOCKED)
     with pytest.raises(api.LimitReached, match=r"did not return \(adding.py:7\)"):
         conformed()

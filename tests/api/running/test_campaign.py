@@ -14,12 +14,12 @@ import pytest
 from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.larger import stage as larger
 from quorate.checkers.code.conformance.overlaps.search import OverlapTester
-from quorate.checkers.code.conformance.runner.lockstep import Runner
-from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
 from quorate.checkers.code.conformance.turns import Turns
 from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.cli.testing import UnexpectedResult, conformed
+from quorate.harness.lockstep.runner import Runner
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write

@@ -19,13 +19,13 @@ from quorate.checkers.code.conformance.guards import tester as guards
 from quorate.checkers.code.conformance.guards.record import GuardCoverage
 from quorate.checkers.code.conformance.larger import stage as larger
 from quorate.checkers.code.conformance.overlaps import search as running
-from quorate.checkers.code.conformance.runner.lockstep import Runner
-from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
 from quorate.checkers.code.conformance.sampling.states import GraphStates
 from quorate.checkers.code.conformance.transitions.search import TransitionTester
 from quorate.checkers.code.interleaving import Interleaving
 from quorate.checkers.code.stages import progress_line
+from quorate.harness.lockstep.runner import Runner
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support import limits
 from quorate.support.limits import Deadline
 from quorate.tests.api.running.test_campaign import (

@@ -18,6 +18,7 @@ from quorate.harness.event_loop.schedule import CRASH
 from quorate.harness.event_loop.scheduler import TaskGroup
 from quorate.harness.event_loop.threaded.threads import ScheduledThread, current_group
 from quorate.harness.history import CallerVariables
+from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.user_errors import is_adapters_frame, is_foreign
 from quorate.support.omissions import Omission
 
@@ -35,7 +36,6 @@ from ..probes.probes import (
     profiling,
 )
 from ..runner.cases import OverlapCase, OverlappingStep
-from ..runner.points import CrashPoints
 from ..runner.scheduled import LoneStep
 from ..runner.watching import CaseDriver
 

@@ -21,6 +21,7 @@ from quorate.harness.event_loop.servers.faults import watch_for_repeat
 from quorate.harness.event_loop.servers.senders import Sender
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Observation
+from quorate.harness.lockstep.crash_points import MOST
 from quorate.harness.user_errors import error_line, is_adapters_frame
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import Node
@@ -36,7 +37,6 @@ from ...judge.halfway import is_halfway
 from ..graph import SpecGraph
 from ..result import DivergenceGroup
 from ..runner.cases import OverlapCase
-from ..runner.points import MOST
 from ..runner.scheduled import CaseRunner, ClosestOrder, TrialSubjects, fields_of, observed
 from ..sampling.sampler import OverlapSampler
 from ..sampling.states import SampledStates, sampled

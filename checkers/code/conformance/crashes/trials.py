@@ -20,6 +20,7 @@ from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.event_loop.sessions import StepBlocked
 from quorate.harness.event_loop.sqlite_locks import is_locked
 from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Reboot
+from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.servers.protocols import is_database_library
 from quorate.harness.user_errors import error_line, raised_by_code
@@ -35,7 +36,6 @@ from ..probes.power_loss import InferredHost
 from ..probes.probes import StepProbe, projected
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.contention import facts_of
-from ..runner.points import CrashPoints
 from ..runner.scheduled import (
     ClosestOrder,
     LoneStep,

@@ -10,7 +10,8 @@ from itertools import count
 
 from quorate.harness.adapter import Control
 from quorate.harness.lockstep.derived import ShownStep, truth_by_history
-from quorate.harness.lockstep.session_run import ReplayStopped
+from quorate.harness.lockstep.runner import REFUSALS, Runner
+from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.support.errors import UsageError
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import visible_variables
@@ -19,7 +20,6 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
 from ...judge.reactions import Reaction, StepJudge, StepJudgement
-from ..runner.lockstep import REFUSALS, Runner
 from .graph import Edge, GivenUp, guards_of
 from .record import GuardRecord
 

@@ -10,14 +10,14 @@ from quorate.harness import outside
 from quorate.harness.adapter import Adapter
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language.observable import unguarded
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 
 from ..inputs import ConformanceOptions
-from ..runner.lockstep import Runner
-from ..runner.timeouts import StopReason
+from ..runner.lockstep import judged_runner
 from .asking import GuardDriver
 from .graph import Edge, UnguardedGraph
 from .needed import LEAST_STATES, GuardNeeds
@@ -107,7 +107,9 @@ class GuardTester:
     def _drive(self, record: GuardRecord, deadline: Deadline) -> StopReason:
         """Ask the code. An action whose call does not return is not asked for again."""
         options = self._options
-        runner = Runner(self._explored.instance, self._adapter, options.flaws, options.step_limit)
+        runner = judged_runner(
+            self._explored.instance, self._adapter, options.flaws, options.step_limit
+        )
         driver = GuardDriver(record, runner)
         work = partial(driver.take_all, self._remaining(record))
         ended = runner.watch(

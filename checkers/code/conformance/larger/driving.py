@@ -10,16 +10,17 @@ from typing import Generic, NamedTuple, TypeVar
 
 from quorate.harness.adapter import Adapter
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.session_run import ReplayStopped
+from quorate.harness.lockstep.runner import Runner
+from quorate.harness.lockstep.steps import AllowedStep
+from quorate.harness.lockstep.stops import ReplayStopped
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language.instance import Instance
 from quorate.support.limits import Deadline, LimitReached
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome
 
 from ..result import Divergence, divergence_of
-from ..runner.lockstep import Runner
-from ..runner.runs import AllowedStep
-from ..runner.timeouts import StopReason
+from ..runner.lockstep import judged_runner
 from .sizes import Parameters
 
 W = TypeVar("W")
@@ -133,7 +134,7 @@ class CodeUnderTest:
 
     def runner(self, instance: Instance) -> Runner:
         """A new runner for the code."""
-        return Runner(instance, self.adapter, self.flaws, self.patience)
+        return judged_runner(instance, self.adapter, self.flaws, self.patience)
 
 
 class _RunDriver(RunProposer[SpecRun, RunFailure]):

@@ -14,7 +14,7 @@ from quorate.harness.adapter import NondeterministicStep, StepRefused
 from quorate.harness.event_loop.moments import StepMoments
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
-from quorate.harness.event_loop.sessions import LATE, process_name
+from quorate.harness.event_loop.sessions import ADAPTER, LATE, process_name
 from quorate.harness.event_loop.threaded.threads import actor
 from quorate.harness.history import (
     Answer,
@@ -41,7 +41,6 @@ from ...judge import Judgement
 from ..runner.cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.contention import facts_of, remedy
 from ..runner.scheduled import (
-    ADAPTER,
     ClosestOrder,
     TrialSubjects,
     begun,

@@ -14,6 +14,7 @@ from quorate.harness.assumptions import is_trusted
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
+from quorate.harness.event_loop.sessions import ADAPTER
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
@@ -33,7 +34,7 @@ from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
 from ..result import DivergenceGroup, OverlapCoverage
 from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, client, orders
-from ..runner.scheduled import ADAPTER, CaseRunner
+from ..runner.scheduled import CaseRunner
 from ..runner.watching import CaseDriver
 from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
 from ..sampling.sampler import OverlapSampler

@@ -15,9 +15,9 @@ from quorate.harness.event_loop.files import FILES
 from quorate.harness.event_loop.resources import Moment, Point
 from quorate.harness.event_loop.scheduler import TaskGroup
 from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.lockstep.crash_points import MOST, CrashPoints
 from quorate.support.omissions import Omission, OmissionKind
 
-from ..runner.points import MOST, CrashPoints
 from ..runner.scheduled import LoneStep
 
 _UNOPENED = "since the restart opens no file in its folder"

@@ -7,8 +7,6 @@ import gc
 import mmap
 import multiprocessing
 import pickle
-import sys
-import traceback
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -42,11 +40,11 @@ from quorate.harness.event_loop.scheduler import (
     DelayChooser,
     PendingEvent,
 )
-from quorate.harness.event_loop.sessions import LATE, SessionDriver, StepBlocked
+from quorate.harness.event_loop.sessions import ADAPTER, LATE, SessionDriver, StepBlocked
 from quorate.harness.history import History, Observation
+from quorate.harness.lockstep.crash_points import CrashPoints
+from quorate.harness.lockstep.runner import Runner
 from quorate.harness.outside import note_broken
-from quorate.harness.servers.protocols import DATABASE_LIBRARIES
-from quorate.harness.user_errors import is_foreign, raised_by_code
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
@@ -60,7 +58,7 @@ from quorate.traces.differences import FieldDiff
 from quorate.traces.display.events import SYSTEM
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.spec_run import SpecRun
-from quorate.traces.trace import Outcome, StepOverlap, Trace, stored
+from quorate.traces.trace import Outcome, StepOverlap, Trace
 
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
@@ -72,15 +70,12 @@ from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_trace
 from .cases import LabelFollower, OverlapCase, OverlappingStep, client
-from .points import CrashPoints
 from .trust import TrustedSteps
 from .watching import CaseDriver, way_table
 
 T = TypeVar("T")
 R = TypeVar("R")
 
-ADAPTER = "the adapter"
-"""The name under which an exception ends a run, if it is not the code's."""
 _RUN = 20.0  # real seconds for one run
 _LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
 _TURNS = 100_000  # of one run
@@ -139,6 +134,7 @@ class CaseRunner(ABC):
         self._subjects = TrialSubjects(
             self.adapter, self.instance, self._judge, self._paths, self._trusted
         )
+        self._runner = Runner.of(self.instance, self.adapter, self.flaws, _RUN)
         self._deadline = NO_DEADLINE
         self._agreed = way_table()
         self.share = 1.0
@@ -193,35 +189,14 @@ class CaseRunner(ABC):
         """Start a session, take it to the state of a case, and work there."""
         driver = CaseDriver(loop := _loop(), self._judge, self._agreed if looks else None)
         loop.hidden = asyncio.current_task()
-        loop.scheduler.fault_free = True
         loop.scheduler.is_trivial = not case.fault  # until its steps are seen to overlap
         if case.fault == CRASH:
             driver.points = CrashPoints(driver, keeps_power=self._keeps_power)
             loop.files.tries_zeros = isinstance(self.adapter, ZerosAdapter) and self.adapter.zeros
-        try:
-            await driver.start(self.adapter, stored(self.instance.parameters), self.flaws)
-            await driver.begin(self._paths.named(case.states[0]))
-            if loop.servers.is_used or not sys.modules.keys().isdisjoint(DATABASE_LIBRARIES):
-                await driver.shown()  # It shows if `project` waits, and lets drivers connect.
-            for step in self._paths.steps(case.states, case.labels):
-                await driver.step(*step)
-                if step.label.kind is Kind.CRASH:  # It has lost nothing.
-                    loop.files.disk.settle(lambda _: True)
-                await driver.follow(step)
-            await work(driver)
-        except NondeterministicStep as error:
-            not_controlled(loop, error)
-        except Exception as error:
-            if not blame_adapter(driver, error):
-                raise
-        loop.scheduler.fault_free = True
-        await loop.idle()
-        try:
-            await driver.close()
-        except Exception as error:
-            # The session need not expect what a fault has left.
-            if not (case.fault or blame_adapter(driver, error)):
-                raise
+        initial = self._paths.named(case.states[0])
+        way = self._paths.steps(case.states, case.labels)
+        there = partial(work, driver)
+        await self._runner.take_on_loop(driver, initial, way, there, has_fault=bool(case.fault))
 
     def run_case(
         self, case: OverlapCase, work: Callable[[CaseDriver], Awaitable[T]], *, looks: bool = True
@@ -456,9 +431,8 @@ class LoneStep:
         self.moments.others.add(asyncio.current_task())
         self.task = begun(driver, lane_name([(label,)], 0), self._apply)
         await driver.finished([self.task])
-        await driver.settle()
-        if self._step.before != self._step.after:
-            await driver.catch_up(self._step.after)
+        await driver.loop.idle()
+        await driver.complete(self._step.before, self._step.after)
         self.moments.end()
 
 
@@ -519,29 +493,11 @@ def begun(
         await go.wait()
         try:
             await work()
-        except NondeterministicStep as error:
-            not_controlled(driver.loop, error)
         except Exception as error:  # noqa: BLE001 - whatever the code raises
-            if not blame_adapter(driver, error):
+            if not driver.end_unless_codes(error):
                 driver.loop.raised(name, error, handled=True)
 
     return driver.spawn(when_due(), name)
-
-
-def blame_adapter(driver: SessionDriver, error: Exception) -> bool:
-    """End the run for an exception of the adapter's own. Return False for any other."""
-    frames = traceback.walk_tb(error.__traceback__)
-    is_ours = not any(is_foreign(frame.f_code.co_filename) for frame, _ in frames)
-    if is_ours or isinstance(error, StepRefused) or raised_by_code(error, driver.adapter):
-        return False
-    driver.loop.find_unretrieved()  # A task that has raised is the likelier cause.
-    driver.loop.raised(ADAPTER, error, handled=True)
-    return True
-
-
-def not_controlled(loop: SimulatedLoop, error: object) -> None:
-    """End a run that says nothing about the code."""
-    loop.scheduler.end(AbortReason(AbortKind.ESCAPED, f"not under the adapter's control: {error}"))
 
 
 def fields_of(found: Sequence[FieldDiff], between: str = ", ") -> str:

@@ -13,7 +13,10 @@ import numpy as np
 
 from quorate.harness.lockstep.collisions import COLLISION, collides
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.session_run import ReplayStopped, SessionRun
+from quorate.harness.lockstep.runner import Runner, RunPhase
+from quorate.harness.lockstep.session_run import SessionRun
+from quorate.harness.lockstep.steps import AllowedStep, ForbiddenStep, ProposedStep
+from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.language.values.labels import Label
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import step_text
@@ -22,8 +25,6 @@ from quorate.traces.trace import Outcome
 
 from ..graph import SpecGraph
 from ..moves import Mask
-from ..runner.lockstep import Runner, RunPhase
-from ..runner.runs import AllowedStep, ForbiddenStep, ProposedStep
 
 _COLLIDED = ReplayStopped(Outcome.INCONCLUSIVE, COLLISION)
 

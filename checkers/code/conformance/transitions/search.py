@@ -15,6 +15,8 @@ from quorate.checkers.specs.explorer.bfs.search import SearchEnd
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.runner import RunPhase
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language.bound_parameters import bound_names
 from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds
@@ -41,8 +43,7 @@ from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
 from ..result import Conformance
-from ..runner.lockstep import Runner, RunPhase
-from ..runner.timeouts import StopReason
+from ..runner.lockstep import judged_runner
 from ..runner.workers import WorkerChannel, together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
@@ -227,7 +228,7 @@ class TransitionTester:
             done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
             walks = self._while_open(walks, done)
         options = self.options
-        runner = Runner(self.instance, self.adapter, options.flaws, options.step_limit)
+        runner = judged_runner(self.instance, self.adapter, options.flaws, options.step_limit)
         drive = CodeWalkDriver(self.spec, runner, done, is_first)
         ended = runner.watch(partial(drive, walks), deadline, tell)
         if ended is StopReason.STUCK:

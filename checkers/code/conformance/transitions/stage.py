@@ -7,13 +7,13 @@ from dataclasses import dataclass, replace
 from quorate.harness import outside
 from quorate.harness.adapter import is_threaded
 from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome
 
 from ...stages import CampaignStage
 from ..campaign_work import Search, StartStates, Turn, lack_of_time
 from ..result import Conformance
-from ..runner.timeouts import StopReason
 from ..totals import total
 from .search import TransitionTester
 

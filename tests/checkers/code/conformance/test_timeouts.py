@@ -4,8 +4,8 @@ from contextlib import closing
 
 import pytest
 
-from quorate.checkers.code.conformance.runner.timeouts import CallTimer
-from quorate.harness.lockstep.session_run import InlineExecutor
+from quorate.harness.lockstep.calls import InlineExecutor
+from quorate.harness.lockstep.timeouts import CallTimer
 
 
 @pytest.mark.parametrize("goes_on", [True, False])

@@ -8,7 +8,9 @@ from typing import NamedTuple
 
 from quorate.checkers.code.judge.keys import KeyHistory, KeyJudge, KeyMismatch, Undecidable
 from quorate.harness.lockstep.result_record import ReturningRun
-from quorate.harness.lockstep.session_run import ReasonParts, ReplayStopped
+from quorate.harness.lockstep.runner import Runner
+from quorate.harness.lockstep.steps import KeyedStep
+from quorate.harness.lockstep.stops import ReasonParts, ReplayStopped
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
@@ -19,8 +21,6 @@ from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import KeyedSteps, Outcome
 
 from ...result import Divergence, divergence_of
-from ...runner.lockstep import Runner
-from ...runner.runs import KeyedStep
 from ..driving import RunCounts, RunProposer
 
 Histories = list[list[KeyHistory]]

@@ -13,8 +13,8 @@ from quorate.checkers.code.conformance import CoverageGoal, conform
 from quorate.checkers.code.conformance.guards.asking import GuardDriver
 from quorate.checkers.code.conformance.guards.tester import GuardTester
 from quorate.checkers.code.conformance.inputs import ConformanceOptions, explore
-from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.harness import Control, StepRefused
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language import Node, Nodes, Spec, crash, instantiate, invariant, request, require
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.tests.depth import when_deep

@@ -14,8 +14,8 @@ import pytest
 from quorate import api
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.conformance.guards import tester
-from quorate.checkers.code.conformance.runner.timeouts import StopReason
 from quorate.harness import Control, StepRefused
+from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language import (
     Node,
     Nodes,

@@ -1,14 +1,18 @@
-"""The steps that stages propose."""
+"""The steps that stages and replays propose to the runner."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import NamedTuple
 
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.traces.partial_states import Named
+from quorate.traces.trace import Trace
+
+from .stops import ReplayStopped
 
 
 class AllowedStep(NamedTuple):
@@ -21,6 +25,11 @@ class AllowedStep(NamedTuple):
     before: Named
     after: Named
     torn_from: State | None = None
+
+    @classmethod
+    def of(cls, trace: Trace, number: int) -> AllowedStep:
+        """The step of a trace that leads to the state with a number."""
+        return cls(trace.labels[number - 1], trace.named(number - 1), trace.named(number))
 
 
 class ForbiddenStep(NamedTuple):
@@ -42,4 +51,28 @@ class KeyedStep(NamedTuple):
     judge: Callable[[Sequence[Named], object], None]
 
 
-ProposedStep = AllowedStep | ForbiddenStep | KeyedStep
+class UncomparedStep(NamedTuple):
+    """A step after which its proposer reads the state, and has it judged."""
+
+    label: Label
+    before: Named
+    after: Named
+    is_forbidden: bool = False
+
+
+Step = AllowedStep | ForbiddenStep | KeyedStep | UncomparedStep
+
+
+@dataclass
+class TriedStep:
+    """A step whose `failure` goes to its proposer, and does not end the run."""
+
+    step: Step
+    failure: ReplayStopped | None = None
+
+
+class BreakOff:
+    """Ends a run without a look at the work that is still pending."""
+
+
+ProposedStep = Step | TriedStep | BreakOff

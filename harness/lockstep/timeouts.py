@@ -9,10 +9,11 @@ from concurrent.futures import Future
 from contextlib import closing
 from enum import Enum
 
-from quorate.harness.lockstep.session_run import InlineExecutor
 from quorate.language.base.stack import on_large_stack
 from quorate.support.limits import Deadline
 from quorate.support.stalls import OVERTIME, is_excused, promise_progress
+
+from .calls import InlineExecutor
 
 _IDLE = 0.1  # processor seconds that a call may use while it waits
 

@@ -13,16 +13,17 @@ from contextlib import contextmanager
 from contextvars import Context
 from functools import partial
 
-from quorate.harness.event_loop.files import FILES
-from quorate.harness.event_loop.frames import program_frames, program_lines
-from quorate.harness.event_loop.hosts import running_actor
-from quorate.harness.event_loop.resources import Moment, Point
-from quorate.harness.event_loop.scheduler import HostDied, TaskGroup
-from quorate.harness.event_loop.servers.connections import SERVERS
-from quorate.harness.event_loop.sessions import SessionDriver
-from quorate.harness.event_loop.threaded.threads import ScheduledThread, current_group
-from quorate.harness.user_errors import is_adapters_frame
 from quorate.traces.partial_states import Named
+
+from ..event_loop.files import FILES
+from ..event_loop.frames import program_frames, program_lines
+from ..event_loop.hosts import running_actor
+from ..event_loop.resources import Moment, Point
+from ..event_loop.scheduler import HostDied, TaskGroup
+from ..event_loop.servers.connections import SERVERS
+from ..event_loop.sessions import SessionDriver
+from ..event_loop.threaded.threads import ScheduledThread, current_group
+from ..user_errors import is_adapters_frame
 
 MOST = 40
 """The points of each resource that are tried in one step."""
