@@ -21,8 +21,12 @@ from quorate.traces.claims.explanation import EXPLAINED, Explanation, explain, e
 from quorate.traces.claims.properties import PropertyOnTrace, property_values
 from quorate.traces.differences import FieldDiff
 from quorate.traces.display.contrasts import marked_first
-from quorate.traces.display.edits import edits
-from quorate.traces.display.events import (
+from quorate.traces.display.printing import alias_lines
+from quorate.traces.display.statements import statement_lines
+from quorate.traces.formatting import move_text, place_text, show, sorted_values, step_text
+from quorate.traces.partial_states import Named
+from quorate.traces.participants.actors import ANY_STEP
+from quorate.traces.participants.events import (
     SYSTEM,
     DiagramEvent,
     copies_sent_in,
@@ -30,11 +34,7 @@ from quorate.traces.display.events import (
     lanes,
     message_text,
 )
-from quorate.traces.display.glossary import ANY_STEP
-from quorate.traces.display.printing import alias_lines
-from quorate.traces.display.statements import statement_lines
-from quorate.traces.formatting import move_text, place_text, show, sorted_values, step_text
-from quorate.traces.partial_states import Named
+from quorate.traces.state_edits import edits
 from quorate.traces.trace import Outcome, Trace
 
 TRUE = "+"

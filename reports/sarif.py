@@ -17,8 +17,8 @@ from urllib.parse import quote
 
 from quorate.support.omissions import CodeLine, Omission, SourceLine, doubt_text
 from quorate.support.version import VERSION
-from quorate.traces.display.events import events_of, lanes
 from quorate.traces.formatting import show
+from quorate.traces.participants.events import events_of, lanes
 from quorate.traces.trace import Trace
 
 from .doubts import placed_doubts, unneeded_lines

@@ -14,6 +14,7 @@ from typing import Any
 
 from quorate.language.base.kinds import Verbatim
 from quorate.language.declare.processes import ProcessStep, ProcessTable, move_of
+from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import FileError
@@ -79,6 +80,19 @@ _CLAIMS = {
 
 DATA = "#data"
 """The key in `TraceMeta.roles` of the node sets that are only data, with spaces between them."""
+ROLE_KEYS = {role: f"#{role.value}" for role in (Role.NODES, Role.SENDERS, Role.RECEIVERS)}
+"""Its keys for the declared roles that diagrams need, in the same form."""
+
+
+def role_entries(roles: SpecRoles) -> dict[str, str]:
+    """The entries of `TraceMeta.roles` for some declarations."""
+    return {ROLE_KEYS[x]: " ".join(names) for x, names in roles.declared.items() if x in ROLE_KEYS}
+
+
+def declared_in(entries: Mapping[str, str]) -> SpecRoles:
+    """The declarations among the entries of `TraceMeta.roles`."""
+    keys = ROLE_KEYS.items()
+    return SpecRoles({role: tuple(entries[key].split()) for role, key in keys if key in entries})
 
 
 class TraceError(FileError):
@@ -156,7 +170,7 @@ class TraceMeta:
     `outcome` is the expected result of a replay, `command` reproduces the trace, and `versions`
     lists the packages involved. `explored` counts the distinct states of the search, if known.
     `processes` say which actions and variables belong to a `@process`. `roles` name the lifelines
-    that are no nodes (see `display/glossary.py`); they come from the spec, and are not stored.
+    that are no nodes (see `participants/`); they come from the spec, and are not stored.
     Nor are `failed_at`, the line at which a claim has no value, and `may_lie_beyond`, which says
     that a bound may hide the goal that is out of reach.
 

@@ -30,7 +30,7 @@ from quorate.support.errors import UsageError
 from quorate.support.files import from_here
 from quorate.support.omissions import SourceLine
 from quorate.support.suggestions import suggestion, unknown
-from quorate.traces.trace import DATA, Setting
+from quorate.traces.trace import DATA, Setting, role_entries
 
 from ..observer import DoubtNote, notify
 from .manifest import InstanceEntry, Manifest, ManifestError, describes_a_model, load
@@ -170,7 +170,8 @@ class ModuleModel(Model):
         if self.manifest is None:
             return {}
         data = {DATA: " ".join(self.manifest.data)} if self.manifest.data else {}
-        return {**self.manifest.actors, **data}
+        declared = role_entries(self._instance.roles) if self.manifest.roles.declared else {}
+        return {**self.manifest.actors, **data, **declared}
 
     @property
     def action_places(self) -> Mapping[str, SourceLine]:

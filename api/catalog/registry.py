@@ -39,7 +39,8 @@ from quorate.support.errors import UsageError
 from quorate.support.installation import ROOT
 from quorate.support.omissions import SourceLine
 from quorate.support.suggestions import unknown
-from quorate.traces.display.glossary import roles_of, step_kinds, summary
+from quorate.traces.participants.actors import roles_of, step_kinds, summary
+from quorate.traces.trace import role_entries
 
 from ..observer import notify
 from . import loading
@@ -245,7 +246,7 @@ class ClassModel(AnyModel):
     @property
     def roles(self) -> Mapping[str, str]:
         """See `Model`."""
-        return roles_of(self.spec)
+        return roles_of(self.spec) | role_entries(self.declared_roles)
 
     @property
     def action_places(self) -> Mapping[str, SourceLine]:

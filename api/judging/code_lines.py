@@ -9,7 +9,7 @@ from quorate.checkers.code.places.locating import entered
 from quorate.language.base.sources import source_files
 from quorate.language.instance import Instance
 from quorate.support.omissions import SourceLine
-from quorate.traces.display.events import infer_event
+from quorate.traces.participants.events import infer_event
 from quorate.traces.trace import Trace
 
 from ..catalog.locations import relative

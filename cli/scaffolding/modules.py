@@ -15,6 +15,7 @@ from quorate.api.catalog.modules import find_module, module_model
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.kinds import Kind
 from quorate.language.ir.nodes import Action
+from quorate.language.roles.words import KIND_BY_WORD
 from quorate.language.tlaplus.formulas.guards import is_ending
 from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.values.labels import Trap
@@ -30,20 +31,6 @@ from .project import (
     ignore_results,
 )
 
-_KIND_BY_WORD = {
-    "crash": Kind.CRASH,
-    "restart": Kind.RESTART,
-    "recover": Kind.RESTART,
-    "timeout": Kind.TIMEOUT,
-    "drop": Kind.DROP,
-    "lose": Kind.DROP,
-    "duplicate": Kind.DUPLICATE,
-    "receive": Kind.DELIVER,
-    "recv": Kind.DELIVER,
-    "rcv": Kind.DELIVER,
-    "deliver": Kind.DELIVER,
-}
-"""Guesses, which the manifest has only as comments."""
 _LONGEST_EXAMPLE = 60  # characters of an initial value in a comment
 _TAKEN_NAMES = "self", "label", "before", "after", "plain", "dict", "_"
 
@@ -134,7 +121,7 @@ def _manifest(path: Path, instances: Mapping[Path, ModuleInstance], adapter: str
 
 
 def _guessed_kind(action: Action) -> Kind:
-    return next(filter(None, map(_KIND_BY_WORD.get, _words(action.name))), Kind.INTERNAL)
+    return next(filter(None, map(KIND_BY_WORD.get, _words(action.name))), Kind.INTERNAL)
 
 
 def _entries(instances: Mapping[Path, ModuleInstance]) -> Iterator[str]:

@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import Enum
+from typing import NamedTuple
 
 from quorate.support.omissions import Omission, OmissionKind
 
@@ -58,6 +59,13 @@ class Origin(Enum):
     GUESSED = "guessed"
 
 
+class Guess(NamedTuple):
+    """A name that is taken to play a role only because of its spelling."""
+
+    role: Role
+    name: str
+
+
 @dataclass(frozen=True)
 class SpecRoles:
     """The names that play each role.
@@ -71,6 +79,24 @@ class SpecRoles:
 
     declared: Mapping[Role, tuple[str, ...]] = field(default_factory=dict)
     derived: Mapping[Role, tuple[str, ...]] = field(default_factory=dict)
+
+    def __hash__(self) -> int:
+        return hash((frozenset(self.declared.values()), frozenset(self.derived.values())))
+
+    @property
+    def senders(self) -> tuple[str, ...]:
+        """The fields and parameters with a message's sender. The first that it has counts."""
+        return self.declared.get(Role.SENDERS, words.SENDERS)
+
+    @property
+    def receivers(self) -> tuple[str, ...]:
+        """The same for its receiver."""
+        return self.declared.get(Role.RECEIVERS, words.RECEIVERS)
+
+    @property
+    def ends(self) -> tuple[str, ...]:
+        """The `senders` and the `receivers`."""
+        return *self.senders, *self.receivers
 
     def origin(self, role: Role, name: str) -> Origin | None:
         """The reason why a name plays a role; None if it does not."""
@@ -110,3 +136,7 @@ class SpecRoles:
         )
         doubt = OmissionKind.GUESSED_ROLE.of(f"`{name}` is taken to be {role.noun}", effect)
         return replace(doubt, since="0.4", own_remedy=remedy)
+
+
+UNDECLARED = SpecRoles()
+"""The roles where nothing is known of the spec."""

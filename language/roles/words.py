@@ -4,22 +4,50 @@ from __future__ import annotations
 
 import re
 
-NODE_NOUN = re.compile(
-    r"(node|server|replica|peer|host|process|proc|pid|thread|worker|client|participant|acceptor"
-    r"|proposer)(?:_id)?"
-)
-NODES = re.compile(rf".*{NODE_NOUN.pattern}(e?s|_?ids?|_?set)?", re.IGNORECASE)
+from ..base.kinds import Kind
+
+_PROCESSES = "node|server|replica|peer|host|process|proc|thread"
+_NODES = f"{_PROCESSES}|worker|client|participant|acceptor|proposer"
+
+PROCESS = "self"
+"""The parameter that PlusCal gives to the steps of a process."""
+NODES = re.compile(rf"(?i:.*({_NODES})(e?s|_?ids?|_?set)?)|{PROCESS}")
+
+# These three only choose the lifelines of a diagram.
+NODE_PARAMETER = re.compile(rf"({_NODES}|pid)(?:_id)?")
+"""The names of parameters whose ints are nodes even if no message shows it."""
+PROCESS_PARAMETER = re.compile(rf"({_PROCESSES}|pid|member|site)(?:_id)?")
+"""The names of parameters that can stand for a process in any role."""
+CONTENTS = "value", "val", "command"
+"""Parameters and message fields whose nodes are payload, not sender or receiver."""
 
 NETWORK = re.compile(
     r"(.*_|(?-i:[a-z]+(?=[A-Z])))?"
     r"(net(work)?|msgs|messages|chan(nel)?s?|(in|mail)box(es)?|in_?flight|wire|packets)",
     re.IGNORECASE,
 )
+POSSIBLE_NETWORK = re.compile(r"(.*_)?(bus|sent|requests|replies|responses)", re.IGNORECASE)
+"""Weaker hints, which count only for a variable that holds records."""
 
 # The fields of messages. Of those for one end, the first that a message has counts.
 TYPE_FIELDS = "type", "kind", "tag", "mtype"
 SENDERS = "source", "sender", "src", "origin", "from_", "frm", "from", "msource"
 RECEIVERS = "to", "receiver", "destination", "recipient", "dest", "dst", "target", "mdest"
+
+KIND_BY_WORD = {
+    "crash": Kind.CRASH,
+    "restart": Kind.RESTART,
+    "recover": Kind.RESTART,
+    "timeout": Kind.TIMEOUT,
+    "drop": Kind.DROP,
+    "lose": Kind.DROP,
+    "duplicate": Kind.DUPLICATE,
+    "receive": Kind.DELIVER,
+    "recv": Kind.DELIVER,
+    "rcv": Kind.DELIVER,
+    "deliver": Kind.DELIVER,
+}
+"""Words in the names of actions. They decide nothing: `init` writes them as comments."""
 
 # -- bounds and missing values ---------------------------------------------------------------------
 

@@ -178,7 +178,7 @@ class ModuleSource:
             flaws=(),
             ir=_outline(semantics),
             universe=semantics.form.universe,
-            roles=self.roles,
+            roles=semantics.form.with_nodes(self.roles),
             source=self,
             specification=specification,
             module_evaluator=evaluator,

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from ..base.kinds import Kind
+from ..roles.table import Role, SpecRoles
+from ..roles.words import PROCESS
 from ..values.tla import NodeParameter
 from .core import terms
 from .core.specification import Action, Specification
@@ -19,12 +20,6 @@ from .syntax.errors import deep_stack
 
 MOST_NODES = 1000
 
-NODE_SET = re.compile(
-    r"(node|server|replica|peer|host|proc|process|thread|worker|client|participant|acceptor"
-    r"|proposer)(e?s|_?ids?|_?set)?$",
-    re.IGNORECASE,
-)
-
 
 class _Range(NamedTuple):
     """The constant set from which a parameter of an action is taken."""
@@ -32,6 +27,13 @@ class _Range(NamedTuple):
     action: str
     parameter: str
     domain: terms.Term
+
+    @property
+    def name(self) -> str:
+        """The name of the set, for which the parameter stands if it is written out."""
+        return (
+            self.domain.definition.name if isinstance(self.domain, terms.Call) else self.parameter
+        )
 
 
 @deep_stack()
@@ -58,18 +60,30 @@ def marked_parameters(
         for action in specification.actions
         if action.parameters and kinds.get(action.name) is Kind.CRASH
     ]
+    derived = [found for found in ranges if (found.action, found.parameter) in crashing]
+    derived += [found for found in ranges if found.parameter == PROCESS and module.algorithm_files]
+    derived_keys = {keys[found] for found in derived}
+    # A set that is known by what the spec does keeps that name, and not one that is guessed.
+    names = {keys[found]: name for found in ranges for name in _listed(found, module.roles)}
+    if Role.NODES not in module.roles.declared:
+        names |= {keys[found]: found.name for found in derived}
     node_sets = {
         keys[found]: _plain_members(found.domain, evaluator)
         for found in ranges
-        if _names_nodes(found) or (found.action, found.parameter) in crashing
+        if keys[found] in names
     }
 
     def marked(action: str, parameter: str) -> str:
         namesakes = [found for found in ranges if found.parameter == parameter]
         # A parameter that is taken from a variable counts as its namesakes do.
         own = [found for found in namesakes if found.action == action] or namesakes
-        nodes = frozenset[Value]().union(*(node_sets.get(keys[found], ()) for found in own))
-        return NodeParameter(parameter, nodes) if nodes else parameter
+        sets = [keys[found] for found in own if node_sets.get(keys[found])]
+        if not sets:
+            return parameter
+        name = NodeParameter(parameter, frozenset(x for key in sets for x in node_sets[key]))
+        name.sets = tuple(names[key] for key in sets)
+        name.derived = tuple(names[key] for key in sets if key in derived_keys)
+        return name
 
     return {
         action.name: tuple(marked(action.name, name) for name in action.parameters)
@@ -102,10 +116,13 @@ def superset(domain: terms.Term) -> terms.Term:
     return domain
 
 
-def _names_nodes(found: _Range) -> bool:
-    if isinstance(found.domain, terms.Call) and NODE_SET.search(found.domain.definition.name):
-        return True
-    return found.parameter == "self"
+def _listed(found: _Range, roles: SpecRoles) -> list[str]:
+    """The names by which a set is declared or guessed to be of nodes."""
+    counts = Role.NODES in roles.declared or found.parameter == PROCESS
+    names = [found.parameter] if counts else []
+    if isinstance(found.domain, terms.Call):
+        names.append(found.name)
+    return roles.names(Role.NODES, names)
 
 
 def _plain_members(domain: terms.Term, evaluator: Evaluator) -> list[Value]:

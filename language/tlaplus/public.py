@@ -13,10 +13,13 @@ from quorate.support.omissions import SourceLine
 
 from ..base.diagnostics import SpecErrors
 from ..base.kinds import Kind, NodeSort, TrapKind
+from ..roles.table import Role, SpecRoles
+from ..roles.words import PROCESS
 from ..values.core import Node
 from ..values.labels import Label, Trap
 from ..values.tla import (
     ModelNode,
+    NodeParameter,
     TlaSequence,
     TlaSet,
     TlaString,
@@ -27,6 +30,8 @@ from ..values.tla import (
 from ..values.tuples import Row, field_names, has_fields, is_row
 from ..values.universe import Universe
 from .core.specification import Action, Specification
+from .core.terms import Definition
+from .core.uses import Uses, UseTable
 from .core.values import FALSE, TRUE, Boolean, ModelValue, State, Value, function_of
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
@@ -86,17 +91,33 @@ class PublicForm:
 
     @cached_property
     def _constant_sets(self) -> dict[str, frozenset[Value]]:
-        found = {}
-        for name, definition in self._module.constants.items():
-            if definition.parameters:
-                continue
-            try:
-                value = self._evaluator.constant(definition.body, limit=MOST_NODES)
-            except EvaluationError:  # It may be infinite, and need never be evaluated.
-                continue
-            if type(value) is frozenset:
-                found[name] = value
-        return found
+        values = {name: self._constant(each) for name, each in self._module.constants.items()}
+        return {name: value for name, value in values.items() if type(value) is frozenset}
+
+    def _constant(self, definition: Definition) -> Value | None:
+        if definition.parameters:
+            return None
+        try:
+            return self._evaluator.constant(definition.body, limit=MOST_NODES)
+        except EvaluationError:  # It may be infinite, and need never be evaluated.
+            return None
+
+    def with_nodes(self, roles: SpecRoles) -> SpecRoles:
+        """Add the derived nodes. A declared set of model values includes their whole sort."""
+        if (declared := roles.declared.get(Role.NODES)) is not None:
+            return roles.with_declared(Role.NODES, (*declared, *self._sorts_in(declared)))
+        every = [name for names in self.parameters.values() for name in names]
+        derived = [x for name in every if isinstance(name, NodeParameter) for x in name.derived]
+        if PROCESS in every and self._module.algorithm_files:
+            derived.append(PROCESS)
+        return roles.with_derived(Role.NODES, (*self.nodes, *derived))
+
+    def _sorts_in(self, names: Iterable[str]) -> list[str]:
+        definitions = {**self._module.constants, **self._module.definitions}
+        named = (definitions[name] for name in names if name in definitions)
+        sets = (self._constant(each) for each in named if UseTable().of_definition(each) == Uses())
+        members = {self.value(x) for each in sets if type(each) is frozenset for x in each}
+        return [name for name, nodes in self.nodes.items() if not members.isdisjoint(nodes)]
 
     @cached_property
     def _members(self) -> dict[str, Node]:

@@ -148,9 +148,14 @@ class TlaVariable(str):
 
 
 class NodeParameter(str):
-    """The name of an action's parameter in which some strings or numbers are `nodes`."""
+    """The name of an action's parameter in which some strings or numbers are `nodes`.
+
+    They come from the named `sets`, of which the `derived` ones are known by what the spec does.
+    """
 
     nodes: frozenset[Value]
+    sets: tuple[str, ...] = ()
+    derived: tuple[str, ...] = ()
 
     def __new__(cls, name: str, nodes: frozenset[Value] = frozenset()) -> Self:
         """A name with its nodes."""

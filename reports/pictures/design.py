@@ -13,12 +13,12 @@ from quorate.language.values.core import Node, State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import FieldDiff
 from quorate.traces.display.contrasts import net_elements
-from quorate.traces.display.edits import edits
-from quorate.traces.display.events import SYSTEM, DiagramEvent, events_of, lanes, message_text
-from quorate.traces.display.glossary import ANY_STEP, RECEIVERS
-from quorate.traces.display.messages import SENDERS, added_records, message_of, sent_by
 from quorate.traces.formatting import record_fields, record_name, show
-from quorate.traces.trace import Trace
+from quorate.traces.participants.actors import ANY_STEP
+from quorate.traces.participants.events import SYSTEM, DiagramEvent, events_of, lanes, message_text
+from quorate.traces.participants.messages import added_records, message_of, sent_by
+from quorate.traces.state_edits import edits
+from quorate.traces.trace import Trace, declared_in
 
 _LABEL = 34  # letters on an arrow or in a box
 _LANES = 5  # up to which nodes without a step are drawn too
@@ -68,8 +68,9 @@ def sequence_picture(
     trace: Trace, semantics: Semantics, machines: Sequence[StateMachine]
 ) -> SequencePicture:
     """The diagram of a run, whose property is its witness."""
+    senders = declared_in(trace.meta.roles).senders
     declared = [
-        _at_named_end(trace, index, event, sent_by(trace, index + 1), SENDERS)
+        _at_named_end(trace, index, event, sent_by(trace, index + 1), senders)
         for index, event in enumerate(events_of(trace))
     ]
     events: list[DiagramEvent] = []
@@ -149,7 +150,9 @@ def _inferred_arrow(
     if needed is None:
         return None
     source = earlier[needed.step].target
-    event = _at_named_end(trace, index, event, needed.records, RECEIVERS)
+    event = _at_named_end(
+        trace, index, event, needed.records, declared_in(trace.meta.roles).receivers
+    )
     records = [record for record in needed.records if _mentions(record, event.target)]
     if source == event.target and records and _is_only_named(trace, index, source):
         event = replace(event, target=trace.meta.roles.get(ANY_STEP, SYSTEM))

@@ -20,7 +20,7 @@ from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, edited, write
 from quorate.tests.reports.pages import contents, lock, pictured
 from quorate.tests.reports.test_pictures import git_in, holding, judged_design, module
-from quorate.traces.display.events import events_of
+from quorate.traces.participants.events import events_of
 from quorate.traces.trace import Trace, TraceMeta
 
 __all__ = ["own_imports", "quorate"]

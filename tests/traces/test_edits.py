@@ -13,9 +13,9 @@ from quorate.language.values.labels import Label
 from quorate.reports.counterexample import changes_of, parts_of
 from quorate.traces import Trace, TraceMeta
 from quorate.traces.display.changes import change_texts
-from quorate.traces.display.edits import edits
-from quorate.traces.display.events import events_of
 from quorate.traces.formatting import GenericRecord
+from quorate.traces.participants.events import events_of
+from quorate.traces.state_edits import edits
 
 
 def record(**fields):

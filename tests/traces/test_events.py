@@ -6,8 +6,8 @@ import pytest
 
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
-from quorate.traces.display.events import SYSTEM, infer_event
 from quorate.traces.formatting import GenericRecord
+from quorate.traces.participants.events import SYSTEM, infer_event
 
 ASK = GenericRecord("Ask", (("sender", "a"), ("to", "b")))
 

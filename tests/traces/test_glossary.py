@@ -11,9 +11,10 @@ from quorate.language import Node, Nodes, Spec, action, crash, deliver, drop
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import NodeSort
 from quorate.language.values.labels import Label
-from quorate.traces.display.events import events_of
-from quorate.traces.display.glossary import attribute_meanings, roles_of
+from quorate.traces.display.glossary import attribute_meanings
 from quorate.traces.formatting import step_text
+from quorate.traces.participants.actors import roles_of
+from quorate.traces.participants.events import events_of
 from quorate.traces.trace import Trace, TraceMeta
 
 

@@ -10,11 +10,11 @@ from quorate.language.ir.types import NodeSort
 from quorate.language.values.core import FrozenMap, Node
 from quorate.language.values.labels import Label
 from quorate.models.batch import messages
-from quorate.traces.display.events import SYSTEM, events_of
 from quorate.traces.formatting import show_briefly
 from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign
 from quorate.traces.interchange.values import qualified
+from quorate.traces.participants.events import SYSTEM, events_of
 from quorate.traces.trace import Trace, TraceMeta
 
 

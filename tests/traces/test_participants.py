@@ -12,8 +12,8 @@ from quorate.language.values.core import FrozenBag, NodeSort
 from quorate.language.values.labels import Label
 from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.traces.display.events import events_of
-from quorate.traces.display.glossary import WITHOUT_NODE, roles_of, steps_of_roles
+from quorate.traces.participants.actors import WITHOUT_NODE, roles_of, steps_of_roles
+from quorate.traces.participants.events import events_of
 from quorate.traces.trace import Trace, TraceMeta
 
 __all__ = ["own_imports", "quorate"]

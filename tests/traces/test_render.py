@@ -18,13 +18,13 @@ from quorate.language.values.core import Node, Text
 from quorate.language.values.labels import Label
 from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, render_text, run
 from quorate.traces import Trace, TraceMeta, itf
-from quorate.traces.display.events import DiagramEvent, events, events_of, infer_event, lanes
 from quorate.traces.display.mermaid import escape, mermaid
 from quorate.traces.display.render import console_for, render
 from quorate.traces.formatting import GenericRecord
 from quorate.traces.interchange.shiviz import shiviz
 from quorate.traces.itf.document import parse_document
 from quorate.traces.itf.untyped import as_trace
+from quorate.traces.participants.events import DiagramEvent, events, events_of, infer_event, lanes
 
 RM1, RM2 = UNIVERSE.nodes["rms"]
 

@@ -12,9 +12,9 @@ from quorate.language.values.tuples import Row
 from ..claims.explanation import Explanation
 from ..differences import FieldDiff
 from ..formatting import show
+from ..state_edits import state_edits
 from ..trace import Trace
 from .contrasts import net_elements
-from .edits import state_edits
 
 OLD = "red"
 NEW = "green"

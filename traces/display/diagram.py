@@ -18,12 +18,20 @@ from quorate.support.plurals import counted
 
 from ..claims.explanation import Explanation
 from ..formatting import move_text, place_text, record_name, show, show_briefly
+from ..participants.actors import OF_THE_NETWORK
+from ..participants.events import (
+    OPAQUE,
+    DiagramEvent,
+    Participants,
+    events_of,
+    lanes,
+    message_of,
+    message_text,
+)
 from ..trace import Trace
 from .changes import BAD, FAINT, STEP, change_texts, changes_of, field_text, why_lines
 from .contrasts import marked_first
-from .events import OPAQUE, DiagramEvent, Participants, events_of, lanes, message_of, message_text
 from .fitting import TextSizeLimit, all_wrapped, clipped, first_that_fits, wrapped
-from .glossary import OF_THE_NETWORK
 
 MOST_STEPS = 200
 """Steps that are all printed. Of a longer trace, the start, the end and the loop's start are."""

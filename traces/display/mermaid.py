@@ -7,9 +7,9 @@ import re
 from quorate.language.ir.nodes import Kind
 from quorate.support.plurals import counted
 
+from ..participants.actors import ANY_STEP
+from ..participants.events import SYSTEM, DiagramEvent, Participants, events_of, lanes
 from ..trace import Trace
-from .events import SYSTEM, DiagramEvent, Participants, events_of, lanes
-from .glossary import ANY_STEP
 
 LIMIT = 60
 """Arrows and notes that a reader, and GitHub, can take in."""

@@ -16,11 +16,11 @@ from quorate.support.plurals import counted
 
 from ..claims.explanation import Explanation
 from ..formatting import move_text, place_text, show, show_briefly, step_text
+from ..participants.events import Participants
 from ..trace import Trace
 from .changes import BAD, FAINT, OLD, STEP, change_texts, changes_of, field_text, why_lines
 from .contrasts import marked_first
 from .diagram import SequenceDiagram, failure, for_ever, left_out, usual_gaps
-from .events import Participants
 from .lines import has_colour, in_encoding
 
 _UNLIMITED = 1000  # columns

@@ -14,13 +14,8 @@ from quorate.language.instance import Instance
 from quorate.language.spec import Spec
 from quorate.models import environment
 from quorate.reports.contents import SpecGlossary
-from quorate.traces.display.glossary import (
-    attribute_meanings,
-    record_meanings,
-    step_kinds,
-    step_meanings,
-    summary,
-)
+from quorate.traces.display.glossary import attribute_meanings, record_meanings
+from quorate.traces.participants.actors import step_kinds, step_meanings, summary
 
 from .contents import SpecTexts
 

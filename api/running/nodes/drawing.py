@@ -14,9 +14,9 @@ from quorate.language.values.labels import Label
 from quorate.support.errors import abridged
 from quorate.support.plurals import counted
 from quorate.traces.claims.explanation import Explanation, MarkedValue
-from quorate.traces.display.events import OPAQUE
 from quorate.traces.formatting import show, show_briefly
 from quorate.traces.partial_states import Named
+from quorate.traces.participants.events import OPAQUE
 from quorate.traces.trace import Trace, TraceMeta
 
 _LONGEST = 160  # characters of a message or a value

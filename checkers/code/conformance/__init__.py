@@ -6,7 +6,7 @@ and go on, and `turns.py` shares the time among those. `campaign_plan.py` sets t
 work, by the cost of a run and the kinds of point that the code's resources have.
 
 A stage proposes runs, and `runner/` takes them. Crashes and overlaps choose theirs with `sampling/`
-and `probes/`. `roles/` tells the network and the downtime of a spec from its behaviour.
+and `probes/`. `../roles/` tells the network and the downtime of a spec from its behaviour.
 
 `conform`, `ci`, `report` and `check_code` all enter through `api/running/conform.py`.
 """

@@ -16,7 +16,7 @@ from quorate.language.values.core import FrozenBag, Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaFunction, TlaSequence, TlaValue
 from quorate.traces.differences import differences
-from quorate.traces.display.events import message_of
+from quorate.traces.participants.events import message_of
 from quorate.traces.plain_values import in_form_of
 
 

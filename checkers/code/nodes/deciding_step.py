@@ -9,7 +9,7 @@ from quorate.harness.designs import alongside
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.semantics import Semantics
 from quorate.traces.differences import parts_of
-from quorate.traces.display.events import message_of
+from quorate.traces.participants.events import message_of
 from quorate.traces.trace import Trace
 
 from .layout import ClusterLayout

@@ -12,10 +12,10 @@ from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import PlainMember, TlaValues
-from quorate.traces.display.events import copies_sent_in, events_of, message_of
-from quorate.traces.display.glossary import certain_roles
 from quorate.traces.formatting import is_record, record_fields
 from quorate.traces.partial_states import Named
+from quorate.traces.participants.actors import certain_roles
+from quorate.traces.participants.events import copies_sent_in, events_of, message_of
 from quorate.traces.trace import Trace
 
 from .layout import ClusterLayout, entries_in, is_name

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.language.base.kinds import Kind
+from quorate.language.roles.words import RECEIVERS
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
-from quorate.traces.display.glossary import RECEIVERS
-from quorate.traces.display.messages import message_of
 from quorate.traces.formatting import is_record, record_fields
+from quorate.traces.participants.messages import message_of
 
 _TYPES = "type", "kind", "tag", "mtype"
 _SENDERS = "from", "sender", "source", "src", "msource"

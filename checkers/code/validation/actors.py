@@ -9,13 +9,13 @@ from itertools import chain
 from quorate.language.cpython.declared_types import DeclaredMap
 from quorate.language.instance import Instance
 from quorate.language.outline import class_machine_of
+from quorate.language.roles.words import RECEIVERS
 from quorate.language.spellings.declared import is_of_nodes
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Trap
 from quorate.language.values.tla import TlaSequence, TlaString, TlaValue, nodes_of
 from quorate.language.values.tuples import assembled
 from quorate.support.suggestions import suggestion
-from quorate.traces.display.glossary import RECEIVERS
 from quorate.traces.formatting import record_fields
 from quorate.traces.plain_values import as_mapping, plain
 from quorate.traces.trace import TraceError

@@ -11,6 +11,7 @@ from quorate.support.errors import UsageError
 
 from ...base.diagnostics import SpecErrors
 from ...base.kinds import Kind, NodeSort
+from ...roles.table import Role
 from ...semantics import MOST_ARGUMENTS
 from ...values.core import Node, State, Value
 from ...values.labels import Trap
@@ -22,7 +23,7 @@ from ..core.values import ModelValue
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..formulas.rewriting import applied, call_of
-from ..node_parameters import MOST_NODES, NODE_SET, superset
+from ..node_parameters import MOST_NODES, superset
 from ..observable import ObservableModule
 from ..syntax.errors import deep_stack
 
@@ -32,8 +33,8 @@ MOST_INITIAL_STATES = 4000
 class ModuleCluster(ObservableModule):
     """A module whose node sets may be definitions, and may consist of strings or numbers.
 
-    They are the `named` ones, the constant sets of model values, and those with a name such as
-    `Server`. Raises UsageError.
+    They are the `named` ones, the constant sets of model values, and those that have the role
+    of nodes. Raises UsageError.
     """
 
     @deep_stack()
@@ -54,7 +55,7 @@ class ModuleCluster(ObservableModule):
         for name in named:
             if name in self.definitions:
                 self.node_sets[name] = self._named_nodes(name)
-        for name in (*self.form.nodes, *filter(NODE_SET.search, self.definitions)):
+        for name in (*self.form.nodes, *module.roles.names(Role.NODES, self.definitions)):
             taken = {node for nodes in self.node_sets.values() for node in nodes}
             members = [x for x in self._members(name) if self.form.value(x) not in taken]
             if members and name not in self.node_sets:

@@ -18,12 +18,14 @@ from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Event, History
 from quorate.language.base.kinds import Kind
+from quorate.language.instance import Instance
 from quorate.language.values.core import Node
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import state_differences
-from quorate.traces.display.glossary import steps_of_roles
 from quorate.traces.formatting import show, step_text
+from quorate.traces.participants.actors import declared_actors, steps_of_roles
+from quorate.traces.participants.nodes import guess_behind, node_doubt
 from quorate.traces.trace import Trace
 
 from ...interleaving import Interleaving
@@ -142,8 +144,7 @@ class CrashTester(CaseRunner):
         weighing = Deadline(max(seconds, _WEIGHING))
         undecided = [pair for pair in runs if pair[0].steps[0].action not in harmful]
         harmless = self._harmless(undecided, weighing)
-        of_roles = steps_of_roles(self.instance.spec) if self.instance.spec else set()
-        omissions = [*_doubts(results, runs), *_unstruck(results, runs, of_roles)]
+        omissions = [*_doubts(results, runs), *_unstruck(results, runs, self.instance)]
         omissions += OmissionKind.HALF_STEP.each(harmless)
         if harmless and weighing.is_over:
             omissions.append(OmissionKind.STOPPED.of("what follows half a step, for lack of time"))
@@ -523,8 +524,10 @@ def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
             yield OmissionKind.HOSTLESS_WORK.of(action)
 
 
-def _unstruck(results: Results, runs: Runs, of_roles: Container[str]) -> Iterator[Omission]:
-    """The steps and the crashes that never met. An action `of_roles` is no node's."""
+def _unstruck(results: Results, runs: Runs, instance: Instance) -> Iterator[Omission]:
+    """The steps and the crashes that never met."""
+    of_roles = declared_actors(instance.spec) if instance.spec else set()
+    described = steps_of_roles(instance.spec) if instance.spec else set()
     hit = {case.steps[0].action for case, _ in runs if case.fault == CRASH}
     striking = _striking(runs)
     for case, struck in results:
@@ -537,13 +540,22 @@ def _unstruck(results: Results, runs: Runs, of_roles: Container[str]) -> Iterato
             kind = OmissionKind.UNCRASHED_HOST if is_declared else OmissionKind.UNPLACED_CRASH
             names = ", ".join(f"`{name}`" for name in sorted(struck.probe.hosts))
             yield kind.of(f"{crash}, which crashes {names}" if names else crash)
-        if is_declared or not striking or action in hit or case.is_of_restart:
+        if not striking or action in hit or action in of_roles or case.is_of_restart:
             continue
-        if action in of_roles:
+        effect = f"no crash was tried inside {action}"
+        is_missed = case.is_of_crashing_node and not struck.probe.is_theirs
+        if is_missed and (guess := guess_behind(case.steps[0], instance.roles)):
+            yield node_doubt(instance, guess, f"{effect}, as that node does not take it")
+        if is_declared or not (case.is_of_crashing_node or struck.probe.has_unowned_work):
             continue
-        if case.is_of_crashing_node:
+        if action in described:
+            subject = f"`{action}` is taken by its docstring to be no step of a node"
+            remedy = 'name who takes it, with `by="ROLE"` in its decorator, or declare the hosts'
+            doubt = OmissionKind.GUESSED_ROLE.of(subject, effect)
+            yield replace(doubt, since="0.4", own_remedy=remedy)
+        elif case.is_of_crashing_node:
             yield OmissionKind.UNSTRUCK_STEP.of(action)
-        elif struck.probe.has_unowned_work:
+        else:
             yield OmissionKind.UNOWNED_STEP.of(action)
 
 

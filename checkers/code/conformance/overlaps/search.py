@@ -20,11 +20,13 @@ from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
+from quorate.language.roles.table import Guess
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind
-from quorate.traces.display.events import SYSTEM
 from quorate.traces.formatting import step_text
+from quorate.traces.participants.events import SYSTEM
+from quorate.traces.participants.nodes import node_doubt
 from quorate.traces.trace import Trace
 
 from ...interleaving import Interleaving, interleave
@@ -33,17 +35,22 @@ from ..graph import SpecGraph
 from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
 from ..result import DivergenceGroup, OverlapCoverage
-from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, client, orders
+from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.scheduled import CaseRunner
 from ..runner.watching import CaseDriver
 from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
-from ..sampling.sampler import OverlapSampler
+from ..sampling.sampler import GuessedNodeSampler, OverlapSampler
 from ..sampling.states import SampledStates, sampled, spread
 from ..totals import total_schedules
 from .lanes import DELAY, LaneRun
 
 T = TypeVar("T")
 
+_UNTRIED = "steps of one node were not overlapped, for lack of time"
+_FAILING = (
+    "the code fails if steps of one node overlap, which counts only with `concurrent = True` "
+    "in the adapter"
+)
 _FEW = 20  # random runs on a real server, beyond as many as were aimed
 
 
@@ -134,7 +141,32 @@ class OverlapTester(CaseRunner):
         )
         coverage = self._coverage(found, search.ran, search.left_out)
         doubts = *coverage.doubts, *filter(None, search.early.values())
+        is_over = found.failure is not None or self.has_paused or self.was_interrupted
+        if sampler.guesses and not is_over:
+            effects = self._despite(sampler.guesses, search, states, 1 + schedules // 4)
+            doubts += tuple(node_doubt(self.instance, *entry) for entry in effects.items())
         return replace(coverage, doubts=doubts), self._group(found)
+
+    def _despite(
+        self, guesses: Iterable[Guess], main: _OverlapSearch, states: SampledStates, most: int
+    ) -> dict[Guess, str]:
+        """Overlap steps that are only guessed to be of one node. Return the guesses that matter.
+
+        A failure is no finding, since a real node may well take one step at a time.
+        """
+        search = _OverlapSearch(main.deadline, main.options)
+        seed = search.options["seed"]
+        sampler = GuessedNodeSampler(states, seed, self._trusted, concurrent=True)
+        pairs = list(islice(sampler.pairs(), most))
+        probed = zip(pairs, self._all(search, self._meetings, pairs), strict=False)
+        meetings = ((awaits, x.at(pair)) for pair, some in probed for awaits, x in some or ())
+        aimed = spread(meetings, Random(seed))[:most]
+        judged = zip(aimed, self._all(search, self._judged, aimed), strict=False)
+        effects = dict.fromkeys(guesses if search.is_late else (), _UNTRIED)
+        for case, (_, has_failed) in judged:
+            if has_failed and case.guess:
+                effects[case.guess] = _FAILING
+        return effects
 
     def _is_too_early(self, search: _OverlapSearch, case: OverlapCase) -> bool:
         """True if a case fails in a restart of a node that never refuses or delays a step.
@@ -274,7 +306,9 @@ class OverlapTester(CaseRunner):
         results = list(zip(aimed, found, strict=False))
         if search.is_late or self.was_interrupted:  # An earlier turn may have aimed at others.
             finished = self.finished.items()
-            earlier = {case: x for (work, case), x in finished if work == self._judged}
+            earlier = {
+                case: x for (work, case), x in finished if work == self._judged and not case.guess
+            }
             results = list((earlier | dict(results)).items())
         judged = [
             (case and case.at(original), has_failed) for original, (case, has_failed) in results
@@ -414,9 +448,9 @@ class OverlapTester(CaseRunner):
         return is_open and not case.is_of_restart and not self._take_turns(case)
 
     def _take_turns(self, case: OverlapCase) -> bool:
-        nodes = [client(label) for lane in case.lanes[1:] for label in lane]
-        node = client(case.steps[0])
-        return not self._concurrent and node != SYSTEM and node in nodes
+        nodes = [case.node(label) for lane in case.lanes[1:] for label in lane]
+        node = case.node(case.steps[0])
+        return not (self._concurrent or case.guess) and node != SYSTEM and node in nodes
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         text = ending.text

@@ -35,10 +35,10 @@ from quorate.language.base.sources import module_file
 from quorate.language.ir.nodes import Kind
 from quorate.support.omissions import OmissionKind
 from quorate.traces.differences import state_differences
-from quorate.traces.display.events import SYSTEM
 from quorate.traces.formatting import show
+from quorate.traces.participants.events import SYSTEM
 
-from ..runner.cases import OverlapCase, OverlappingStep, client
+from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.scheduled import LoneStep
 from ..runner.watching import CaseDriver
 from .power_loss import FileUse, OwnedFiles
@@ -369,8 +369,8 @@ async def is_gated(
 def _is_named(case: OverlapCase) -> bool:
     """True if the labels say that the step is one of the node that crashes."""
     step = case.lanes[0][0]
-    node = client(case.then[0])
-    return node in (SYSTEM, client(step), *(show(value) for _, value in step.parameters))
+    node = case.node(case.then[0])
+    return node in (SYSTEM, case.node(step), *(show(value) for _, value in step.parameters))
 
 
 def _below(stack: list[object], mine: set[int]) -> Iterator[object]:

@@ -15,12 +15,13 @@ from quorate.harness.history import History
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.roles.table import UNDECLARED, Guess, SpecRoles
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
-from quorate.traces.display.events import SYSTEM, infer_event
-from quorate.traces.display.numbered import plain_node
-from quorate.traces.formatting import show, step_text
+from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
+from quorate.traces.participants.events import SYSTEM
+from quorate.traces.participants.nodes import node_of
 from quorate.traces.trace import Trace
 
 T = TypeVar("T")
@@ -75,6 +76,9 @@ class OverlapCase:
     """True once its run has ended in an exception of the adapter."""
     loss: int = 0
     """The way in which the crash loses unsynced changes; see `Resource.lose_power`."""
+    roles: SpecRoles = field(default=UNDECLARED, compare=False, repr=False)
+    guess: Guess | None = None
+    """The guess by which its steps are of one node. They overlap only to see if that matters."""
 
     @classmethod
     def of(cls, trace: Trace) -> OverlapCase:
@@ -116,7 +120,11 @@ class OverlapCase:
     @property
     def is_of_crashing_node(self) -> bool:
         """True if the first step belongs to the node that a crash names."""
-        return self.fault == CRASH and client(self.lanes[0][0]) == client(self.then[0]) != SYSTEM
+        return self.fault == CRASH and self.node(self.steps[0]) == self.node(self.then[0]) != SYSTEM
+
+    def node(self, step: Label) -> str:
+        """The node that takes a step. A step without one can overlap with any other."""
+        return node_of(step, self.roles)
 
     @property
     def recovery(self) -> tuple[Label, ...]:
@@ -220,21 +228,6 @@ class LabelFollower:
         if case.moment and len(both := self.taken(start, case.steps)) == len(case.steps):
             later = both[0][1]
         return [self.lane(later if at else start, labels) for at, labels in enumerate(case.lanes)]
-
-
-def client(label: Label) -> str:
-    """The node that takes a step. A step without one can overlap with any other."""
-    # It is not cached, since equal labels of two modules may differ in it.
-    node = plain_node(label)
-    return _inferred_client(label) if node is None else show(node)
-
-
-@lru_cache(1 << 12)
-def _inferred_client(label: Label) -> str:
-    parameters = dict(label.parameters)
-    if "self" in parameters:  # a process of PlusCal, which may be a number or a string
-        return show(parameters["self"])
-    return infer_event(label).target
 
 
 def orders(lanes: Sequence[Sequence[T]]) -> Iterator[tuple[T, ...]]:

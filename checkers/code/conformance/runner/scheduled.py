@@ -55,8 +55,9 @@ from quorate.support.plurals import counted
 from quorate.support.processes import ProcessPool
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import FieldDiff
-from quorate.traces.display.events import SYSTEM
 from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.participants.events import SYSTEM
+from quorate.traces.participants.nodes import node_of
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, StepOverlap, Trace
 
@@ -69,7 +70,7 @@ from ...judge import Judge, Judgement
 from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_trace
-from .cases import LabelFollower, OverlapCase, OverlappingStep, client
+from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .trust import TrustedSteps
 from .watching import CaseDriver, way_table
 
@@ -351,7 +352,7 @@ class CaseRunner(ABC):
 
     def prepare(self, trace: Trace) -> None:
         """Make `overlap` run the case that a trace has saved."""
-        self.cases = [OverlapCase.of(trace)]
+        self.cases = [replace(OverlapCase.of(trace), roles=self.instance.roles)]
 
     def _worded(self, ending: AbortReason) -> str:
         """The text of an ending, without the names of the tasks that drive the code."""
@@ -507,7 +508,9 @@ def fields_of(found: Sequence[FieldDiff], between: str = ", ") -> str:
 
 def lane_name(lanes: Sequence[Sequence[Label]], number: int) -> str:
     """The name of a lane's task: its nodes, with its number where others have them too."""
-    names = ["+".join(dict.fromkeys(x for x in map(client, lane) if x != SYSTEM)) for lane in lanes]
+    names = [
+        "+".join(dict.fromkeys(x for x in map(node_of, lane) if x != SYSTEM)) for lane in lanes
+    ]
     if names[number] and names.count(names[number]) == 1:
         return names[number]
     return f"{names[number] or lanes[number][0].action}#{number + 1}"

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from itertools import islice, permutations, product, zip_longest
 from operator import ne
 from random import Random
@@ -18,13 +18,15 @@ from typing import NamedTuple, TypeVar
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.ir.nodes import Kind
+from quorate.language.roles.table import Guess
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import nodes_of, tla_text
-from quorate.traces.display.events import SYSTEM, message_of
 from quorate.traces.formatting import show
+from quorate.traces.participants.events import SYSTEM, message_of
+from quorate.traces.participants.nodes import guess_behind
 
-from ..runner.cases import Lanes, OverlapCase, client
+from ..runner.cases import Lanes, OverlapCase
 from ..runner.trust import TrustedSteps
 from .priorities import LIVE_READER, pair_rank, ranked
 from .states import SampledStates, SampledStep, call_of, in_turn, spread
@@ -69,6 +71,9 @@ class OverlapSampler:
         self._concurrent = concurrent
         self._numbers: dict[Hashable, int] = {}
         self._crowded = cache(self._crowded_variables)
+        self._guess = cache(partial(guess_behind, roles=states.instance.roles))
+        self.guesses: dict[Guess, None] = {}
+        """The guesses by which some steps have been kept from overlapping."""
 
     def rewind(self) -> None:
         """Have the same calls give the same cases again. Steps are not paired a second time."""
@@ -89,7 +94,8 @@ class OverlapSampler:
         states = *way.states, *(self._states.values(step.target) for step in choice.before)
         labels = *way.labels, *(step.label for step in choice.before)
         case = OverlapCase(states, labels, choice.lanes, fault=fault, then=choice.then)
-        return replace(case, messages=self._states.messages, kinds=choice.kinds)
+        roles = self._states.instance.roles
+        return replace(case, messages=self._states.messages, kinds=choice.kinds, roles=roles)
 
     def _chosen(self, found: _ByKind, most: int, fault: str = "") -> list[OverlapCase]:
         return [self._case(choice, fault) for choice in spread(found, self._chance)[:most]]
@@ -272,6 +278,8 @@ class OverlapSampler:
         is_shared = first.node == second.node != SYSTEM
         if second.label.kind in BY_ENVIRONMENT:
             return False
+        if not self._concurrent and (guess := self._joined_by(first, second)):
+            self.guesses[guess] = None
         if first.label.kind in _STARTS:
             is_there = _may_share_node(first, second)
             return is_later and is_there and (self._concurrent or not is_shared)
@@ -279,6 +287,11 @@ class OverlapSampler:
             return False
         # A request may go on after its answer, and the node is free for the next one then.
         return self._concurrent or not is_shared or first.label.kind is Kind.REQUEST
+
+    def _joined_by(self, first: SampledStep, second: SampledStep) -> Guess | None:
+        """The guess, if any, by which two steps are of one node."""
+        is_shared = first.node == second.node != SYSTEM
+        return (self._guess(first.label) or self._guess(second.label)) if is_shared else None
 
     def _followed(self, choice: _Choice) -> OverlapCase:
         """The case with a further step or a recovery, which show what the adapter hides."""
@@ -289,8 +302,10 @@ class OverlapSampler:
             for label in order:
                 end = self._after(end, label) or end
             ends += end
-        node = client(first)
-        ways = [way for way in self._recoveries(ends) if client(way[0]) in (node, SYSTEM)]
+        node = self._states.node(first)
+        ways = [
+            way for way in self._recoveries(ends) if self._states.node(way[0]) in (node, SYSTEM)
+        ]
         if not ways or self._chance.random() < 0.5:
             steps = (step for step in self._working(ends[0]) if node in (step.node, SYSTEM))
             ways = [(step.label,) for step in steps if self._after(ends, step.label)] or ways
@@ -346,7 +361,7 @@ class OverlapSampler:
                 yield (way[-1].action, kept), _Choice(state, (way[-1:],), way, before=before)
             for step in _of_nodes(states.firsts(state)):
                 for way in self._crashes_of(state, step):
-                    node = client(way[0])
+                    node = self._states.node(way[0])
                     is_own = node in (step.node, SYSTEM)
                     is_named = node in (show(value) for _, value in step.label.parameters)
                     step_kind = self._kind(state, step)
@@ -357,7 +372,9 @@ class OverlapSampler:
     def _crashes_of(self, state: int, step: SampledStep) -> Iterator[tuple[Label, ...]]:
         """The recoveries before and after a step, but for those of its node's peers."""
         for way in self._recoveries([state, step.target]):
-            if client(way[0]) in (step.node, SYSTEM) or not self._is_peer(step.node, way[0]):
+            if self._states.node(way[0]) in (step.node, SYSTEM) or not self._is_peer(
+                step.node, way[0]
+            ):
                 yield way
 
     def _is_peer(self, node: str, crash: Label) -> bool:
@@ -436,11 +453,23 @@ class OverlapSampler:
                 ways = self._recoveries([state, step.target])
                 for then in (
                     *(thens or [[]]),
-                    *(x for x in ways if client(x[0]) in (step.node, SYSTEM)),
+                    *(x for x in ways if self._states.node(x[0]) in (step.node, SYSTEM)),
                 ):
                     kind = self._kind(state, step), *(label.action for label in then)
                     found.append((kind, _Choice(state, ((step.label,),), tuple(then))))
         return self._chosen(found, most, CANCEL)
+
+
+class GuessedNodeSampler(OverlapSampler):
+    """Samples the pairs whose steps are only guessed to be of one node."""
+
+    def _can_meet(self, first: SampledStep, second: SampledStep, *, is_later: bool) -> bool:
+        is_joined = self._joined_by(first, second) is not None
+        return is_joined and super()._can_meet(first, second, is_later=is_later)
+
+    def _case(self, choice: _Choice, fault: str = "") -> OverlapCase:
+        case = super()._case(choice, fault)
+        return replace(case, guess=next(filter(None, map(self._guess, case.steps))))
 
 
 def _of_nodes(steps: Iterable[SampledStep]) -> list[SampledStep]:

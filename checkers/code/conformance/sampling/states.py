@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
-from functools import cache
+from functools import cache, partial
 from itertools import zip_longest
 from operator import methodcaller, ne
 from random import Random
@@ -19,6 +19,7 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
+from quorate.traces.participants.nodes import node_of
 from quorate.traces.spec_run import SpecRun
 
 from ...roles import sample
@@ -26,7 +27,6 @@ from ...roles.network import lossy_variables
 from ..graph import SpecGraph
 from ..moves import edge_coverage
 from ..planning import ShortestPathTree
-from ..runner.cases import client
 
 T = TypeVar("T")
 
@@ -57,6 +57,7 @@ class SampledStates(ABC):
 
     def __init__(self, instance: Instance, messages: Collection[str] = ()) -> None:
         self.instance = instance
+        self.node = partial(node_of, roles=instance.roles)
         self.messages = tuple(sorted(messages))
         self._steered = steered_actions(instance)
         self.steps = cache(self._steps)
@@ -98,7 +99,9 @@ class SampledStates(ABC):
 
     def _step(self, state: int, label: Label, target: int) -> SampledStep:
         both = enumerate(zip(self.values(state), self.values(target), strict=True))
-        return SampledStep(label, target, client(label), tuple(at for at, (a, b) in both if a != b))
+        return SampledStep(
+            label, target, self.node(label), tuple(at for at, (a, b) in both if a != b)
+        )
 
 
 class GraphStates(SampledStates):

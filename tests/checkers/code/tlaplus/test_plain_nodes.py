@@ -7,10 +7,10 @@ import pytest
 
 from quorate import api
 from quorate.api.catalog.registry import find
-from quorate.checkers.code.conformance.runner.cases import client
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.tlaplus.project import change
 from quorate.tests.depth import when_deep
+from quorate.traces.participants.nodes import node_of
 
 pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
 MODULE = r"""
@@ -96,7 +96,7 @@ def till(quorate):
 def nodes_of_steps():
     semantics = find("Till.tla").runnable({}, ()).evaluator()
     labels = [step.label for step in semantics.successors(semantics.initial_states()[0])]
-    return {str(label): client(label) for label in pickle.loads(pickle.dumps(labels))}
+    return {str(label): node_of(label) for label in pickle.loads(pickle.dumps(labels))}
 
 
 @pytest.mark.parametrize(("first", "node"), [('"east"', '"west"'), ("1", "2")])

@@ -21,12 +21,12 @@ from quorate.support.errors import UsageError
 from quorate.tests.traces.support import render_text
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.claims.verification import ClaimVerdict, verify_claim
-from quorate.traces.display.events import events_of, lanes
 from quorate.traces.display.printing import printed
 from quorate.traces.formatting import readable, show, step_text
 from quorate.traces.itf.document import read_document
 from quorate.traces.itf.tla_values import TlaCodec
 from quorate.traces.itf.untyped import as_trace
+from quorate.traces.participants.events import events_of, lanes
 from quorate.traces.plain_values import stands_for
 from quorate.traces.trace import Outcome, Trace
 

@@ -12,9 +12,6 @@ from quorate.language.values.tla import TlaFunction, TlaSequence, entries_of
 from ..formatting import is_record, record_fields
 from ..trace import Trace
 
-SENDERS = ("source", "sender", "src", "origin", "from_", "frm", "from", "msource")
-"""The names of a message's field that holds its sender. The first that it has counts."""
-
 OF_MESSAGES = (Kind.DELIVER, Kind.DROP, Kind.DUPLICATE)
 
 

@@ -7,15 +7,17 @@ from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.language.ir.nodes import Kind
+from quorate.language.roles.table import UNDECLARED, Role, SpecRoles
+from quorate.language.roles.words import CONTENTS
 from quorate.language.values.core import Node, Text, Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import ModelNode, TlaRecord
 
 from ..formatting import GenericRecord, is_record, record_fields, record_name, show, step_text
-from ..trace import DATA, Trace
+from ..trace import DATA, Trace, declared_in
+from .actors import ANY_STEP, OF_THE_NETWORK, RECEIVER_OF, WITHOUT_NODE
 from .copies import sendings_of_copies
-from .glossary import ANY_STEP, OF_THE_NETWORK, RECEIVER_OF, RECEIVERS, WITHOUT_NODE
-from .messages import OF_MESSAGES, SENDERS, added_records, fields_of
+from .messages import OF_MESSAGES, added_records, fields_of
 from .messages import message_of as message_of
 from .numbered import with_named_nodes
 
@@ -24,9 +26,6 @@ SYSTEM = "system"
 
 OPAQUE = "#message"
 """The parameter that has the text of a message between free nodes."""
-
-_CONTENTS = ("value", "val", "command")
-"""Parameters and message fields whose nodes are payload, not sender or receiver."""
 
 
 @dataclass(frozen=True)
@@ -43,11 +42,16 @@ Participants = Callable[[Label], DiagramEvent | None]
 """A spec-specific mapping from labels to events. Returning None falls back to `infer_event`."""
 
 
-def events(labels: Iterable[Label], participants: Participants | None = None) -> list[DiagramEvent]:
+def events(
+    labels: Iterable[Label], participants: Participants | None = None, roles: SpecRoles = UNDECLARED
+) -> list[DiagramEvent]:
     """Return the event of each label, from `participants` or else from `infer_event`."""
     labels = list(labels)
-    names = _names_of_processes(labels)
-    return [(participants and participants(label)) or infer_event(label, names) for label in labels]
+    names = _names_of_processes(labels, roles)
+    return [
+        (participants and participants(label)) or infer_event(label, names, roles)
+        for label in labels
+    ]
 
 
 def events_of(
@@ -62,9 +66,10 @@ def events_of(
     labels = [*trace.labels, *([] if trace.meta.trap is None else [trace.meta.trap.label])]
     labels += [trace.meta.forbidden] if forbidden and trace.meta.forbidden else []
     roles = trace.meta.roles
+    declared = declared_in(roles)
     data = roles.get(DATA, "").split()
     named = [_without_data(label, data) for label in with_named_nodes(trace, labels)]
-    inferred = events(labels if participants else named, participants)
+    inferred = events(labels if participants else named, participants, declared)
     found: list[DiagramEvent] = []
     for at, origin in enumerate(_origins(trace, labels)):
         label = labels[at]
@@ -73,14 +78,14 @@ def events_of(
         actor = _actor(roles.get(label.action), named[at])
         if event.target == SYSTEM and not (actor or participants):
             actor = _receiver(roles, label, named[at], sending.target if sending else None)
-            if sending and not actor and _is_reply(label, event, sending):
+            if sending and not actor and _is_reply(label, event, sending, declared):
                 actor = event.source
         if event.target == SYSTEM:
             target = actor or _default_actor(roles, label, named[at])
         else:
             target = event.target if participants else actor or event.target
         is_guess = origin is None or not _is_delivery_to_node(labels[origin], inferred[origin])
-        is_named = bool(participants) or (is_guess and _has_sender(label))
+        is_named = bool(participants) or (is_guess and _has_sender(label, declared))
         is_open = event.source == SYSTEM or (event.target == SYSTEM and not event.source)
         if sending and (is_open or not is_named):
             source: str | None = sending.target
@@ -142,12 +147,12 @@ def _receiver(
     return None if node is None or show(node) == sender else show(node)
 
 
-def _is_reply(label: Label, event: DiagramEvent, sending: DiagramEvent) -> bool:
+def _is_reply(label: Label, event: DiagramEvent, sending: DiagramEvent, roles: SpecRoles) -> bool:
     """True if the only node in a module's message is the one whose own message caused it.
 
     `event` has taken that node for the sender. A class has docstrings to name its receivers.
     """
-    is_unsigned = isinstance(message_of(label), TlaRecord) and not _has_sender(label)
+    is_unsigned = isinstance(message_of(label), TlaRecord) and not _has_sender(label, roles)
     return is_unsigned and event.source is not None and event.source == sending.source
 
 
@@ -157,8 +162,10 @@ def _nodes_in_message(label: Label) -> dict[str, Value]:
     return {name: value for name, value in fields if isinstance(value, Node)}
 
 
-def _has_sender(label: Label) -> bool:
-    return any(name in SENDERS for name, _ in (*label.parameters, *fields_of(message_of(label))))
+def _has_sender(label: Label, roles: SpecRoles) -> bool:
+    return any(
+        name in roles.senders for name, _ in (*label.parameters, *fields_of(message_of(label)))
+    )
 
 
 def _has_field(record: Value, names: Container[str]) -> bool:
@@ -182,7 +189,7 @@ def _without_data(label: Label, sets: Container[str]) -> Label:
         parameters=tuple(
             (name, cleaned(value))
             for name, value in label.parameters
-            if is_record(value) or not (name in _CONTENTS or is_data(value))
+            if is_record(value) or not (name in CONTENTS or is_data(value))
         ),
     )
 
@@ -193,6 +200,7 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
     A receiver that adds its message to another variable than the sender did only keeps it.
     The same goes for an earlier message that names its sender.
     """
+    roles = declared_in(trace.meta.roles)
     sent: dict[Value, int] = {}
     networks = set[tuple[int, Value]]()
     found = []
@@ -200,7 +208,7 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
         message = message_of(label)
         found.append(sent.get(message))
         for variable, record in added_records(trace, number) if number < len(trace) else ():
-            is_earlier = sent.get(record, number) < number and _has_field(record, SENDERS)
+            is_earlier = sent.get(record, number) < number and _has_field(record, roles.senders)
             is_received = label.kind is Kind.DELIVER and (record == message or is_earlier)
             if not is_received or (variable, record) in networks:
                 networks.add((variable, record))
@@ -210,12 +218,13 @@ def sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
 
 def copies_sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
     """As `sent_in`, but exact for messages that lack an end: their copies take different ways."""
+    roles = declared_in(trace.meta.roles)
     found = sent_in(trace, labels)
     ambiguous = [
         index
         for index, label in enumerate(labels)
         if label.kind in OF_MESSAGES and (message := message_of(label)) is not None
-        if not (_has_sender(label) and _has_field(message, RECEIVERS))
+        if not (_has_sender(label, roles) and _has_field(message, roles.receivers))
     ]
     exact = sendings_of_copies(trace, labels) if ambiguous else {}
     for index in ambiguous:
@@ -223,7 +232,7 @@ def copies_sent_in(trace: Trace, labels: Sequence[Label]) -> list[int | None]:
     return found
 
 
-def _names_of_processes(labels: Iterable[Label]) -> set[str]:
+def _names_of_processes(labels: Iterable[Label], roles: SpecRoles) -> set[str]:
     """The strings that stand for processes; all others are payload.
 
     They are those that a step calls sender or receiver. A trace without types has plain strings for
@@ -233,7 +242,7 @@ def _names_of_processes(labels: Iterable[Label]) -> set[str]:
     for label in labels:
         found |= {value for _, value in label.parameters if type(value) is str}
         named = (*label.parameters, *fields_of(message_of(label)))
-        found |= {v for name, v in named if name in SENDERS + RECEIVERS and isinstance(v, str)}
+        found |= {v for name, v in named if name in roles.ends and isinstance(v, str)}
     return found
 
 
@@ -243,19 +252,25 @@ def lanes(found: Iterable[DiagramEvent]) -> list[str]:
     return sorted(names, key=lambda name: (name != SYSTEM, name[-1:].isdigit(), _natural(name)))
 
 
-def infer_event(label: Label, names: Container[str] | None = None) -> DiagramEvent:
+def infer_event(
+    label: Label, names: Container[str] | None = None, roles: SpecRoles = UNDECLARED
+) -> DiagramEvent:
     """Infer a label's event from the nodes in its parameters and its message.
 
     A delivery has a record parameter, the message, or names both ends in its own parameters. The
-    sender is a field, else a parameter, called `source`, `sender` or similar. The receiver is
-    `target` or `receiver`, else the node among the parameters. If a message holds only one node,
+    sender is a field, else a parameter, among the senders of the `roles`. The receiver is one
+    of their receivers, else the node among the parameters. If a message holds only one node,
     that is the sender. `names` are the strings that stand for nodes; by default all without a type.
     A message with a method `route` says itself from where to where it goes.
     """
-    nodes = {name: show(value) for name, value in label.parameters if _is_node(value, names)}
+    nodes = {
+        name: show(value)
+        for name, value in label.parameters
+        if _is_node(value, names) and _may_act(name, value, roles)
+    }
     message = message_of(label)
-    if label.kind in OF_MESSAGES and (message is not None or _both_ends(nodes)):
-        source, target = _route(label) or _ends(message, nodes, names)
+    if label.kind in OF_MESSAGES and (message is not None or _both_ends(nodes, roles)):
+        source, target = _route(label) or _ends(message, nodes, names, roles)
         sender = None if source == target else source
         return DiagramEvent(target, step_text(label), label.kind, sender)
     return DiagramEvent(next(iter(nodes.values()), SYSTEM), step_text(label), label.kind)
@@ -283,35 +298,35 @@ def message_text(label: Label, event: DiagramEvent) -> str:
         rest = TlaRecord(
             (name, value)
             for name, value in message.items()
-            if not (name in SENDERS + RECEIVERS and show(value) in numbers)
+            if not (name in UNDECLARED.ends and show(value) in numbers)
         )
         return show(rest or message)
     fields = [
         (name, show(value))
         for name, value in record_fields(message)
-        if not (name in SENDERS + RECEIVERS and show(value) in numbers)
+        if not (name in UNDECLARED.ends and show(value) in numbers)
     ]
-    inner = ", ".join(f"{n}={text}" for n, text in fields if n in _CONTENTS or text not in ends)
+    inner = ", ".join(f"{n}={text}" for n, text in fields if n in CONTENTS or text not in ends)
     return record_name(message) + (f"({inner})" if inner else "")
 
 
 def _ends(
-    message: Value | None, nodes: dict[str, str], names: Container[str] | None
+    message: Value | None, nodes: dict[str, str], names: Container[str] | None, roles: SpecRoles
 ) -> tuple[str, str]:
     held = () if message is None else fields_of(message)
     fields = {name: show(value) for name, value in held if _is_node(value, names)}
-    source = _first(SENDERS, fields) or _first(SENDERS, nodes)
-    target = _first(RECEIVERS, fields) or _first(RECEIVERS, nodes)
+    source = _first(roles.senders, fields) or _first(roles.senders, nodes)
+    target = _first(roles.receivers, fields) or _first(roles.receivers, nodes)
     if target is None:
         target = next((one for one in nodes.values() if one != source), SYSTEM)
     if source is None:
-        others = [n for name, n in fields.items() if n != target and name not in _CONTENTS]
+        others = [n for name, n in fields.items() if n != target and name not in CONTENTS]
         source = others[0] if len(others) == 1 else SYSTEM
     return source, target
 
 
-def _both_ends(nodes: dict[str, str]) -> bool:
-    return _first(SENDERS, nodes) is not None and _first(RECEIVERS, nodes) is not None
+def _both_ends(nodes: dict[str, str], roles: SpecRoles) -> bool:
+    return _first(roles.senders, nodes) is not None and _first(roles.receivers, nodes) is not None
 
 
 def _first(names: tuple[str, ...], nodes: dict[str, str]) -> str | None:
@@ -324,6 +339,14 @@ def _is_node(value: Value, names: Container[str] | None) -> bool:
     if not isinstance(value, str):
         return isinstance(value, Node)
     return not isinstance(value, Text) if names is None else value in names
+
+
+def _may_act(parameter: str, value: Value, roles: SpecRoles) -> bool:
+    """False for a member of a set that the declared nodes leave out."""
+    declared = roles.declared.get(Role.NODES)
+    if declared is None or not isinstance(value, Node):
+        return True
+    return value.set_name in declared or parameter in declared
 
 
 def _natural(name: str) -> list[tuple[int, str]]:

@@ -10,9 +10,9 @@ from quorate.language.values.frozen_dicts import OrderedItems
 from quorate.language.values.tla import TlaFunction, TlaSequence, TlaValue, entries_of
 from quorate.language.values.tuples import is_row
 
-from ..differences import FieldDiff, differences
-from ..formatting import part_name, record_fields, record_name, show, sorted_values
-from ..partial_states import IGNORE, Named
+from .differences import FieldDiff, differences
+from .formatting import part_name, record_fields, record_name, show, sorted_values
+from .partial_states import IGNORE, Named
 
 _MOST_ALIGNED = 200
 """Elements between the common start and end of two lists. Aligning them takes quadratic time."""

@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from quorate.language.roles.table import UNDECLARED, SpecRoles
+from quorate.language.roles.words import NODE_PARAMETER
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import (
@@ -18,17 +20,10 @@ from quorate.language.values.tla import (
 )
 
 from ..formatting import GenericRecord, is_record, record_fields, record_name, show
-from ..trace import Trace
-from .edits import state_edits
-from .glossary import NUMBERED, OF_THE_NETWORK, RECEIVERS
-from .messages import OF_MESSAGES, SENDERS, fields_of, message_of, sent_by
-
-_ENDS = (*SENDERS, *RECEIVERS)
-_NODE = re.compile(
-    r"(node|server|replica|peer|host|process|proc|pid|thread|worker|client|participant|acceptor"
-    r"|proposer)(?:_id)?"
-)
-"""The names of parameters whose ints are nodes even if no message shows it."""
+from ..state_edits import state_edits
+from ..trace import Trace, declared_in
+from .actors import NUMBERED, OF_THE_NETWORK
+from .messages import OF_MESSAGES, fields_of, message_of, sent_by
 
 
 def with_named_nodes(trace: Trace, labels: Sequence[Label]) -> list[Label]:
@@ -39,7 +34,7 @@ def with_named_nodes(trace: Trace, labels: Sequence[Label]) -> list[Label]:
     return [nodes.named(number, label) for number, label in enumerate(labels, start=1)]
 
 
-def plain_node(label: Label) -> Value | None:
+def plain_node(label: Label, roles: SpecRoles = UNDECLARED) -> Value | None:
     """The string or number that takes a step of a module, if its node is one of these."""
     nodes = {
         name: value
@@ -49,7 +44,7 @@ def plain_node(label: Label) -> Value | None:
     if label.kind in OF_MESSAGES:
         message = message_of(label)
         ends = {**nodes, **message} if isinstance(message, TlaRecord) else nodes
-        receiver = next((ends[name] for name in RECEIVERS if name in ends), None)
+        receiver = next((ends[name] for name in roles.receivers if name in ends), None)
         if isinstance(receiver, int | str):
             return receiver
     return next(iter(nodes.values()), None)
@@ -61,13 +56,14 @@ class _NumberedNodes:
     def __init__(self, trace: Trace, labels: Sequence[Label]) -> None:
         self._trace = trace
         self._labels = labels
+        self._roles = declared_in(trace.meta.roles)
         self._crashing = trace.meta.roles.get(NUMBERED, "")
         self._ends = [
             value
             for label in labels
             if label.kind in OF_MESSAGES
             for name, value in _values(label)
-            if name in _ENDS
+            if name in self._roles.ends
         ]
         self._has_messages = any(type(value) is int for value in self._ends)
         self._senders: dict[int, int] = {}
@@ -88,9 +84,9 @@ class _NumberedNodes:
         agrees: dict[str, bool] = {}
         for number, label in enumerate(self._trace.labels, start=1):
             sent = [fields_of(message) for message in sent_by(self._trace, number)]
-            senders = {_first(SENDERS, fields) for fields in sent}
+            senders = {_first(self._roles.senders, fields) for fields in sent}
             if label.kind in OF_MESSAGES:
-                node = _first(RECEIVERS, _values(label))
+                node = _first(self._roles.receivers, _values(label))
             elif len(senders) == 1 and (node := senders.pop()) is not None:
                 self._senders[number] = node
                 for name, value in _ints(label).items():
@@ -124,14 +120,14 @@ class _NumberedNodes:
 
     def _noun_of(self, parameter: str) -> str:
         """The word for the numbers of a parameter that takes a step. `i` is none."""
-        noun = _NODE.fullmatch(parameter)
+        noun = NODE_PARAMETER.fullmatch(parameter)
         is_node = parameter in self._parameters or (noun and noun[1] != "client")
         if len(parameter) <= 2 or parameter == "self" or (self._has_messages and is_node):
             return self._noun
         return noun[1] if noun else parameter
 
     def _named_value(self, name: str, value: Value) -> tuple[str, Value]:
-        if type(value) is int and name in (self._crashing, *_ENDS):
+        if type(value) is int and name in (self._crashing, *self._roles.ends):
             return name, f"{self._noun} {value}"
         if is_record(value):
             fields = tuple(self._named_value(*pair) for pair in record_fields(value))
@@ -145,13 +141,13 @@ class _NumberedNodes:
             return None
         if number in self._senders:
             return f"{self._noun} {self._senders[number]}"
-        key = plain_node(label)
+        key = plain_node(label, self._roles)
         if key is None and label.action in self._keyed and label.parameters:
             _, key = label.parameters[0]
         if key is not None and label.kind not in OF_MESSAGES:
             return f"{self._noun} {key}" if type(key) is int else show(key)
         for name, value in ints.items():
-            noun = _NODE.fullmatch(name)
+            noun = NODE_PARAMETER.fullmatch(name)
             if noun and not self._has_messages:
                 return f"{noun[1]} {value}"
             if name in self._parameters or (noun and noun[1] != "client"):
@@ -160,7 +156,9 @@ class _NumberedNodes:
             return None
         changed = {index for name, index in self._entries(number) if name in self._variables}
         for name, value in ints.items():
-            if name not in SENDERS and (label.kind in OF_MESSAGES or changed == {value}):
+            if name not in self._roles.senders and (
+                label.kind in OF_MESSAGES or changed == {value}
+            ):
                 return f"{self._noun} {value}"
         return None
 
@@ -186,7 +184,7 @@ def _entry(function: Value, key: Value) -> Value | None:
 
 def _common_noun(labels: Sequence[Label]) -> str:
     """The word for the ends of messages. Clients talk to others, so that one does not fit."""
-    matches = (_NODE.fullmatch(name) for label in labels for name in _ints(label))
+    matches = (NODE_PARAMETER.fullmatch(name) for label in labels for name in _ints(label))
     nouns = {found[1] for found in matches if found}
     return min(nouns) if len(nouns) == 1 and "client" not in nouns else "node"
 
