@@ -13,6 +13,8 @@ from .cpython.reachable_code import ReachableCode
 from .declare.flaws import with_flaws
 from .declare.members import node_class_of
 from .inference.variables import written_attributes
+from .roles.table import Role, SpecRoles
+from .roles.words import RAISED_BOUNDS
 
 
 class BoundNames(NamedTuple):
@@ -20,17 +22,18 @@ class BoundNames(NamedTuple):
 
     Those `in_counts` end a `range`, or are what a `require` or a constraint wants something to stay
     below. `fixed` are the comparisons in a `within` or a constraint that end at a number or a
-    constant of a module.
+    constant of a module. The `named` ones are declared or guessed to be bounds, and may be raised.
     """
 
     in_guards: frozenset[str]
     in_sizes: frozenset[str]
     in_counts: frozenset[str] = frozenset()
     fixed: tuple[str, ...] = ()
+    named: frozenset[str] = frozenset()
 
     def cuts_steps(self, parameter: str) -> bool:
-        """True for a bound that leaves steps out: a `within` reads it, or it is `max_...`."""
-        return parameter in self.in_guards or parameter.startswith("max_")
+        """True for a bound that leaves steps out: a `within` reads it, or it has that role."""
+        return parameter in self.in_guards or parameter in self.named
 
     def is_bound(self, parameter: str) -> bool:
         """True for a bound of any kind. Other numbers, such as a quorum, belong to the protocol."""
@@ -49,10 +52,10 @@ class SizeAttributes(NamedTuple):
     names: BoundNames
 
 
-def size_attributes(spec: type | None) -> SizeAttributes:
+def size_attributes(spec: type | None, roles: SpecRoles | None = None) -> SizeAttributes:
     """The node sets and the bounds of a spec, in the order of the class bodies."""
     attributes = written_attributes(spec) if spec else ()
-    names = bound_names(spec) if spec else BoundNames(frozenset(), frozenset())
+    names = bound_names(spec, roles) if spec else BoundNames(frozenset(), frozenset())
     node_sets = [attribute.name for attribute in attributes if node_class_of(attribute.annotation)]
     others = [attribute for attribute in attributes if attribute.name not in node_sets]
     bounds = [
@@ -65,7 +68,7 @@ def size_attributes(spec: type | None) -> SizeAttributes:
     return SizeAttributes(node_sets, bounds, plain, names)
 
 
-def bound_names(spec: type) -> BoundNames:
+def bound_names(spec: type, roles: SpecRoles | None = None) -> BoundNames:
     """Read the bounds of a spec from its source, through helpers and computed constants."""
     nodes = list(_syntax(with_flaws(spec)))
     definitions: dict[str, list[ast.AST]] = {}
@@ -78,16 +81,24 @@ def bound_names(spec: type) -> BoundNames:
                     definitions.setdefault(name, []).append(value)
                 case ast.AnnAssign(ast.Name(name), _, ast.BinOp() as value):
                     definitions.setdefault(name, []).append(value)
-    guards = _names(part for call in _calls(nodes, "within") for part in call.args[:1])
-    followed: set[str] = set()
-    while left := (guards & definitions.keys()) - followed:
-        followed |= left
-        guards |= _names(part for name in left for part in definitions[name])
+    conditions: list[ast.AST] = [x for call in _calls(nodes, "within") for x in call.args[:1]]
+    while called := _names(conditions) & definitions.keys():
+        conditions += [part for name in called for part in definitions.pop(name)]
+    guards = _values(conditions)
     parts = (part for call in _calls(nodes, "between", "at_most") for part in ast.walk(call))
     sizes = _names(map(_unquoted, parts))
-    counts = _names(_upper_ends(nodes))
+    counts = _values(_upper_ends(nodes))
     fixed = tuple(sorted(set(_fixed_bounds(nodes))))
-    return BoundNames(frozenset(guards), frozenset(sizes), frozenset(counts), fixed)
+    roles = roles or SpecRoles()
+    attributes = (attribute.name for attribute in written_attributes(with_flaws(spec)))
+    named = roles.declared.get(Role.BOUNDS, filter(RAISED_BOUNDS.fullmatch, attributes))
+    return BoundNames(
+        in_guards=frozenset(guards),
+        in_sizes=frozenset(sizes),
+        in_counts=frozenset(counts),
+        fixed=fixed,
+        named=frozenset(named),
+    )
 
 
 def lists_combinations(spec: type) -> bool:
@@ -144,6 +155,14 @@ def _unquoted(node: ast.AST) -> ast.AST:
         with suppress(SyntaxError):
             return ast.parse(node.value.strip(), mode="eval")
     return node
+
+
+def _values(parts: Iterable[ast.AST]) -> set[str]:
+    """The names that some syntax reads without calling them, unlike `count` in `log.count(x)`."""
+    nodes = [node for part in parts for node in ast.walk(part)]
+    called = {node.func for node in nodes if isinstance(node, ast.Call)}
+    named = (x for x in nodes if isinstance(x, ast.Name | ast.Attribute) and x not in called)
+    return {node.id if isinstance(node, ast.Name) else node.attr for node in named}
 
 
 def _names(parts: Iterable[ast.AST]) -> set[str]:

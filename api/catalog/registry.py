@@ -148,7 +148,7 @@ class ClassModel(AnyModel):
         """See `Model`."""
         from quorate.language.bound_parameters import size_attributes
 
-        return size_attributes(self.spec)
+        return size_attributes(self.spec, self.declared_roles)
 
     @property
     def sizes_for_code(self) -> tuple[str, ...]:

@@ -467,7 +467,7 @@ def _with_largest_bounds(model: Model, small: ChosenInstance) -> ChosenInstance:
 
 
 def _threshold(adapter: ModuleType) -> int:
-    from quorate.checkers.code.conformance.larger.thresholds import threshold_of
+    from quorate.checkers.code.thresholds import threshold_of
     from quorate.harness.evidence.modules import implementation_modules
 
     return threshold_of(implementation_modules(adapter))
@@ -525,12 +525,13 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
     from quorate.language.bound_parameters import bound_names
 
     if (sizes := instance.declared_sizes()) is not None:
-        raised = {name: 2 * instance.parameters[name] + 1 for name in sizes.names.in_guards}
+        bounds = filter(sizes.names.cuts_steps, sizes.bounds)
+        raised = {name: 2 * instance.parameters[name] + 1 for name in bounds}
         with suppress(UsageError, SpecErrors):
             return runnable(model, {**instance.parameters, **raised}, ())
         return instance  # It still has the steps that only an action constraint forbids.
     make = build if instance.compiled else under_python
-    names = bound_names(model.spec)
+    names = bound_names(model.spec, instance.roles)
     far = {
         name: high for name, (_, high) in integer_ranges(model).items() if names.cuts_steps(name)
     }

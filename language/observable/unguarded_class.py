@@ -23,6 +23,7 @@ from ..guards import DropRule, Guard, UnguardedStep
 from ..machine import MachineStep
 from ..values.core import Node, State, Value
 from ..values.labels import Label
+from .comparisons import comparisons_in, constants_in
 from .of_class import ObservableClass
 from .reads import ReadAnalysis
 
@@ -106,8 +107,16 @@ class UnguardedClass(ObservableClass):
             written = ast.get_source_segment(source, part) or ast.unparse(part)
             named = self._named_in(part)
             reads = named or self._behind(part, _function_around(nodes, call))
-            text = " ".join(written.split())
-            guard = Guard(self._action, text, place, reads, _is_negation(part), is_drawn=not named)
+            guard = Guard(
+                action=self._action,
+                text=" ".join(written.split()),
+                place=place,
+                reads=reads,
+                is_negation=_is_negation(part),
+                is_drawn=not named,
+                comparisons=frozenset(comparisons_in(part, self.variables)),
+                constants=constants_in(part, self.variables),
+            )
             code = compile(ast.Expression(part), path, "eval") if len(parts) > 1 else None
             yield _Conjunct(guard, code)
 

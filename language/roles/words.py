@@ -51,6 +51,10 @@ KIND_BY_WORD = {
 
 # -- bounds and missing values ---------------------------------------------------------------------
 
-BOUNDS = re.compile(r"(mc_?)?max.*|.*(limit|bound)", re.IGNORECASE)
+BOUNDS = re.compile(r"max.*", re.IGNORECASE)
+RAISED_BOUNDS = re.compile(r"max_.*")
+"""Those of a class that tests raise. Code may well have `MAX_RETRIES` or `maxsize` built in."""
+POSSIBLE_BOUNDS = re.compile(rf"(mc_?)?{BOUNDS.pattern}|.*(limit|bound)", re.IGNORECASE)
+"""Those for free nodes, which no guard keeps within a bound."""
 TYPE_INVARIANTS = re.compile(r"type_?(ok|inv(ariant)?|correct)?", re.IGNORECASE)
 NO_VALUE = re.compile(r"(?i:nil|none|null|nothing)|defaultInitValue|No[A-Z]\w*")

@@ -284,16 +284,18 @@ class ModuleInstance(TranslatableInstance):
         return UnguardedModule(self.specification, self.module_evaluator, kinds, may_drop)
 
     def declared_sizes(self) -> SizeAttributes:
-        """The growing constants. A number is a bound if it is `Max...`, or in a constraint."""
+        """The growing constants. A number is a bound by its role, or if a constraint has it."""
         from ..bound_parameters import BoundNames, SizeAttributes
         from .observable import in_constraints
 
         source = self.source
         node_sets = [name for name in source.growing if is_node_set(source.constants.get(name))]
         numbers = [name for name in source.growing if name not in node_sets]
-        constraining = in_constraints(self.specification)
-        bounds = (x for x in numbers if x in constraining or x.lower().startswith("max"))
-        names = BoundNames(in_guards=frozenset(bounds), in_sizes=frozenset(numbers))
+        names = BoundNames(
+            in_guards=frozenset(numbers) & in_constraints(self.specification),
+            in_sizes=frozenset(numbers),
+            named=frozenset(self.roles.names(Role.BOUNDS, numbers)),
+        )
         return SizeAttributes(node_sets, numbers, {}, names)
 
     def candidates(self, role: Role) -> list[str]:

@@ -24,6 +24,7 @@ from .core.values import FALSE, TRUE, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .formulas.rewriting import AND, OR, applied, copied, negated, unfolded
+from .inspection.comparisons import comparisons_in, constants_in
 from .inspection.guards import Arguments, is_statement
 from .inspection.scopes import PartEvaluator, Scope, is_transparent
 from .inspection.texts import label_guard, text_at
@@ -108,6 +109,7 @@ class _Rewritten:
         self._assigned: set[str] = set()
         self._afterwards: dict[Term, int] = {}
         self._receipts: set[Term] = set()
+        self._parsed: dict[Guard, Guard] = {}
         self.guards: list[Guard] = []
         self.names = Name("dropped"), Name("wanted")
         self.body = self._term(action.body, frozenset())
@@ -246,9 +248,20 @@ class _Rewritten:
     def _described(
         self, text: str, term: Term, drawn: frozenset[str], *, is_negation: bool
     ) -> Guard:
-        place = SourceLine(term.span.file, term.span.line)
         named = self._reads(term)
-        return Guard(self._action.name, text, place, named or drawn, is_negation, not named)
+        guard = Guard(
+            action=self._action.name,
+            text=text,
+            place=SourceLine(term.span.file, term.span.line),
+            reads=named or drawn,
+            is_negation=is_negation,
+            is_drawn=not named,
+        )
+        # A definition that is unfolded with other arguments still has the same guards.
+        parsed = guard._replace(
+            comparisons=frozenset(comparisons_in(term)), constants=constants_in(term)
+        )
+        return self._parsed.setdefault(guard, parsed)
 
     def _reads(self, term: Term) -> frozenset[str]:
         return frozenset(self._variables[index] for index in self._parts.uses.of(term).variables)

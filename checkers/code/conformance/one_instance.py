@@ -82,7 +82,7 @@ def _resized(instance: Instance, settings: Mapping[str, Setting]) -> Instance:
 
 
 def _threshold(adapter: Adapter) -> int:
-    from .larger.thresholds import threshold_of
+    from ..thresholds import threshold_of
 
     code = adapter.implementation if isinstance(adapter, DirectAdapter) else adapter
     module = inspect.getmodule(code)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -12,9 +11,6 @@ from quorate.language.values.core import State
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import changed_values, state_differences, visible_variables
 from quorate.traces.partial_states import IGNORE, Named
-
-TYPE_INVARIANT = re.compile(r"type_?(ok|inv(ariant)?|correct)?", re.IGNORECASE)
-"""The names of claims that end at an instance's bounds, of which code knows nothing."""
 
 
 class ClaimTruth(NamedTuple):
@@ -61,7 +57,7 @@ def broken_claims(
     """The claims that hold in a state or a step of the spec, but not with `shown` as its end."""
     if not state_differences(dict(zip(semantics.variables, states[0], strict=True)), shown):
         return []  # The code has not moved.
-    names = (name for name in semantics.safety if not TYPE_INVARIANT.fullmatch(name))
+    names = semantics.safety
     broken = [truth.name for truth in truths(semantics, names, states, shown) if truth.is_broken]
     own = states[:1] if states[0] == states[-1] else states  # No claim forbids stuttering.
     of_design = {truth.name for truth in truths(semantics, broken, own, {}) if not truth.holds}

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -10,6 +9,8 @@ from dataclasses import dataclass, replace
 from quorate.support.errors import UsageError
 from quorate.support.suggestions import unknown
 
+from ...roles.table import Role
+from ...roles.words import POSSIBLE_BOUNDS
 from ..core.specification import ConfiguredModule, Specification
 from ..core.structure import attached, detached, parts_of
 from ..core.terms import Builtin, Definition, Term, Variable
@@ -22,7 +23,6 @@ from ..formulas.rewriting import call_of
 MOST_GROWTH = 500
 """The most by which a bound is raised, since claims may enumerate its range."""
 _MOST_MEMBERS = 1000
-_NAME_OF_BOUND = re.compile(r"^(mc_?)?max|(limit|bound)$", re.IGNORECASE)
 _UPPER_SIDES = {"<": 1, "<=": 1, "..": 1, ">": 0, ">=": 0}
 
 
@@ -70,16 +70,19 @@ def likely_bounds(
     node_sets: Sequence[Definition],
     growing: Collection[str],
 ) -> list[Bound]:
-    """The constants in some formulas that look like bounds. The `growing` ones are no guesses."""
+    """The constants in some formulas that seem to be bounds. `growing` ones are no guesses."""
     uses = UseTable()
     fixed = set(_definitions(tuple(node_sets)))
     limits = set(_upper_limits(specification))
+    declared = specification.module.roles.declared.get(Role.BOUNDS)
     numbers = []
     ranges = []
     for definition in _definitions(tuple(formulas)):
         value = None if definition in fixed else _numbers(definition, evaluator, uses)
-        bound = Bound(definition, value, is_guessed=definition.name not in growing)
-        if type(value) is int and (definition in limits or _NAME_OF_BOUND.search(definition.name)):
+        name = definition.name
+        bound = Bound(definition, value, is_guessed=name not in (*growing, *(declared or ())))
+        is_named = POSSIBLE_BOUNDS.fullmatch(name) if declared is None else name in declared
+        if type(value) is int and (definition in limits or is_named):
             numbers.append(bound)
         elif type(value) is frozenset and max(value) - min(value) + 1 == len(value) > 1:
             ranges.append(bound)

@@ -69,6 +69,10 @@ class GuardDriver:
         surprise after one is a finding only if a new session has it too.
         """
         failure = self._follow(run)
+        if run[-1].dropped & self._graph.rule.guessed.keys():
+            if not failure:
+                self._record.note_misrouted(self.asked[-1], self._runner.session.evidence)
+            return
         first = self.asked
         has_refused = any(step.reaction is Reaction.REFUSED for step in first[:-1])
         has_broken = any(step.seen and step.seen.broken for step in first[-1:])
@@ -183,7 +187,7 @@ class GuardDriver:
             after=None if edge.target is None else graph.states[edge.target],
             trap=graph.trap_of(edge),
             is_forbidden=bool(edge.dropped),
-            claims=graph.rule.counting(graph.claims, guards_of([*self._path, edge])),
+            claims=graph.counting(graph.claims, [*self._path, edge]),
             false_after=graph.false_claims(edge),
             messages=network.variables | network.receipt(edge.label.action).variables,
             instead=partial(graph.states_instead, edge),

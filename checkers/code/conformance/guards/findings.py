@@ -44,7 +44,7 @@ def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
         states = *states[: at + 1], graph.forms.state(graph.states[right])
         return DivergenceGroup(first, 1, Trace(variables, states, labels[: at + 1], meta))
     guards = sorted(set(guards_of(run)), key=lambda guard: guard.text)
-    names = ", ".join(f"`{guard.action}: {guard.text}`" for guard in guards)
+    names = ", ".join(f"`{guard.name}`" for guard in guards)
     meta = replace(meta, note=f"the code lacks {names}")
     attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=labels[at]))
     kind = graph.semantics.safety[claim].value

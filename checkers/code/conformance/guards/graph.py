@@ -14,6 +14,7 @@ from typing import NamedTuple
 from quorate.harness.lockstep.session_run import UNAIMED
 from quorate.language.base.kinds import TrapKind
 from quorate.language.guards import Guard, UnguardedSemantics, UnguardedStep
+from quorate.language.observable import unguarded
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.traces.partial_states import Named
@@ -109,6 +110,8 @@ class UnguardedGraph:
         """The steps out of those states that the spec does not allow."""
         self.withheld: list[Edge] = []
         """Further such steps, for which the code must not be asked."""
+        self.excused: dict[Guard, set[str]] = {}
+        """The type invariants that were seen to break past each bound."""
         self.is_whole = True
         self.has_assertions = True
         self._numbers: dict[State, int] = {}
@@ -221,13 +224,23 @@ class UnguardedGraph:
     def _possible(self, source: int) -> list[Edge]:
         if source not in self._edges:
             state = self.states[source]
-            possible = self.rule.possible(state, list(dict.fromkeys(self._steps(state))))
+            possible = self.rule.possible(state, self._steps(self.semantics, state))
             self._edges[source] = [self._edge(source, *step) for step in possible]
         return self._edges[source]
 
-    def _steps(self, state: State) -> Iterator[UnguardedStep]:
+    def misrouted(self, sources: Iterable[int]) -> Iterator[Edge]:
+        """Yield the steps that lack only a guard which is guessed to route. No search has them."""
+        semantics = unguarded(self.rule.instance, self.rule.guessed.copy().__contains__)
+        assert semantics is not None
+        for source in sources:
+            state = self.states[source]
+            steps = [*self._steps(self.semantics, state), *self._steps(semantics, state)]
+            for step, may_be_unsent in self.rule.possible(state, steps):
+                if step.dropped & self.rule.guessed.keys():
+                    yield self._edge(source, step, may_be_unsent)
+
+    def _steps(self, semantics: UnguardedSemantics, state: State) -> Iterator[UnguardedStep]:
         """Yield the steps. A label that is allowed in one way is not asked for in another."""
-        semantics = self.semantics
         lacks_message = self.rule.network.lacks_message
         try:
             if not semantics.allowed(state):
@@ -292,8 +305,18 @@ class UnguardedGraph:
             return ASSERTION
         if not (false := self.false_claims(edge)):
             return ""
-        dropped = guards_of(self.run_over(edge, came))
-        return next(iter(self.rule.counting(false, dropped)), "")
+        run = self.run_over(edge, came)
+        counting = self.counting(false, run)
+        for guard in filter(self.rule.bounds.limits, guards_of(run)):
+            self.excused.setdefault(guard, set()).update(set(false) - set(counting))
+        return next(iter(counting), "")
+
+    def counting(self, claims: list[str], run: Iterable[Edge]) -> list[str]:
+        """The claims that count at the end of a run. Type invariants end at the bounds."""
+        bounds = self.rule.bounds
+        if bounds.type_invariants and any(map(bounds.limits, guards_of(run))):
+            return [name for name in claims if name not in bounds.type_invariants]
+        return claims
 
     def search(
         self, seeds: Iterable[Edge], is_usable: Callable[[Edge], bool], most: int, *, of_code: bool

@@ -49,7 +49,7 @@ class GuardNeeds:
         rule = graph.rule
         asked = _by_guard(graph.forbidden)
         unasked = _by_guard(graph.withheld)
-        self.withheld = {x: "" for x in unasked if rule.doubt(x) and not rule.is_bound(x)}
+        self.withheld = {x: "" for x in unasked if rule.doubt(x) and not rule.bounds.limits(x)}
         most = max(self.states // max(len(asked) + len(unasked), 1), LEAST_STATES)
         search = partial(graph.search, most=most, of_code=False)
         for guard, edges in asked.items():
@@ -58,7 +58,7 @@ class GuardNeeds:
             found, is_complete = search(edges, partial(_may_be_asked, guard))
             if found is not None:
                 self.needed[guard] = found
-            elif is_complete or rule.is_bound(guard):
+            elif is_complete or rule.bounds.limits(guard):
                 self.unneeded.add(guard)
         for guard, edges in unasked.items():
             found, is_complete = search(edges, partial(_drops_only, guard))

@@ -6,6 +6,7 @@
 3. Wherever it has left the design, it is led on towards a violation, and then asked for every step.
 4. Code has a history that the spec lacks. So it is asked again for the steps that it has refused:
    at once, after other refusals, after loops, and on other ways to the same state.
+5. It is given the messages that only the name of a field has kept from it.
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ _ATTEMPTS = 4  # at one refused step, in a row
 _DETOUR_STEPS = 1000  # for each guard
 _DETOUR_ENDS = 200  # forbidden steps to which detours are looked for
 _LONGEST = 30  # steps outside the design, of a run that is explored
+_ROUTING_STATES = 100  # in which guards that are guessed to route are tried
 _ROUNDS = 200  # counterexamples along which the code is led
 
 Runs = Iterator[list[Edge]]
@@ -64,6 +66,7 @@ class GuardProposer:
             yield from self._after_detours(detours.to, share=1)
             yield from self._after_detours(detours.with_loops_to, share=0.3)
             yield from self._retried()
+            yield from self._misrouted()
 
     def _in_design(self) -> Runs:
         """Ask for forbidden steps in the design's states: for all, or for each guard alike."""
@@ -217,6 +220,20 @@ class GuardProposer:
                     if self._was_taken(edge):
                         yield from self._lead_on(self._was_taken)
 
+    def _misrouted(self) -> Runs:
+        """Ask for steps without a guard that is guessed to route, until the code takes one."""
+        graph = self._graph
+        if not graph.rule.guessed:
+            return
+        end = self._record.steps + _UNNEEDED_STEPS
+        states = self._random.sample(list(graph.allowed), min(len(graph.allowed), _ROUTING_STATES))
+        for edge in graph.misrouted(states):
+            if self._record.steps >= end:
+                return
+            if self._is_open(edge) and edge.dropped.isdisjoint(self._record.misrouted):
+                yield []
+                yield [*graph.run_to(edge.source), edge]
+
     def _is_kept(self, edge: Edge) -> bool:
         return edge.reaction is Reaction.REFUSED and self._is_open(edge)
 
@@ -227,7 +244,7 @@ class GuardProposer:
 
     def _leaves_bounds(self, edge: Edge) -> bool:
         """True for a step beyond a mere bound. Larger instances are the work of another stage."""
-        return any(map(self._graph.rule.is_bound, edge.dropped & self._unneeded))
+        return any(map(self._graph.rule.bounds.limits, edge.dropped & self._unneeded))
 
     def _was_taken(self, edge: Edge) -> bool:
         is_taken = edge.reaction is Reaction.TAKEN

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
@@ -37,7 +37,8 @@ class GuardRecord:
 
     `violations` are the runs that have broken a claim, and the `undecided` guards have a reason.
     The code has taken a step without those that it `lacked`. It `is_followed` if all that follows
-    was tried. A forbidden step of the `blocking` actions has not returned.
+    was tried. A forbidden step of the `blocking` actions has not returned. `misrouted` says what
+    came of each guard that is guessed to route, unless the code has kept it.
     """
 
     def __init__(self, graph: UnguardedGraph, needs: GuardNeeds) -> None:
@@ -48,6 +49,7 @@ class GuardRecord:
         self.violations: dict[tuple[str, frozenset[Guard]], list[Edge]] = {}
         self.undecided: dict[Guard, str] = {}
         self.lacked: dict[Guard, None] = {}
+        self.misrouted: dict[Guard, str] = {}
         self.blocking: set[str] = set()
         self.is_late = True
         self.is_sample = False
@@ -58,7 +60,7 @@ class GuardRecord:
         self._refusals = Counter[frozenset[Guard]]()
         self._played: dict[Guard, bool] = {}  # each true if the adapter declares that
         self._unasked: set[Edge] = set()  # steps that the adapter could have left to the code
-        self._unweighed: set[Guard] = set()  # The adapter has kept them, perhaps with good reason.
+        self._unweighed: set[Edge] = set()  # steps that it has refused, perhaps with good reason
         self._broken: dict[str, list[Edge]] = {}
         self._differing: list[Edge] = []  # a run of the spec that the code has not followed
         self._named: set[str] = set()  # the broken claims that an undecided guard names
@@ -105,6 +107,15 @@ class GuardRecord:
         edge.way = run[:-1]
         edge.is_closed |= bool(step.violation)
 
+    def note_misrouted(self, step: Edge, evidence: StepEvidence) -> None:
+        """Note a step without a guard that is guessed to route. Right code may never meet it."""
+        (guard,) = step.dropped
+        if step.violation:
+            self.misrouted[guard] = f"the code lacks `{guard.name}`, and breaks {step.violation}"
+            self._named.add(step.violation)
+        elif step.reaction is not Reaction.REFUSED or evidence.decided_by is Refuser.ADAPTER:
+            self.misrouted[guard] = f"the code was not seen to keep `{guard.name}`"
+
     def _note_unasked(self, run: Sequence[Edge]) -> None:
         """Note a refusal by the adapter, unless the step may lack its message."""
         last = run[-1]
@@ -117,13 +128,17 @@ class GuardRecord:
         )
         if is_up:
             self._unasked.add(last)
-        if len(last.dropped) == 1 and not (is_up and last.source in self.graph.came):
-            self._unweighed |= last.dropped
+        if not (is_up and last.source in self.graph.came):
+            self._unweighed.add(last)
+
+    def _blamed(self, edge: Edge) -> Collection[Guard]:
+        """The false guards of a step that the code has never kept alone, or else all of them."""
+        return [x for x in edge.dropped if not self._refusals[frozenset([x])]] or edge.dropped
 
     def _harmful_unasked(self, guard: Guard) -> int:
-        """The number of steps without just this guard that the code was spared, if they matter."""
+        """The number of steps that the adapter has refused for this guard, if they matter."""
         graph = self.graph
-        edges = [x for x in graph.forbidden if x in self._unasked and x.dropped == {guard}]
+        edges = [x for x in graph.forbidden if x in self._unasked and guard in self._blamed(x)]
         graph.tick = lambda: None
         found, is_complete = graph.search(
             edges, self._unasked.__contains__, LEAST_STATES, of_code=False
@@ -198,7 +213,8 @@ class GuardRecord:
         """The verdict on each guard that is needed, or that the code may lack to its harm."""
         graph = self.graph
         every = {*self.needs.needed, *self.needs.withheld, *self.missing, *self.undecided}
-        every.update(self._unfollowed(), self._unsteady)
+        joint = set(guards_of(edge for edge in self._unasked if len(edge.dropped) > 1))
+        every.update(self._unfollowed(), self._unsteady, filter(self._harmful_unasked, joint))
         guards = [self._tested(guard) for guard in sorted(every, key=in_order)]
         waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=in_order)
         return GuardCoverage(
@@ -215,14 +231,29 @@ class GuardRecord:
         for claim, session in self._broken.items():
             if claim not in named:
                 yield broken_claim_doubt(claim, f"after {_steps(session)}")
+        yield from self._guesses()
         if (run := self._differing) and not self.violations:
             subject = f"the code differs from the spec in {run[-1].label.action}"
             doubt = OmissionKind.UNDECIDED_STEP.of(subject, f"in the run {_steps(run)}")
             yield replace(doubt, own_remedy="repair the code or the spec", since="0.4")
 
+    def _guesses(self) -> Iterator[Omission]:
+        """The doubts about names that have excused the code."""
+        rule = self.graph.rule
+        fields = [name for _, name in rule.guessed.values()]
+        for guard, effect in self.misrouted.items():
+            yield rule.instance.roles.doubt(*rule.guessed[guard], effect, fields)
+        spared = (x for x in guards_of(self._unasked) if self.graph.excused.get(x))
+        for guard in sorted({*self.lacked, *spared} - self.missing.keys(), key=in_order):
+            claims = sorted(self.graph.excused.get(guard, ()))
+            cause = "the code lacks" if guard in self.lacked else "only the adapter keeps"
+            harm = f"without which {', '.join(claims)} breaks"
+            effect = f"{cause} `{guard.name}`, {harm if claims else 'and was not followed past it'}"
+            yield from rule.bounds.doubts_at(guard, claims, effect)
+
     def _unfollowed(self) -> list[Guard]:
         """The guards that the code lacks, if not all that can come of it is known."""
-        lacked = [guard for guard in self.lacked if not self.graph.rule.is_bound(guard)]
+        lacked = [guard for guard in self.lacked if not self.graph.rule.bounds.limits(guard)]
         failed = [guard for guard in self._failed if guard not in self.needs.unneeded]
         if self.is_followed or self.is_late:
             return [guard for guard in lacked if guard in failed]
@@ -277,7 +308,7 @@ class GuardRecord:
 
     def _partly_assumed(self, guards: list[TestedGuard]) -> Iterator[Omission]:
         """The guards that seem tested, although the adapter has kept them in some states."""
-        names = {f"{guard.action}: {guard.text}" for guard in self._unweighed}
+        names = {guard.name for edge in self._unweighed for guard in self._blamed(edge)}
         for guard in guards:
             if guard.name in names and not any(guard.omissions()):
                 where = "after a fault or a forbidden step, where the adapter refuses by itself"
@@ -296,7 +327,7 @@ class GuardRecord:
                 guard in self.needs.needed or guard in self.missing or guard in self.undecided
             )
             if not is_listed:
-                yield OmissionKind.IGNORED_GUARD.of(f"`{guard.action}: {guard.text}`")
+                yield OmissionKind.IGNORED_GUARD.of(f"`{guard.name}`")
 
 
 def _steps(run: Sequence[Edge]) -> str:

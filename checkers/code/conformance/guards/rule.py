@@ -2,32 +2,22 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Iterator, Sequence
-from functools import cached_property
+from collections.abc import Iterable, Iterator
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions, TrustedGuard
 from quorate.harness.in_flight import taken_out
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.base.kinds import Kind
-from quorate.language.bound_parameters import size_attributes
-from quorate.language.guards import Guard, UnguardedStep
+from quorate.language.guards import Guard, Relation, UnguardedStep
+from quorate.language.roles.bounds import InstanceBounds
+from quorate.language.roles.table import Role
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap
 
-from ...judge.claims import TYPE_INVARIANT
 from ...roles.downtime import Downtime
-from ...roles.messages import ROUTING_FIELDS
 from ...roles.network import Network
 from ...roles.sample import labels_by_action, sampled_steps
-
-_UPPER_LIMIT = re.compile(
-    r"(?:len|Len|Cardinality)?\(?(?:self\.)?(\w+)(?:\[.*\])?\)?\s*(?:<[^<]|=<|\\leq)"
-)
-_ENDS_IN_NUMBER = re.compile(r"(?:<=?|\\leq)\s*\d+$")
-_FIELD_EQUATION = re.compile(r"^\w+\.\w+ ?= ?[^=]|[^=<>!]= ?\w+\.\w+$")
-_EQUATION = re.compile(r"(?<![=<>!/])==?(?![=<>])|\b(?:is|in)\b")
 
 
 class GuardRule:
@@ -58,11 +48,14 @@ class GuardRule:
         self._offered: set[Guard] = set()
         self.up: set[str] = set()
         """The variables in which some guard looks if a node is up."""
+        self.bounds = InstanceBounds(graph.instance)
+        self.guessed: dict[Guard, tuple[Role, str]] = {}
+        """The guards that are taken to route a message only for the name of a field."""
 
     @property
     def routing(self) -> set[Guard]:
         """The guards on a message that were only false for messages which are for other steps."""
-        return self._spared - self._offered
+        return (self._spared - self._offered).union(self.guessed)
 
     def may_drop(self, guard: Guard) -> bool:
         """True if the code may have to refuse a step for which a guard is false, in some state.
@@ -77,7 +70,7 @@ class GuardRule:
         if kind in BY_ENVIRONMENT or self.assumptions.covers(guard.action, kind, guard.text):
             return False
         receipt = self.network.receipt(guard.action)
-        if self._is_on_message(guard) and _is_routing(guard):
+        if self._is_on_message(guard) and self._is_routing(guard):
             self._spared.add(guard)
             return False
         if guard in receipt.guards and not receipt.doubt:
@@ -96,12 +89,13 @@ class GuardRule:
         return any(entry.covers(x.action, self._kinds[x.action], x.text) for x in self._seen)
 
     def possible(
-        self, state: State, steps: Sequence[UnguardedStep]
+        self, state: State, steps: Iterable[UnguardedStep]
     ) -> Iterator[tuple[UnguardedStep, bool]]:
         """Yield those of the steps out of a state that the code's world may ask it for.
 
         Each comes with True if it may need a message that nobody has sent.
         """
+        steps = list(dict.fromkeys(steps))
         restarts = [step.label for step in steps if step.label.kind is Kind.RESTART]
         doubtful = {step: self._needing_a_message(state, step) for step in steps}
         tests = {step: list(filter(self._tests_message, step.dropped)) for step in steps}
@@ -142,7 +136,8 @@ class GuardRule:
         if self._tests_message(guard):
             return ""
         receipt = self.network.receipt(guard.action)
-        if receipt.variables and not receipt.carriers and _FIELD_EQUATION.search(guard.text):
+        matches_field = any(side.is_field for side in guard.operands(Relation.EQUAL))
+        if receipt.variables and not receipt.carriers and matches_field:
             return "the step does not name its message, so the adapter may have made one up"
         network = self.network.variables | receipt.variables
         if guard.reads & network and not (guard.is_drawn or guard.is_negation):
@@ -192,36 +187,16 @@ class GuardRule:
     def _reads_only_flags(self, guard: Guard) -> bool:
         return bool(guard.reads) and guard.reads <= self.downtime.flags
 
-    def is_bound(self, guard: Guard) -> bool:
-        """True for a guard that may only keep the instance small, of which code knows nothing.
-
-        It names a bound of the instance, or keeps a variable below a fixed number.
-        """
-        if _is_limit(guard) and _ENDS_IN_NUMBER.search(guard.text):
+    def _is_routing(self, guard: Guard) -> bool:
+        """True for a guard that says for which action, or which node, a message is."""
+        if guard.operands(Relation.INSTANCE):
             return True
-        return not self._bounds.isdisjoint(re.findall(r"\w+", guard.text))
-
-    def counting(self, claims: Sequence[str], dropped: Iterable[Guard]) -> Sequence[str]:
-        """The claims that count after some guards were dropped. `TypeOK` ends at the bounds."""
-        others = [name for name in claims if not TYPE_INVARIANT.fullmatch(name)]
-        return others if len(others) < len(claims) and any(map(self.is_bound, dropped)) else claims
-
-    @cached_property
-    def _bounds(self) -> set[str]:
-        instance = self.instance
-        sizes = instance.declared_sizes() or size_attributes(instance.spec)
-        names = (*instance.parameters, *sizes.plain)
-        return {name for name in names if sizes.names.is_bound(name) or name[:3].lower() == "max"}
-
-
-def _is_routing(guard: Guard) -> bool:
-    """True for a guard that says for which action, or which node, a message is."""
-    words = re.findall(r"\w+", guard.text)
-    is_equation = _EQUATION.search(guard.text) is not None
-    return "isinstance" in words or (is_equation and not ROUTING_FIELDS.isdisjoint(words))
-
-
-def _is_limit(guard: Guard) -> bool:
-    """True for an upper limit on a size, which no message can satisfy by arriving."""
-    limit = _UPPER_LIMIT.match(guard.text)
-    return limit is not None and limit[1] in guard.reads
+        sides = guard.operands(Relation.EQUAL, Relation.MEMBER)
+        fields = sorted(name for side in sides for name in side.names)
+        roles = self.instance.roles
+        for role in (Role.TYPE_FIELDS, Role.RECEIVERS):
+            for name in roles.names(role, fields):
+                if roles.guesses(role, [name]) and self._tests_message(guard):
+                    self.guessed[guard] = role, name
+                return True
+        return False

@@ -6,16 +6,20 @@ from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Generic, NamedTuple, TypeVar
 
 from quorate.harness.adapter import Adapter
+from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.runner import Runner
 from quorate.harness.lockstep.steps import AllowedStep
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language.instance import Instance
-from quorate.support.limits import Deadline, LimitReached
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.labels import Trap
+from quorate.support.limits import NO_DEADLINE, Deadline, LimitReached
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome
 
@@ -131,6 +135,13 @@ class CodeUnderTest:
         drive = _RunDriver(self.runner(instance), done or RunCounts())
         drive.runner.parameters = dict(parameters)
         return drive.take(runs, self.deadline, tell)
+
+    def can_start(self, instance: Instance) -> bool:
+        """True if a new session agrees with the first state of an instance."""
+        starts = AutoCapacityEvaluator(instance, instance)(lambda own: own.initial_states())
+        runs = [SpecRun((start,)) for start in islice(starts, 1) if not isinstance(start, Trap)]
+        with strict_awaiting(self.adapter):
+            return not _RunDriver(self.runner(instance), RunCounts()).take(runs, NO_DEADLINE)
 
     def runner(self, instance: Instance) -> Runner:
         """A new runner for the code."""

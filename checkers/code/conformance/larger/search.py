@@ -131,8 +131,8 @@ def run_larger(
     `seed`, and not on `workers`. Some runs pile up more things than the code's `threshold`.
     After the `pause`, no further size is begun. The runs add to what was `compared` before.
     """
-    sizes = InstanceSizes(lambda given: _watched(make(given)), parameters, threshold)
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
+    sizes = InstanceSizes(lambda x: _watched(make(x)), parameters, threshold, code.can_start)
     cost = _cost(sizes.example, adapter)
     if cost > _INTERPRETED:
         sizes.threshold = 0  # Such code has too few runs to spare any.

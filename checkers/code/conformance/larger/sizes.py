@@ -8,9 +8,10 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.bound_parameters import lists_combinations, size_attributes
+from quorate.language.bound_parameters import lists_combinations
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import Instance
+from quorate.language.roles.bounds import InstanceBounds
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting, stored
 
@@ -86,7 +87,8 @@ class Size(NamedTuple):
 class InstanceSizes:
     """Builds the instances of a spec in any size. `ceilings` are the most that the code is for.
 
-    `threshold` is the highest count that the code compares with, or 0.
+    `threshold` is the highest count that the code compares with, or 0. A plain attribute is a
+    variable until it is given a value, so it only grows if the adapter `can_start` without it.
     """
 
     def __init__(
@@ -94,6 +96,7 @@ class InstanceSizes:
         make: Callable[[Parameters], Instance],
         small: Sequence[Parameters],
         threshold: int = 0,
+        can_start: Callable[[Instance], bool] = lambda _: True,
     ) -> None:
         self._make = make
         self.threshold = threshold
@@ -109,11 +112,12 @@ class InstanceSizes:
             for setting in stored(instance.parameters).items()
         }
         self._declared = self.example.declared_sizes()
-        self.node_sets, bounds, plain, names = self._declared or size_attributes(spec)
+        self.node_sets, bounds, plain, names = InstanceBounds(self.example).sizes
         plain = {
             name: value
             for name, value in plain.items()
             if self._is_valid({**small[0], name: value})
+            if (given := self.fresh({**small[0], name: value})) and can_start(given)
         }
         self._small = [{**plain, **stored(instance.parameters)} for instance in instances]
         numbers = {name for name, value in self._small[0].items() if type(value) is int}

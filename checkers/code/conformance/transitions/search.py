@@ -408,5 +408,6 @@ def _not_of_code(instance: Instance) -> frozenset[str]:
         written = state_written(statement for action in ir.actions for statement in action.body)
         constant = [variable.name for variable in ir.variables if variable.name not in written]
         plain = [name for name in constant if type(getattr(instance.spec, name, None)) is int]
-        found.update(filter(bound_names(instance.spec).cuts_steps, plain) if plain else ())
+        if plain:
+            found.update(filter(bound_names(instance.spec, instance.roles).cuts_steps, plain))
     return frozenset({*instance.process_variables, *found})

@@ -7,7 +7,7 @@ import pytest
 
 from quorate.checkers.code.conformance.larger import run_larger
 from quorate.checkers.code.conformance.larger.sizes import InstanceSizes
-from quorate.checkers.code.conformance.larger.thresholds import thresholds_in
+from quorate.checkers.code.thresholds import thresholds_in
 from quorate.harness import Control, StepRefused
 from quorate.harness.replay import follow
 from quorate.language import (

@@ -483,9 +483,8 @@ def test_a_module_has_guards_in_conjuncts_and_domains(guard, domain, may_trim, v
     adapter = attached(variant(Counting, may_trim=may_trim))
     result = api.conform(tmp_path / "Journal.tla", against=adapter, trace_dir=tmp_path / "traces")
     assert verdicts(result.evidence.result) == {r"trim: s \in shipped": verdict}
-    assert [doubt.kind.name for doubt in result.doubts] == ["MISSING_GUARD"] * (
-        verdict == "missing"
-    )
+    older = [doubt.kind.name for doubt in result.doubts if not doubt.since]
+    assert older == ["MISSING_GUARD"] * (verdict == "missing")
 
 
 def test_the_commands_save_the_run_and_list_the_guard(quorate, tmp_path, monkeypatch):

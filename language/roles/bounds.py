@@ -1,0 +1,50 @@
+r"""The bounds of an instance: numbers that only keep it small, and claims that end at them.
+
+With `sold < MaxSeats` as a guard and `sold \in 0..MaxSeats` in `TypeOK`, code that sells more is
+right if the model has to stop somewhere, and wrong if the hall is full. The spec behaves alike in
+both cases, so only its owner knows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from quorate.support.omissions import Omission
+
+from ..bound_parameters import size_attributes
+from ..guards import Guard
+from ..instance import Instance
+from .table import Role
+
+
+class InstanceBounds:
+    """Joins an instance's roles with its `within`, declared sizes, constraints and `grow`."""
+
+    def __init__(self, instance: Instance) -> None:
+        self._roles = roles = instance.roles
+        self.sizes = sizes = instance.declared_sizes() or size_attributes(instance.spec, roles)
+        self._constants = [*instance.parameters, *sizes.plain, *roles.declared.get(Role.BOUNDS, ())]
+        self._derived = (sizes.names.in_guards | sizes.names.in_sizes) & {*self._constants}
+        self._every = self._derived.union(roles.names(Role.BOUNDS, self._constants))
+        claims = (claim.name for claim in instance.ir.properties)
+        self.type_invariants = roles.names(Role.TYPE_INVARIANTS, claims)
+
+    def limits(self, guard: Guard) -> bool:
+        """True for a guard that names a bound, or keeps a variable below a fixed number."""
+        return guard.is_fixed_limit or not self._every.isdisjoint(guard.constants)
+
+    def doubts_at(self, guard: Guard, excused: Iterable[str], effect: str) -> Iterator[Omission]:
+        """The guesses by which a guard is a mere limit, and some claims are `excused` past it."""
+        if self._derived.isdisjoint(guard.constants):
+            yield from self._doubts(guard.constants & self._every, effect)
+        for name in self._roles.guesses(Role.TYPE_INVARIANTS, excused):
+            yield self._roles.doubt(Role.TYPE_INVARIANTS, name, effect, self.type_invariants)
+
+    def doubts_if_raised(self, effect: str) -> Iterator[Omission]:
+        """The guesses by which tests raise a parameter."""
+        names = self.sizes.names
+        return self._doubts((names.named & self._every) - names.in_guards, effect)
+
+    def _doubts(self, names: Iterable[str], effect: str) -> Iterator[Omission]:
+        for name in self._roles.guesses(Role.BOUNDS, sorted(names)):
+            yield self._roles.doubt(Role.BOUNDS, name, effect, self._constants)
