@@ -134,6 +134,10 @@ class History:
         self.events.append(event)
         return len(self.events) - 1
 
+    def add_answered(self, label: Label, result: object = IGNORE) -> None:
+        """Append a call and its answer."""
+        self.add(Answer(self.add(Call(label)), result))
+
     def then(self, *events: Event) -> History:
         """A copy with further events."""
         longer = [*self.events, *events]

@@ -22,6 +22,7 @@ _SLOT = 256  # the bytes of each
 _NAMED = 6  # places in a doubt
 _OMITTED = "o"  # marks a note that has the name of an omission's kind, and its subject
 _BROKEN = "f"  # marks a note that has a claim which was false, and the actions before that
+_LIMIT = "l"  # marks a note like an omission's, which concerns only a campaign that passes
 _RESOURCE = "s"  # marks a note that has the profile of a resource in use
 
 _record: OutsideRecord | None = None
@@ -60,11 +61,11 @@ class OutsideRecord:
         """Add a note, unless it is there or the table is full."""
         self._add(contact.value + where)
 
-    def omit(self, kind: BaseKind, subject: str) -> None:
+    def omit(self, kind: BaseKind, subject: str, mark: str = _OMITTED) -> None:
         """Add what a run has named. No kind can fill the table."""
         if (kind, subject) not in self._omitted:
             self._omitted.add((kind, subject))
-            mark = f"{_OMITTED}{kind.name} "
+            mark += f"{kind.name} "
             if len(self._notes(mark)) < _SLOTS // 8:
                 self._add(mark + subject)
 
@@ -87,6 +88,11 @@ class OutsideRecord:
         notes = (note.partition("\n") for note in self._notes(_BROKEN))
         return {claim: actions for claim, _, actions in notes}
 
+    def limits(self) -> list[Omission]:
+        """The things that a campaign has passed over without a judgement."""
+        notes = (note.partition(" ") for note in self._notes(_LIMIT))
+        return [OmissionKind[kind].of(subject) for kind, _, subject in notes]
+
     def _notes(self, mark: str) -> list[str]:
         slots = (self._table[start : start + _SLOT] for start in range(0, _SLOTS * _SLOT, _SLOT))
         notes = (slot.rstrip(b"\0").decode(errors="ignore") for slot in slots if slot[0])
@@ -103,7 +109,7 @@ class OutsideRecord:
 
 @contextmanager
 def recording() -> Iterator[OutsideRecord]:
-    """Record the contacts within a block, also those of forks. Broken claims outlast the block."""
+    """Record the contacts within a block, also those of forks. Broken claims and limits stay."""
     global _record
     outer = _record
     _record = inner = OutsideRecord()
@@ -114,6 +120,8 @@ def recording() -> Iterator[OutsideRecord]:
         _record = outer
         for claim, actions in inner.broken_claims().items():
             note_broken([claim], actions)
+        for limit in inner.limits():
+            note_limit(limit.kind, [limit.subject])
 
 
 def current_record() -> OutsideRecord | None:
@@ -131,6 +139,13 @@ def note_omission(omission: Omission, where: str = "") -> None:
     """Note something that a run has left open, if a record is being made."""
     if _record is not None:
         _record.omit(omission.kind, f"{omission.subject} ({where})" if where else omission.subject)
+
+
+def note_limit(kind: BaseKind, subjects: Iterable[str]) -> None:
+    """Note things that a campaign passes over without a judgement."""
+    if _record is not None:
+        for subject in subjects:
+            _record.omit(kind, subject, _LIMIT)
 
 
 def note_broken(claims: Iterable[str], actions: str) -> None:

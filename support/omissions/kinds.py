@@ -319,6 +319,9 @@ class OmissionKind(BaseKind):
 
     # A pickled kind is its position in this class, so new ones go here.
     GUESSED_ROLE = auto()
+    UNJUDGED_STATE = auto()
+    MERGED_STEPS = auto()
+    TRUSTED_ORDER = auto()
 
 
 INTERRUPTION = OmissionKind.STOPPED.of("interrupted")

@@ -113,14 +113,15 @@ def with_contacts(result: Conformance, record: OutsideRecord) -> Conformance:
 def with_broken_claims(
     result: Conformance, record: OutsideRecord, claims: Collection[str] | None
 ) -> Conformance:
-    """Add a doubt for each of some claims, or of all, that was false and has no finding."""
+    """Add what runs have excused: some claims, or all, that were false, and unjudged steps."""
     found = {group.guard.claim for group in result.tolerated if group.guard}
     doubts = [
         broken_claim_doubt(claim, f"after {actions or 'a step'}, in a run that was excused")
         for claim, actions in record.broken_claims().items()
         if claim not in found and (claims is None or claim in claims)
     ]
-    return result if result.divergences else replace(result, left_out=(*result.left_out, *doubts))
+    omissions = *result.left_out, *doubts, *record.limits()
+    return result if result.divergences else replace(result, left_out=omissions)
 
 
 def _sums(parts: Sequence[object], names: Iterable[str], start: Any = 0) -> dict[str, Any]:

@@ -4,6 +4,7 @@
 take effect in every order, and `judging` holds the results against the observations. `messages`
 and `half_steps` have what a fault may leave behind, and `processes` follows free runs.
 `reactions` judges a single step that may be forbidden, and `claims` any state that code shows.
+`monitor` sees to it that each step of a session is judged or named, whatever becomes of its run.
 `keys` keeps a run of the spec for each of several keys, and `halfway` has the values within a step.
 
 A class's steps are taken under CPython even if it is compiled. Steps have results only there, and

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -10,11 +10,17 @@ from quorate.harness.designs import state_like
 from quorate.harness.history import Call, FreeRun, History, Observation, Reboot
 from quorate.harness.lockstep.coverage import hidden_parts
 from quorate.harness.lockstep.results import result_differences
+from quorate.language.base.kinds import Kind
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.support.limits import NO_DEADLINE, Deadline
-from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.differences import (
+    FieldDiff,
+    changed_values,
+    state_differences,
+    visible_variables,
+)
 from quorate.traces.partial_states import IGNORE, Named
 
 from .claims import broken_claims
@@ -67,10 +73,10 @@ class _Comparison(NamedTuple):
 
 
 class Judge:
-    """Judges histories by one instance of a spec."""
+    """Judges histories by one instance of a spec. For `forced`, see `SpecSteps`."""
 
-    def __init__(self, semantics: ObservableSemantics) -> None:
-        self._spec = SpecSteps(semantics)
+    def __init__(self, semantics: ObservableSemantics, forced: Collection[Kind] = ()) -> None:
+        self._spec = SpecSteps(semantics, forced)
         _ = semantics.roles  # They may be read from files, which a run would intercept.
         self._harmless: dict[State, list[State]] = {}
         self._followers: dict[frozenset[str], ProcessFollower] = {}
@@ -124,6 +130,22 @@ class Judge:
         values = (tuple(named[name] for name in semantics.variables) for named in expected)
         states = [state for x in values if (state := state_like(semantics, x)) is not None]
         return broken_claims(semantics, states, shown) if states else []
+
+    def completed(self, expected: Named, shown: Named, *, like: Named) -> Named | None:
+        """A state of the code in the spec's values, with the `expected` ones for hidden parts.
+
+        None if it does not fit the spec's types, or shows less than a state that it is `like`.
+        """
+        if visible_variables(expected, like) - visible_variables(expected, shown):
+            return None
+        named = {**expected, **changed_values(expected, shown)}
+        values = tuple(named[name] for name in self._spec.semantics.variables)
+        is_known = all(value is not IGNORE for value in values)
+        return named if is_known and state_like(self._spec.semantics, values) is not None else None
+
+    def can_take(self, history: History, labels: Sequence[Label]) -> bool:
+        """True if some steps can follow a history's path."""
+        return any(self._spec.ends(start, labels) for start in self._spec.starts(history))
 
     def can_leave(self, history: History, orders: Iterable[Sequence[Label]]) -> bool:
         """True if one of some orders of steps leaves the spec's types, after a history's path."""

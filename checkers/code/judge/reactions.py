@@ -6,9 +6,11 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
+from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import TrapKind
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import State
+from quorate.support.omissions import OmissionKind
 from quorate.traces.differences import changed_values, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 
@@ -88,10 +90,20 @@ class StepJudge:
 
     def broken_off(self, reaction: Reaction, shown: Named, because: str = "") -> StepJudgement:
         """Judge a state from which the spec cannot go on. The claims must hold there too."""
-        states = [self.before] if self.may_run_on else [self.before, self.before]
+        states = self._span(self.before, shown)
         names = broken_claims(self.semantics, states, shown)
         broken = (ClaimTruth(name, holds=False) for name in names if name in self.claims)
         return StepJudgement(reaction, broken=next(broken, None), because=because)
+
+    def _span(self, like: State, shown: Named) -> list[State]:
+        """The states for the claims. False action properties are only named if steps may merge."""
+        if not self.may_run_on:
+            return [self.before, like]
+        names = (name for name in self.claims if self.semantics.safety[name].of_steps)
+        found = truths(self.semantics, names, [self.before, like], shown)
+        if not self._shows(self.before, shown):
+            note_limit(OmissionKind.MERGED_STEPS, (x.name for x in found if x.is_broken))
+        return [like]
 
     def _named(self, state: State) -> Named:
         return dict(zip(self.semantics.variables, state, strict=True))
@@ -122,7 +134,7 @@ class StepJudge:
         if any(value is IGNORE for value in changed.values()):
             because = "the adapter shows only a part of its state"
             return self.broken_off(Reaction.FAILED, shown, because)
-        states = [like] if self.may_run_on else [self.before, like]
+        states = self._span(like, shown)
         broken = self._broken(self.claims, states, shown)
         if broken is None and self.trap is TrapKind.ASSERT:
             broken = ClaimTruth(ASSERTION, None)

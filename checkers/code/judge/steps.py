@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from functools import lru_cache
+from typing import cast
 
 from quorate.harness.history import History
-from quorate.language.base.kinds import PropertyKind
+from quorate.language.base.kinds import Kind, PropertyKind
+from quorate.language.guards import UnguardedSemantics
 from quorate.language.semantics import ObservableSemantics, StepOutcome
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
@@ -18,11 +20,12 @@ _NEARBY = 200  # states in which the results of an action are looked for
 
 
 class SpecSteps:
-    """Remembers the answers of a semantics."""
+    """Remembers the answers of a semantics, which must be unguarded if some steps are `forced`."""
 
-    def __init__(self, semantics: ObservableSemantics) -> None:
+    def __init__(self, semantics: ObservableSemantics, forced: Collection[Kind] = ()) -> None:
         self.semantics = semantics
-        self._outcomes = lru_cache(_KEPT)(semantics.outcomes)
+        self._forced = forced
+        self._outcomes = lru_cache(_KEPT)(self._take)
         self._arrivals = lru_cache(_KEPT)(self._arrive)
         self.successors = lru_cache(_KEPT)(semantics.successors)
         self.results = lru_cache(_KEPT)(self._results)
@@ -41,6 +44,14 @@ class SpecSteps:
         """The steps of a call, whatever they choose. Those with the label's choices come first."""
         outcomes = self._outcomes(state, Label(label.action, label.kind, label.parameters))
         return sorted(outcomes, key=lambda outcome: outcome.label.choices != label.choices)
+
+    def _take(self, state: State, label: Label) -> Sequence[StepOutcome]:
+        if (allowed := self.semantics.outcomes(state, label)) or label.kind not in self._forced:
+            return allowed
+        unguarded = cast(UnguardedSemantics, self.semantics)
+        steps = unguarded.unguarded_steps(label.action, state, [label])
+        same = (step for step in steps if step.label.parameters == label.parameters)
+        return [StepOutcome(step.label, step.target, None) for step in same]
 
     def _results(self, starts: tuple[State, ...], label: Label) -> list[object]:
         """The results of a call in the states near some states, and near the initial ones."""

@@ -19,7 +19,6 @@ from quorate.harness.event_loop.scheduler import AbortKind, AbortReason, HostDie
 from quorate.harness.event_loop.servers.connections import SERVERS, RoundTrip, ServerConnection
 from quorate.harness.event_loop.servers.faults import watch_for_repeat
 from quorate.harness.event_loop.servers.senders import Sender
-from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Observation
 from quorate.harness.lockstep.crash_points import MOST
 from quorate.harness.user_errors import error_line, is_adapters_frame
@@ -38,6 +37,7 @@ from ..graph import SpecGraph
 from ..result import DivergenceGroup
 from ..runner.cases import OverlapCase
 from ..runner.scheduled import CaseRunner, ClosestOrder, TrialSubjects, fields_of, observed
+from ..runner.watching import CaseDriver
 from ..sampling.sampler import OverlapSampler
 from ..sampling.states import SampledStates, sampled
 
@@ -87,9 +87,10 @@ class _Trial:
         """The connections whose transaction has a statement that is not the adapter's."""
         self._is_armed = False
 
-    async def run(self, driver: SessionDriver) -> None:
+    async def run(self, driver: CaseDriver) -> None:
         """Take the step, and have the state judged. Raises NondeterministicStep."""
         loop = self._loop = driver.loop
+        driver.monitor.is_real = bool(self.case.moment) and not self.stops  # or only to compare
         began = loop.scheduler.now
         loop.servers.on_request.append(self._before_request)
         loop.servers.loses_answer = self._loses_answer
@@ -104,7 +105,7 @@ class _Trial:
         except Exception as error:  # noqa: BLE001 - it may use the connection that is broken
             raise NondeterministicStep(f"project: {error_line(error)}") from None
 
-    async def _take_step(self, driver: SessionDriver) -> None:
+    async def _take_step(self, driver: CaseDriver) -> None:
         self._is_armed = True
         self._loop.scheduler.fault_free = False
         try:
@@ -161,9 +162,10 @@ class _Trial:
             self._loop.call_soon(task.cancel)  # It would wait for its thread, while keys expire.
         raise HostDied
 
-    async def _observe(self, driver: SessionDriver) -> None:
+    async def _observe(self, driver: CaseDriver) -> None:
         if self.stops or not self.loss:
             self.shown = await driver.shown()
+            driver.monitor.see_step(self.step.before, self.step.after, self.shown)
             return
         judge = self.subjects.judge
         judgement, history = await observed(driver, judge, self._history(), exact=False)
@@ -173,7 +175,7 @@ class _Trial:
         label = self.step.label
         if label.kind is not Kind.REQUEST and all(type(x) is Node for _, x in label.parameters):
             twice = self._history()  # A worker that tries again may rightly take the next job.
-            twice.add(Answer(twice.add(Call(label))))
+            twice.add_answered(label)
             self.is_taken_twice = bool(judge.judge(twice.then(Observation(self.shown))))
 
     def _is_untrue(self, history: History) -> bool:
@@ -183,7 +185,7 @@ class _Trial:
         if not judge.knows_result(history, label, self.result):
             return False
         answered = self.subjects.paths.history(self.case)
-        answered.add(Answer(answered.add(Call(label)), self.result))
+        answered.add_answered(label, self.result)
         return not judge.judge(answered)
 
     def _history(self) -> History:
@@ -271,7 +273,7 @@ class LostAnswerTester(CaseRunner):
 
     # -- in the workers ----------------------------------------------------------------------------
 
-    async def _test(self, case: OverlapCase, driver: SessionDriver) -> None:
+    async def _test(self, case: OverlapCase, driver: CaseDriver) -> None:
         trial = _Trial(self._subjects, case)
         await trial.run(driver)
         if trial.loss and not trial.is_explained:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import lru_cache, partial
+from functools import cached_property, lru_cache, partial
 from itertools import count
 from typing import NamedTuple
 
@@ -17,8 +17,10 @@ from quorate.harness.event_loop.schedule import CANCEL, CRASH
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Event, History
+from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
+from quorate.language.observable import unguarded
 from quorate.language.values.core import Node
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind
@@ -30,6 +32,7 @@ from quorate.traces.trace import Trace
 
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
+from ...judge import Judge
 from ...stages import CRASHES
 from ..campaign_plan import CampaignPlan
 from ..graph import SpecGraph
@@ -37,7 +40,7 @@ from ..probes.probes import InferredNode, StepMoment, StepProbe
 from ..probes.probing import StepProber
 from ..result import CrashCoverage, DivergenceGroup
 from ..runner.cases import OverlapCase
-from ..runner.scheduled import CaseRunner
+from ..runner.scheduled import CaseRunner, TrialSubjects
 from ..runner.watching import CaseDriver
 from ..sampling.priorities import (
     CrashPlaces,
@@ -137,7 +140,7 @@ class CrashTester(CaseRunner):
             found = self.in_workers(strike, cases, workers, Deadline(seconds), _is_decisive)
             self._tried = list(zip(cases, found, strict=False))
             untried = 0 if any(map(_is_decisive, found)) else len(cases) - len(found)
-        results = _without_wrong_guesses(self._tried)
+        results = _without_wrong_guesses([x for x in self._tried if not x[0].is_forced])
         runs = [(run.placed(case), run) for case, struck in results for run in struck.runs]
         decisive = [(run.placed(case), run) for case, x in self._tried for run in x.decisive]
         harmful = {case.actions for case, _ in decisive}
@@ -145,6 +148,7 @@ class CrashTester(CaseRunner):
         undecided = [pair for pair in runs if pair[0].steps[0].action not in harmful]
         harmless = self._harmless(undecided, weighing)
         omissions = [*_doubts(results, runs), *_unstruck(results, runs, self.instance)]
+        omissions += (doubt for case, x in self._tried if case.is_forced for doubt in x.doubts)
         omissions += OmissionKind.HALF_STEP.each(harmless)
         if harmless and weighing.is_over:
             omissions.append(OmissionKind.STOPPED.of("what follows half a step, for lack of time"))
@@ -184,7 +188,21 @@ class CrashTester(CaseRunner):
         cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             cases += sampler.cancellations(steps)
-        return cases
+        return [*cases, *filter(self._can_force, sampler.forced_crashes())]
+
+    @cached_property
+    def _forcing(self) -> TrialSubjects:
+        """The subjects with a judge for which crashes and restarts have no guards."""
+        semantics = unguarded(self.instance, lambda _: True)
+        judge = self._judge if semantics is None else Judge(semantics, (Kind.CRASH, Kind.RESTART))
+        return replace(self._subjects, judge=judge)
+
+    def _can_force(self, case: OverlapCase) -> bool:
+        """True if the spec can tell what the crash would leave of the whole step."""
+        if self._forcing.judge.can_take(self._paths.history(case), (*case.steps, *case.then)):
+            return True
+        note_limit(OmissionKind.UNJUDGED_STATE, [case.actions])
+        return False
 
     def _strike_by_rank(self, most: int, workers: int, deadline: Deadline) -> int:
         """Run `most` trials in all, up to a decisive one. Return the number that time has cut off.
@@ -211,7 +229,7 @@ class CrashTester(CaseRunner):
         """Each case with each group of moments, for `ranked`."""
         for case in cases:
             step = self._paths.lane(case.states[-1], case.steps[:1])[0]
-            rank = step_rank(len(step.changes)) * (4 if case.lanes[1:] else 1)
+            rank = step_rank(len(step.changes)) * (4 if case.lanes[1:] or case.is_forced else 1)
             plain = [show(x) for _, x in step.label.parameters if not isinstance(x, Node)]
             for places in CrashPlaces:
                 kind = places, case.fault, case.actions, *(x.action for x in case.recovery)
@@ -303,10 +321,13 @@ class CrashTester(CaseRunner):
     def _probed_once(self, case: OverlapCase) -> tuple[StepProbe | None, AbortReason | None]:
         """Probe by the declared hosts. A session may declare its first one as late as the step."""
         step, *then = self._paths.lane(case.states[-1], (case.steps[0], *case.then))
+        if case.is_forced:
+            then = self._paths.lane(case.states[-1], case.then)
         has_hosts = False
 
         async def probe(driver: CaseDriver) -> StepProbe:
             nonlocal has_hosts
+            driver.monitor.is_real = not case.is_forced
             if has_hosts or driver.loop.hosts.lives:
                 return await HostProber(driver, step).for_fault(case, then)
             inferred = await StepProber(driver, step).for_fault(case, then)
@@ -352,7 +373,7 @@ class CrashTester(CaseRunner):
         struck = _StruckStep(probe, [], [])
         if probe is None:
             assert ending is not None
-            if ending.signature == BLOCKS:
+            if ending.signature == BLOCKS or case.is_forced:
                 return struck
             why = f"it fails even without that fault: {self._worded(ending)}"
             struck.doubts.append(OmissionKind.UNJUDGED_FAULT.of(case.steps[0].action, why))
@@ -382,7 +403,7 @@ class CrashTester(CaseRunner):
                 is_ignored = not self._judge.returns(second.label.action)
             except Exception as error:  # noqa: BLE001 - a step that is forbidden may raise anything
                 is_ignored = isinstance(error, StepRefused)
-            driver.judge(second._replace(before=start, after=start), shown := await driver.shown())
+            driver.monitor.see_step(start, start, shown := await driver.shown())
             return is_ignored and shown == before
 
         return not self.run_case(case, is_guarded)[0]
@@ -396,7 +417,7 @@ class CrashTester(CaseRunner):
             test = partial(self._test, replace(case, loss=loss), begun=begun.append)
             is_judged, ending = self.run_case(case, test)
             struck.doubts.extend(_dated(doubt, case) for trial in begun for doubt in trial.doubts)
-            if begun and begun[-1].is_void:
+            if (begun and begun[-1].is_void) or (case.is_forced and ending):
                 return
             point = begun[-1].point_kind if begun else None
             half = ending.data.half if ending and ending.data else None
@@ -426,7 +447,8 @@ class CrashTester(CaseRunner):
         driver: CaseDriver,
         begun: Callable[[FaultTrial], None] = lambda _: None,
     ) -> bool:
-        trial = FaultTrial.kind_of(case)(self._subjects, case, self._probe, driver)
+        subjects = self._forcing if case.is_forced else self._subjects
+        trial = FaultTrial.kind_of(case)(subjects, case, self._probe, driver)
         begun(trial)
         await trial.run()
         if case.fault == CRASH and trial.is_judged:
@@ -496,7 +518,7 @@ def _guesses(results: Results, plan: CampaignPlan) -> Iterator[Omission]:
 
 def _dated(doubt: Omission, case: OverlapCase) -> Omission:
     """A doubt with the version that has added its kind of case."""
-    return replace(doubt, since="0.4") if case.has_slow_jobs else doubt
+    return replace(doubt, since="0.4") if case.has_slow_jobs or case.is_forced else doubt
 
 
 def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:

@@ -81,7 +81,7 @@ class FaultTrial(ABC):
     """A step with a fault at the moment of its case. If that never comes, the fault follows it.
 
     The session has come to the state of the case. A trial that fails ends the run. One that
-    `is_void` has met no fault that a real system could have, so no failure counts.
+    `is_void` may have met no fault that a real system could have, so no failure counts.
     """
 
     subjects: TrialSubjects
@@ -118,6 +118,8 @@ class FaultTrial(ABC):
         """The trial for a case."""
         if case.fault == CANCEL:
             return Cancellation
+        if case.is_forced:
+            return ForcedCrash
         if case.lanes[1:]:
             return CrashInOverlap
         return CrashInRestart if case.is_of_restart else CrashInStep
@@ -129,13 +131,16 @@ class FaultTrial(ABC):
         await self._until_struck()
         await self._follow()
         scheduler.fault_free = True
-        if self.is_judged and (judgement := await self._observe()):
-            self._require_real_crash(set(), self.probe.caller.before | self.probe.caller.after)
+        self.driver.monitor.unsure = lagging = self.probe.caller.before | self.probe.caller.after
+        if not self.is_judged:
+            await self._observe_excused()
+        elif judgement := await self._observe():
+            self._require_real_crash(set(), lagging)
             await self._go_on(judgement)
 
     @property
     def is_judged(self) -> bool:
-        """True if the run has come to a state that could have been wrong."""
+        """True if a state that the spec does not explain is a failure."""
         return True
 
     @property
@@ -231,7 +236,7 @@ class FaultTrial(ABC):
         """Take some steps of the recovery, and record them."""
         await self._take(steps)
         for step in steps:
-            self._history.add(Answer(self._history.add(Call(step.label))))
+            self._history.add_answered(step.label)
 
     async def _take(self, steps: Sequence[OverlappingStep]) -> None:
         """Take the steps of a recovery. If the adapter cannot, the run says nothing.
@@ -314,6 +319,27 @@ class FaultTrial(ABC):
             how = "some or all of the step is lost" if is_lost else "leaves the step half done"
             self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history, shown)
         return None
+
+    async def _observe_excused(self) -> bool:
+        """Have a state judged that cannot fail the code. Return False if it is surely wrong."""
+        if not (is_sure := self._is_crash_real):
+            self.driver.monitor.unsure = self._step.before.keys()
+        try:
+            await self.driver.shown()
+        except Exception:  # noqa: BLE001 - the steps stay unseen
+            return True
+        judge = self.subjects.judge
+        judgement, _ = await observed(self.driver, judge, self._history, exact=False, is_void=True)
+        return bool(judgement) or not is_sure
+
+    @property
+    def _is_crash_real(self) -> bool:
+        """False if dead code has changed the state, or the guess of the node may be wrong here."""
+        if self._points is not None and self._points.unwinding_changed:
+            return False
+        in_callee = any(x.callees for x in self.probe.moments if x.at == self.case.moment)
+        node = self.probe.inferred
+        return node is None or not (node.is_holder or in_callee or self.is_void)
 
     def _excuse(self, judgement: Judgement) -> None:
         """Name the variables that may lag for the run to pass, although the code sets them."""
@@ -425,12 +451,34 @@ class CrashInStep(FaultTrial):
                 raise NondeterministicStep(f"{label.action}: {error_line(error)}") from None
             if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
                 raise
-            lagging = self.probe.caller.before | self.probe.caller.after
-            await self.driver.look(step, is_alone=False, lagging=lagging, is_refused=True)
+            await self.driver.look(step)
         else:
-            self._history.add(Answer(self._history.add(Call(label))))
+            self._history.add_answered(label)
             return await self._observe("and the state is not the spec's")
         return None
+
+
+class ForcedCrash(FaultTrial):
+    """The spec allows the crash only before the step, so half a step is no more than a doubt.
+
+    Its judge lets the crash follow the whole step too, since atomic code can leave that.
+    """
+
+    @property
+    def is_judged(self) -> bool:
+        """See `FaultTrial`."""
+        return False
+
+    async def _follow(self) -> None:
+        await self._recover(self._lane(*self.case.then))
+
+    async def _observe_excused(self) -> bool:
+        if not (is_right := await super()._observe_excused()):
+            why = f"{self.case.then[0].action} leaves it half done, and the spec has none after it"
+            doubt = OmissionKind.UNJUDGED_FAULT.of(self._step.label.action, why)
+            remedy = "make the step atomic, or let the spec allow the crash after it"
+            self.doubts.append(replace(doubt, own_remedy=remedy))
+        return is_right
 
 
 class CrashInRestart(FaultTrial):
@@ -497,7 +545,10 @@ class CrashInOverlap(FaultTrial):
         elif not isinstance(error, StepRefused):
             why = f"meanwhile {step_text(second.label)} raised {error_line(error)}"
             self.doubts.append(OmissionKind.UNJUDGED_FAULT.of(self._step.label.action, why))
-        self._note_fault(*([] if self._second is None else [self._second]))
+        calls = [] if self._second is None else [self._second]
+        if self.is_void:
+            calls.append(self._history.add(Call(second.label)))
+        self._note_fault(*calls)
         self.victim.crash(self._lone)
         await self._recover(then)
 
@@ -542,8 +593,7 @@ class Cancellation(FaultTrial):
             return
         except StepRefused:
             pass
-        caller = self.probe.caller
-        await self.driver.look(step, is_alone=False, lagging=caller.before | caller.after)
+        await self.driver.look(step)
 
 
 def _value_text(found: FieldDiff, adverb: str) -> str:

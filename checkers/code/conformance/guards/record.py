@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
+from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.support.omissions import Omission, OmissionKind
@@ -80,7 +81,9 @@ class GuardRecord:
         if seen and seen.broken and seen.broken.is_broken:
             # Code that has queued a refused request takes two steps at once.
             may_queue = any(step.reaction is Reaction.REFUSED for step in session[:-1])
-            if not (may_queue and self.graph.semantics.safety[seen.broken.name].of_steps):
+            if may_queue and self.graph.semantics.safety[seen.broken.name].of_steps:
+                note_limit(OmissionKind.MERGED_STEPS, [seen.broken.name])
+            else:
                 self._broken.setdefault(seen.broken.name, list(session))
 
     def note_reaction(self, run: Sequence[Edge], step: Edge, evidence: StepEvidence) -> None:

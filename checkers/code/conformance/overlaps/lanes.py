@@ -38,6 +38,7 @@ from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
 
 from ...judge import Judgement
+from ..probes.probes import projected
 from ..runner.cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.contention import facts_of, remedy
 from ..runner.scheduled import (
@@ -81,23 +82,21 @@ class LaneRun:
     async def one_by_one(self, order: Sequence[OverlappingStep]) -> bool:
         """Take the steps in an order, without overlap, and observe the state after each."""
         state = self.case.states[-1]
-        is_real = True  # The world delivers no unsent message, and has no forbidden fault.
+        monitor = self.driver.monitor
         for step in order:
             (true,) = self._paths.lane(state, [step.label])
             expected = step.before if true.before == true.after else true.after
             if taken := self._paths.taken(state, [step.label]):
                 _, state = taken[0]
             elif step.label.kind in (Kind.DELIVER, *BY_ENVIRONMENT):
-                is_real = False
+                monitor.is_real = False  # an unsent message, or a forbidden fault
             try:
                 await self._take(step.label, partial(self.driver.step, *step, expected=expected))
             except Exception:
-                if is_real:
-                    await self.driver.look(true)
+                await self.driver.look(true)
                 raise
             self.history.add(Observation(shown := await self.driver.shown()))
-            if is_real:
-                self.driver.judge(true, shown)
+            monitor.see_step(true.before, true.after, shown)
         return True
 
     async def _take(self, label: Label, take: Callable[[], Awaitable[Any]]) -> None:
@@ -168,8 +167,8 @@ class LaneRun:
         if self._is_void or (self._time_out is not None and self._errors):
             self.is_interrupted = False
             driver.loop.scheduler.is_trivial = True
-            if all(task.done() for task in tasks):
-                await driver.look(self._paths.lanes(case)[0][0], is_alone=False)
+            if not all(task.done() for task in tasks):  # A proper look might wait for them.
+                driver.monitor.see_unexplained(projected(driver.session))
         else:
             await self._conclude(is_done=all(task.done() for task in tasks))
         return tasks

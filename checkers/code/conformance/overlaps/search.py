@@ -18,6 +18,7 @@ from quorate.harness.event_loop.sessions import ADAPTER
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
@@ -489,8 +490,9 @@ class OverlapTester(CaseRunner):
                 awaits = tuple(
                     x.awaits for x in (await StepProber(driver, second).for_overlap()).moments
                 )
-                if self._paths.taken(case.states[-1], case.steps[:2])[1:]:
-                    await driver.follow(second)
+                taken = self._paths.taken(case.states[-1], case.steps[:2])
+                driver.monitor.is_real = len(taken) == 2
+                await driver.follow(second)
             return [
                 (
                     (case.kinds, moment.awaits, moment.is_repeat, awaits),
@@ -524,6 +526,8 @@ class OverlapTester(CaseRunner):
         if ending is None or ending.signature == BLOCKS:  # The campaign names a line that blocks.
             return replace(self._with_sight(case), is_interrupted=bool(is_interrupted)), False
         fair = self._fair(replace(case, fails_in_adapter=ending.raised_by == ADAPTER), every=True)
+        if not fair:
+            note_limit(OmissionKind.UNJUDGED_STATE, (step.action for step in case.steps))
         if not fair or fair.strict == case.strict:
             return fair, True
         return fair, self.run_case(fair, partial(self._test, fair))[1] is not None
@@ -537,6 +541,7 @@ class OverlapTester(CaseRunner):
         That happens if the adapter relies on a guard of the spec, so the orders with a forbidden
         step are tried. It also happens if it relies on the state that it is told: see `every`.
         """
+        self._watch_way(case)
         if self._is_of_processes(case) or len(case.lanes) < 2:
             return case
         for order in orders(self._paths.lanes(case)):

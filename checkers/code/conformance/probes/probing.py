@@ -332,13 +332,14 @@ async def awaits_of(driver: SessionDriver, step: OverlappingStep) -> frozenset[H
 
 
 async def is_gated(
-    restart: OverlappingStep, step: OverlappingStep, moment: Moment, driver: SessionDriver
+    restart: OverlappingStep, step: OverlappingStep, moment: Moment, driver: CaseDriver
 ) -> bool:
     """True if a step is refused or delayed at a moment of a restart, or without one before it.
 
     That shows that somebody decides when the node serves. So does a restart that has returned.
     """
     reached = asyncio.Event()
+    driver.monitor.is_real = False
 
     def hold(at: Moment) -> None:
         if at == moment:

@@ -74,6 +74,8 @@ class OverlapCase:
     is_interrupted: bool = field(default=True, compare=False)
     fails_in_adapter: bool = False
     """True once its run has ended in an exception of the adapter."""
+    is_forced: bool = False
+    """True if the spec allows the crash before the step, but not after it."""
     loss: int = 0
     """The way in which the crash loses unsynced changes; see `Resource.lose_power`."""
     roles: SpecRoles = field(default=UNDECLARED, compare=False, repr=False)

@@ -44,7 +44,6 @@ from quorate.harness.event_loop.sessions import ADAPTER, LATE, SessionDriver, St
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.runner import Runner
-from quorate.harness.outside import note_broken
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
@@ -67,12 +66,13 @@ from ...interleaving.running import run
 from ...interleaving.search import run_silenced
 from ...interleaving.strategies import SEEDS
 from ...judge import Judge, Judgement
+from ...judge.monitor import SessionMonitor
 from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_trace
 from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .trust import TrustedSteps
-from .watching import CaseDriver, way_table
+from .watching import CaseDriver, has_agreed, way_table
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -138,6 +138,7 @@ class CaseRunner(ABC):
         self._runner = Runner.of(self.instance, self.adapter, self.flaws, _RUN)
         self._deadline = NO_DEADLINE
         self._agreed = way_table()
+        self._monitor = SessionMonitor(self._judge, {})  # of the latest run
         self.share = 1.0
         self.has_paused = False
         self.was_interrupted = False
@@ -188,15 +189,16 @@ class CaseRunner(ABC):
         looks: bool = False,
     ) -> None:
         """Start a session, take it to the state of a case, and work there."""
-        driver = CaseDriver(loop := _loop(), self._judge, self._agreed if looks else None)
+        initial = self._paths.named(case.states[0])
+        self._monitor = SessionMonitor(self._judge, initial)
+        driver = CaseDriver(loop := _loop(), self._monitor, self._agreed if looks else None)
         loop.hidden = asyncio.current_task()
         loop.scheduler.is_trivial = not case.fault  # until its steps are seen to overlap
         if case.fault == CRASH:
             driver.points = CrashPoints(driver, keeps_power=self._keeps_power)
             loop.files.tries_zeros = isinstance(self.adapter, ZerosAdapter) and self.adapter.zeros
-        initial = self._paths.named(case.states[0])
         way = self._paths.steps(case.states, case.labels)
-        there = partial(work, driver)
+        there = partial(driver.concluded, work)
         await self._runner.take_on_loop(driver, initial, way, there, has_fault=bool(case.fault))
 
     def run_case(
@@ -221,6 +223,7 @@ class CaseRunner(ABC):
             limit=limit,
             preemptive=self._threaded,
         ).ending
+        self._monitor.give_up()
         gc.collect(0)
         if looks and not (found or ending):
             return self.run_case(case, work, looks=False)
@@ -229,6 +232,11 @@ class CaseRunner(ABC):
             self._cut[0] |= ending.kind is AbortKind.OUT_OF_TIME and self._deadline.is_over
         _raise_if_ours(ending)
         return next(iter(found), None), ending
+
+    def _watch_way(self, case: OverlapCase) -> None:
+        """Have the way to a case judged, which its runs under random delays cannot do."""
+        if not has_agreed(self._agreed, self._paths.steps(case.states, case.labels)):
+            self.run_case(case, CaseDriver.settle)
 
     def in_workers(
         self,
@@ -458,11 +466,12 @@ async def until(driver: SessionDriver, agrees: Callable[[Named], bool]) -> tuple
 
 
 async def observed(
-    driver: SessionDriver, judge: Judge, history: History, *, exact: bool
+    driver: CaseDriver, judge: Judge, history: History, *, exact: bool, is_void: bool = False
 ) -> tuple[Judgement, History]:
     """Observe the state, once timers have had the time to make it right, and have it judged.
 
-    With `exact`, timers also fire while messages are missing. Raises NondeterministicStep.
+    With `exact`, timers also fire while messages are missing. A run that `is_void` cannot fail,
+    so its claims are judged instead. Raises NondeterministicStep.
     """
     tried: list[tuple[Judgement, History]] = []
 
@@ -475,7 +484,9 @@ async def observed(
 
     is_right, _ = await until(driver, agrees)
     judgement, history = tried[-1 if is_right else 0]
-    note_broken(judgement.broken, ", ".join(label.action for label in judgement.order))
+    if is_void and not judgement:
+        driver.monitor.see_unexplained(history.shown)
+    driver.monitor.accept_judged(judgement, history)
     return judgement, history
 
 

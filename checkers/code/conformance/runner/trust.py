@@ -7,9 +7,11 @@ from collections.abc import Sequence
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.false_guards import GuardTrials
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.outside import note_limit
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
+from quorate.support.omissions import OmissionKind
 
 from .cases import LabelFollower, Lanes, orders
 
@@ -24,7 +26,10 @@ class TrustedSteps:
         self._paths = paths
 
     def admit(self, start: State, lanes: Lanes, then: Sequence[Label] = ()) -> bool:
-        """True if no trusted guard is false in any order of some lanes, nor in the steps after."""
+        """True if no trusted guard is false in any order of some lanes, nor in the steps after.
+
+        Otherwise the result of the campaign names the action.
+        """
         if not any(self._is_listed(label) for lane in (*lanes, then) for label in lane):
             return True
         for order in orders(lanes):
@@ -35,6 +40,7 @@ class TrustedSteps:
                 elif self._is_listed(label) and self._guards.is_assumed(
                     self._assumptions, state, label
                 ):
+                    note_limit(OmissionKind.TRUSTED_ORDER, [label.action])
                     return False
         return True
 

@@ -41,6 +41,7 @@ _ASKED = 1500  # of those, whose results are computed
 _WIDTH = 40  # steps out of one state that are paired
 _DEPENDENT = 200  # states in which steps are paired for a crash or a takeover
 _OF_A_KIND = 6  # lone steps
+_FORCED = 2  # crashes in each kind of step after which the spec has none
 _SHAPES = (1, 2), (1, 2), (1, 3), (2, 2), (1, 1, 1)
 _STARTS = Kind.RESTART, Kind.CRASH
 
@@ -351,6 +352,22 @@ class OverlapSampler:
         """
         return self._chosen(self._crashes(), most, CRASH)
 
+    def forced_crashes(self) -> list[OverlapCase]:
+        """A few cases for each kind of step that a crash can precede, but never follow."""
+        found: dict[Hashable, list[_Choice]] = {}
+        followed = set[Hashable]()
+        for state in self._states.starts:
+            ways = list(self._recoveries([state]))
+            for step, way in product(_of_nodes(self._states.firsts(state)), ways):
+                kind = step.label.action, step.changes, way[0].action
+                if kind in followed or not self._may_strike(step, way[0]):
+                    continue
+                found.setdefault(kind, []).append(_Choice(state, ((step.label,),), way))
+                if self._after([step.target], way[0]):
+                    followed.add(kind)
+        choices = (x for kind in found if kind not in followed for x in found[kind][:_FORCED])
+        return [replace(self._case(choice, CRASH), is_forced=True) for choice in choices]
+
     def _crashes(self) -> _ByKind:
         states = self._states
         for state in states.starts:
@@ -371,11 +388,12 @@ class OverlapSampler:
 
     def _crashes_of(self, state: int, step: SampledStep) -> Iterator[tuple[Label, ...]]:
         """The recoveries before and after a step, but for those of its node's peers."""
-        for way in self._recoveries([state, step.target]):
-            if self._states.node(way[0]) in (step.node, SYSTEM) or not self._is_peer(
-                step.node, way[0]
-            ):
-                yield way
+        ways = self._recoveries([state, step.target])
+        return (way for way in ways if self._may_strike(step, way[0]))
+
+    def _may_strike(self, step: SampledStep, crash: Label) -> bool:
+        is_own = self._states.node(crash) in (step.node, SYSTEM)
+        return is_own or not self._is_peer(step.node, crash)
 
     def _is_peer(self, node: str, crash: Label) -> bool:
         """True if a node is of the same sort as the one that crashes."""

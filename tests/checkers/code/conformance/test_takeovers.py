@@ -116,6 +116,14 @@ class DamagedByPause(Session):
         return {**super().project(), "is_damaged": self.is_damaged}
 
 
+class HangsAfterPause(DamagedByPause):
+    async def apply(self, label, before, after):
+        try:
+            return await super().apply(label, before, after)
+        except psycopg.Error:
+            await asyncio.Event().wait()
+
+
 class DamagedOnTheWay(DamagedByPause):
     """Any later step mends the damage of the first, so no overlap ends with it."""
 
@@ -127,7 +135,7 @@ class DamagedOnTheWay(DamagedByPause):
         return await Session.apply(self, label, before, after)
 
 
-@pytest.mark.parametrize("session", [DamagedByPause, DamagedOnTheWay])
+@pytest.mark.parametrize("session", [DamagedByPause, DamagedOnTheWay, *when_deep(HangsAfterPause)])
 def test_a_claim_that_breaks_outside_the_judged_overlaps_is_named(database, session):
     url = database(SCHEMA)
 

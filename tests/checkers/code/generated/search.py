@@ -181,9 +181,19 @@ class Machine:
             yield (move,), self.take(state, move)[0]
         if self.is_async:
             for move, after in self.torn(state):
-                yield (move, Move(CRASH)), after
+                if not self._is_forbidden_crash(state, move, after):
+                    yield (move, Move(CRASH)), after
             for first, second, after, _ in self.overlapped(state):
                 yield (first, second), after
+
+    def _is_forbidden_crash(self, state: State, move: Move, left: State) -> bool:
+        """True if a crash has left the whole step, after which the design allows none.
+
+        Atomic code that crashes before it answers leaves the same, and no claim is about that.
+        """
+        done, _ = self.take(state, move)
+        is_whole = _is_whole(self, left, self, [done], self.variables)
+        return is_whole and Move(CRASH) not in self.moves(done)
 
     def counterexample(self, claims: Collection[Claim]) -> Run | None:
         for state, run in self.reachable():

@@ -23,6 +23,7 @@ VARIED = [
     (5103, 5110, 5120),
     (5150, *when_deep(5155)),
     (6421,),  # Right code whose work begins with a sleep is not accused of a flaw.
+    (6822,),  # A crash leaves a whole step, after which the design allows none.
     (5770,),  # A refused step is taken when it is retried.
     (5836, *when_deep(5826, 5833)),  # A guard yields after a loop away from the shortest run.
     *when_deep((5076, 5079, 5086), (5801,), (6256,), (6884,), (7047,), (7105,)),

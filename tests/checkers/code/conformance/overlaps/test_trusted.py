@@ -82,9 +82,9 @@ class Adapter:
 TRUSTED = '("open", "shut")'
 
 
-def conformed(quorate, old, new, stages):
+def conformed(quorate, old, new, stages, *more):
     Path("door.py").write_text(PROJECT.replace(old, new))
-    options = "--stages", stages, "--workers", 1, "--schedules", 40
+    options = "--stages", stages, "--workers", 1, "--schedules", 40, *more
     return quorate("conform", "door.py", "--against", "door.py:Adapter", *options)
 
 
@@ -100,6 +100,11 @@ def test_a_trusted_step_comes_only_where_the_spec_allows_it(quorate, trusted, is
     ran = conformed(quorate, TRUSTED, trusted, "crashes,overlaps")
     assert ran.status == 0, ran.out + ran.err
     assert Path("forbidden").exists() is is_asked
+
+
+def test_the_overlaps_that_trust_rules_out_are_named(quorate):
+    ran = conformed(quorate, TRUSTED, '("open",)', "overlaps", "-v")
+    assert "a trusted guard of these steps could be false: open" in " ".join(ran.out.split())
 
 
 def test_a_trusted_step_that_may_have_happened_unseen_is_not_retried(quorate):
