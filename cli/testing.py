@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate import api
 from quorate.api import arguments
+from quorate.api.accepted_doubts import as_accepted
 from quorate.api.arguments import AdapterLike
 from quorate.api.calls import library_call
 from quorate.api.catalog.named_code import replay_command
@@ -167,7 +168,10 @@ def conformed(
         return report.result
     if not result:
         raise UnexpectedResult("\n".join(_parted(report)))
-    for line in sentences(OmissionKind.HIDDEN_STATE.each(report.result.never_shown)):
+    kind = OmissionKind.HIDDEN_STATE
+    accepted = {doubt.subject for doubt in result.doubts if doubt.kind is kind and doubt.accepted}
+    hidden = (name for name in report.result.never_shown if name not in accepted)
+    for line in sentences(kind.each(hidden)):
         warnings.warn(f"{report.asked.against}: {line}", stacklevel=2)
     return report.result
 
@@ -227,7 +231,7 @@ def judged_as_expected(
     """Judge an instance of a manifest. Raises UnexpectedResult."""
     with library_call():
         judged = judge(case, limits, trace_dir)
-    doubted(judged.omissions)
+    doubted(as_accepted(judged.omissions, case.manifest, instance=case.entry.name))
     lines: list[str] = []
     for finding in findings([TypedJobResult(**vars(judged))]):
         lines += [finding.title, finding.text]

@@ -13,6 +13,7 @@ from quorate.reports.json_objects import Json
 from quorate.support.limits import Deadline, limited_overall
 
 from .. import arguments
+from ..accepted_doubts import as_accepted
 from ..apart.calls import apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -155,4 +156,8 @@ def check(
         report = run(model, settings, engine=engine, limits=limits, trace_dir=folder, quiet=False)
     report = replace(report, result=replace(report.result, total_seconds=clock.elapsed))
     say_unsaved(report.unsaved, folder)
-    return CheckedSpec.of(check_result(report))
+    result = CheckedSpec.of(check_result(report))
+    entry = settings.entry
+    listed = entry.name if entry and entry.parameters == settings.parameters else ""
+    omissions = as_accepted(result.omissions, model.manifest, code=against or "", instance=listed)
+    return replace(result, omissions=omissions)

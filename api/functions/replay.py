@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -18,6 +19,7 @@ from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.trace import Trace, TraceError
 
 from .. import arguments
+from ..accepted_doubts import as_accepted
 from ..apart.calls import Arguments, apart_if, is_name
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
@@ -25,7 +27,7 @@ from ..catalog.model import Model
 from ..catalog.registry import find
 from ..figures import Figure, node_figures, trace_figure
 from ..folders import DEFAULT_TRACE_DIR, require_trace_dir
-from ..observer import doing, notify
+from ..observer import current_observer, doing, notify
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result, failures_of
 from ..running.instances import CORRECT, free_nodes, implementation, runnable, under_python
@@ -156,11 +158,11 @@ def replay(
                 if on_replay is not None:
                     on_replay(finished)
                 if not isinstance(finished, FinishedReplay):
-                    outcomes.append(finished.judged(fixed=fixed))
+                    outcomes.append(_accepting(finished.judged(fixed=fixed), finished.report.model))
                     if finished.report.result.failures and len(failed_nodes) < _KEPT:
                         failed_nodes.append(finished.report)
                     continue
-                outcome = ReplayedFile.of(finished)
+                outcome = _accepting(ReplayedFile.of(finished), finished.loaded.model)
         except KeyboardInterrupt:
             notify("interrupted: inconclusive")
             outcomes += unfinished(map(_path_of, sources[number:]))
@@ -180,6 +182,17 @@ def replay(
     return replace(
         result, against=code, replays=tuple(kept), failed_nodes=tuple(failed_nodes), notes=notes
     )
+
+
+def _accepting(outcome: ReplayedFile, model: Model) -> ReplayedFile:
+    """The outcome with the manifest's reasons, also for the doubts about the code's files."""
+    summary = outcome.summary
+    assert summary is not None
+    accept = partial(as_accepted, manifest=model.manifest, code=summary.against or "")
+    of_files = (doubt for code in current_observer().tested.values() for doubt in code.doubts)
+    accepted = (doubt for doubt in accept(tuple(of_files)) if doubt.accepted)
+    omissions = *accept(summary.omissions), *accepted
+    return replace(outcome, summary=replace(summary, omissions=omissions))
 
 
 def _is_divergence(source: _Source) -> bool:

@@ -11,11 +11,12 @@ from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.omissions.acceptances import (
     TIME_KINDS,
     AcceptedDoubt,
-    moved_subjects,
     spellings,
+    with_present_lines,
 )
 from quorate.support.omissions.strictness import Strictness
 
+from ..accepted_doubts import acceptances_for
 from ..catalog.built_in import is_built_in
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest, load
@@ -67,29 +68,15 @@ def _with_present_lines(manifest: Manifest, jobs: Sequence[JobResult]) -> Manife
     """The manifest with acceptances whose line numbers have followed the edits of the files."""
     entries = []
     for entry in manifest.accepted_doubts:
-        accepted: set[str] = set()
-        present: set[str] = set()
-        for job in (job for job in jobs if entry.is_for(job.implementation, job.instance)):
-            for other in _accepted(manifest, job):
-                if other.kind == entry.kind:
-                    accepted.update(other.subjects)
-            for omission in job.reported_omissions:
-                if omission.kind.name.lower() == entry.kind:
-                    present.update((omission.subject, *omission.subjects))
-        moved = moved_subjects(accepted, present)
-        subjects = tuple(moved.get(subject, subject) for subject in entry.subjects)
-        entries.append(replace(entry, subjects=subjects))
+        own = [job for job in jobs if entry.is_for(job.implementation, job.instance)]
+        others = (other for job in own for other in _accepted(manifest, job))
+        omissions = (omission for job in own for omission in job.reported_omissions)
+        entries.append(with_present_lines(entry, others, omissions))
     return replace(manifest, accepted_doubts=tuple(entries))
 
 
 def _accepted(manifest: Manifest, job: JobResult) -> tuple[AcceptedDoubt, ...]:
-    """The entries that apply to a result. An instance's key `empty` has reasons too."""
-    found = [x for x in manifest.accepted_doubts if x.is_for(job.implementation, job.instance)]
-    if not (job.implementation or job.is_untested):
-        kind = OmissionKind.EMPTY_CLAIM.name.lower()
-        for claim, reason in manifest.instance(job.instance).empty.items():
-            found.append(AcceptedDoubt(kind, str(reason), subjects=(claim,)))
-    return tuple(found)
+    return acceptances_for(manifest, job.implementation, job.instance)
 
 
 def _is_complete(

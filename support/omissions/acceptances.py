@@ -127,6 +127,21 @@ def moved_subjects(accepted: set[str], present: set[str]) -> dict[str, str]:
     return moved
 
 
+def with_present_lines(
+    entry: AcceptedDoubt, entries: Iterable[AcceptedDoubt], omissions: Iterable[Omission]
+) -> AcceptedDoubt:
+    """One of some entries, with line numbers that have followed the edits of the files."""
+    accepted = {
+        subject for other in entries if other.kind == entry.kind for subject in other.subjects
+    }
+    present: set[str] = set()
+    for omission in omissions:
+        if omission.kind.name.lower() == entry.kind:
+            present.update((omission.subject, *omission.subjects))
+    moved = moved_subjects(accepted, present)
+    return replace(entry, subjects=tuple(moved.get(subject, subject) for subject in entry.subjects))
+
+
 def with_reasons(
     omissions: Iterable[Omission], accepted: Sequence[AcceptedDoubt]
 ) -> Iterator[Omission]:
