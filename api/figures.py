@@ -8,7 +8,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import doubt_lines
+from quorate.support.omissions import doubt_lines, limit_lines
 from quorate.traces.formatting import step_text
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ def result_html(result: CommandResult[Any], notes: Iterable[str], figures: Itera
     from quorate.reports.html import template
 
     first = list(islice(figures, MOST_FIGURES + 1))
-    remarks = [*doubt_lines(result.omissions), *notes]
+    remarks = [*doubt_lines(result.omissions), *notes, *limit_lines(result.omissions)]
     if len(first) > MOST_FIGURES:
         remarks.append(f"Only the first {MOST_FIGURES} findings are shown; `evidence` has all.")
     return template("result.html").render(
@@ -86,7 +86,7 @@ def node_figures(test: NodeSummary, model: Model, instance: Instance) -> Iterato
     for first in test.failures[:1]:
         shown = run_of_nodes(first.trace, test.hosts, first.why)
         yield _stepper(f"{model.spec_name}: {first.name}", shown, model, instance, None)
-    yield Figure(test.against, [*test.explanation(), *test.remarks])
+    yield Figure(test.against, [*test.explanation(), test.claims_judged(brief=False)])
 
 
 def _stepper(

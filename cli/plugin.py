@@ -36,9 +36,11 @@ T = TypeVar("T")
 _MARKER = "quorate"
 _CASE = "check_instance"
 _DOUBT = "quorate doubt"
+_LIMIT = "quorate not checked"
 _BUG = "quorate warning"
 _EVIDENCE = "quorate evidence"
 _LISTED = 5  # tests with the same doubt; more get one line, so that they hide no other doubt
+_MAX_LIMITS = 12  # lines on what was not checked, without -v
 _SILENCE = 10.0  # seconds between lines of progress
 
 pytest_plugins = ["quorate.cli.marker.hooks"]
@@ -98,12 +100,13 @@ def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:
 
 
 def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
-    """The doubts among some omissions, as properties of a report."""
+    """The doubts and the things that were not checked, as properties of a report."""
     from quorate.support.escaping import plain
-    from quorate.support.omissions import bug_phrase, doubt_lines
+    from quorate.support.omissions import bug_phrase, doubt_lines, limit_lines
 
     omissions = tuple(omissions)
     found: list[tuple[str, object]] = [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
+    found += [(_LIMIT, plain(line)) for line in limit_lines(omissions)]
     if bug := bug_phrase(omissions):
         found.append((_BUG, f"the code {bug}"))
     return found
@@ -118,9 +121,14 @@ def _record_evidence(item: pytest.Item, result: Conformance | NodeResult) -> Non
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """List evidence and doubts above the summary, also under `-q` and with several workers."""
+    """List evidence and omissions above the summary, also under `-q` and with several workers."""
     if lines := _summary_lines(terminalreporter, _EVIDENCE):
         terminalreporter.section("code that Quorate ran")
+        terminalreporter.line("\n".join(lines))
+    if lines := _summary_lines(terminalreporter, _LIMIT):
+        if len(lines) > _MAX_LIMITS and terminalreporter.verbosity <= 0:
+            lines[_MAX_LIMITS:] = [f"and {len(lines) - _MAX_LIMITS:,} more, which -v lists"]
+        terminalreporter.section("not checked by Quorate")
         terminalreporter.line("\n".join(lines))
     if lines := _summary_lines(terminalreporter, _DOUBT):
         terminalreporter.section("doubts of Quorate", yellow=True)

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from typing import IO
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import SourceLine, doubt_text
+from quorate.support.omissions import SourceLine, doubt_text, limit_lines
 
 from .changes import promise_sentences
 from .contents import ChangeReview
-from .doubts import placed_doubts, unneeded_lines
+from .doubts import omissions_of, placed_doubts, unneeded_lines
 from .findings import findings
 from .judged import JobResult
 from .repository import from_root, shown
@@ -53,6 +53,8 @@ def workflow_commands(judged: Sequence[JobResult], review: ChangeReview | None =
     for job in judged:
         unneeded = unneeded_lines([job])
         lines += [_command("notice", job.model, job.described, text) for text in unneeded]
+    if limits := limit_lines(omissions_of(judged)):  # They share one, since GitHub shows only ten.
+        lines.append(_command("notice", "Not checked", None, "\n".join(limits)))
     return "".join(lines)
 
 

@@ -520,9 +520,19 @@ class ReportContents:
         return ChangeReview(self.since, self.changes, self.promises)
 
     @property
+    def judged(self) -> list[JobResult]:
+        """The results of all its instances and implementations."""
+        return [job for design in self.protocols for job in (*design.judged, *design.untested)]
+
+    @property
     def omissions(self) -> tuple[Omission, ...]:
         """The omissions of all its verdicts, figures and reviews."""
-        found = omissions_of(x for one in self.protocols for x in (*one.judged, *one.untested))
+        return omissions_of(self.judged) + self.further_omissions
+
+    @property
+    def further_omissions(self) -> tuple[Omission, ...]:
+        """The omissions of its figures and reviews."""
+        found: tuple[Omission, ...] = ()
         for protocol in self.protocols:
             for one in protocol.measurements:
                 found += within(f"{protocol.name}, measure {one.name}", one.omissions)

@@ -14,7 +14,7 @@ from quorate.checkers.code.histories.differences import OperationLabels, client_
 from quorate.checkers.code.histories.history import NEVER, Operation
 from quorate.checkers.code.histories.isolation.result import IsolationResult
 from quorate.support.escaping import plain
-from quorate.support.omissions import Omission, doubt_lines
+from quorate.support.omissions import Omission, doubt_lines, limit_lines
 
 from .anomalies import anomalies_html
 
@@ -89,8 +89,10 @@ def render(
 ) -> str:
     """The whole page, with further scripts. The doubts stand below each of its headlines."""
     data = json.dumps(drawings, separators=(",", ":")).replace("<", "\\u003c")
+    omissions = tuple(omissions)
+    limits = "".join(f"<li>{escape(plain(line))}" for line in limit_lines(omissions))
     doubts = "".join(f"<li>{escape(plain(one))}" for one in doubt_lines(omissions))
     names = ("histories.html", "histories.js", *scripts)
     page, *code = ((_PAGE / name).read_text(encoding="utf-8") for name in names)
     page = page.replace("/* script */", "".join(code)).replace("/* data */", data)
-    return page.replace("<!-- doubts -->", doubts)
+    return page.replace("<!-- doubts -->", doubts).replace("<!-- limits -->", limits)

@@ -17,7 +17,7 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
 from quorate.checkers.specs.sampling.machines import StateMachine
-from quorate.support.omissions import doubt_lines
+from quorate.support.omissions import doubt_lines, limit_lines
 from quorate.support.plurals import counted
 from quorate.traces.claims.explanation import Explanation
 from quorate.traces.differences import FieldDiff
@@ -172,6 +172,7 @@ def _summary(contents: ReportContents, protocol: ProtocolReport | None = None) -
         suspected_bug=suspected_bug(protocols),
         doubts=doubt_lines(doubts, advice=False),
         advice=doubt_lines(doubts),
+        limits=limit_lines(contents.omissions),
         accepted=doubt_lines(omission for omission in contents.omissions if omission.accepted),
         unneeded=unneeded_lines(job for protocol in protocols for job in protocol.judged),
     )

@@ -60,18 +60,11 @@ class ImplementationResults:
         tests = (job.code_evidence for job in self.judged)
         return [line for evidence in tests for line in evidence_lines(evidence, brief=brief)]
 
-    @property
-    def brief_remarks(self) -> tuple[str, ...]:
-        """Like `remarks`, with the number of the claims in place of their names."""
-        return self.nodes.brief_remarks if self.nodes and self.remarks else self.remarks
-
-    @property
-    def remarks(self) -> tuple[str, ...]:
-        """The lines that say what its campaign has not checked."""
-        if self.nodes:
-            return () if self.nodes.failures else self.nodes.remarks
-        remarks = self.campaign.result.remarks if self.campaign else ()
-        return (f"not checked: {'; '.join(remarks)}",) if remarks else ()
+    def claims_judged(self, *, brief: bool) -> list[str]:
+        """The line on the claims that its free nodes have kept, if it has such nodes."""
+        if self.nodes is None or self.nodes.failures:
+            return []
+        return [self.nodes.claims_judged(brief=brief)]
 
     @property
     def word(self) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from xml.etree import ElementTree
 
 from quorate.checkers.result import PropertyVerdict
-from quorate.support.omissions import OmissionKind, bug_phrase, doubt_lines
+from quorate.support.omissions import OmissionKind, bug_phrase, doubt_lines, limit_lines
 
 from .doubts import unneeded_lines
 from .evidence.words import evidence_lines
@@ -23,7 +23,7 @@ def junit(judged: Sequence[JobResult]) -> str:
     """Render a suite per model, a class per instance and a case per property or implementation.
 
     Inconclusive results are skipped, never passed. Properties left undecided by an expected
-    violation are omitted. The doubts of an instance are the output of each of its cases.
+    violation are omitted. The omissions of an instance are the output of each of its cases.
     """
     root = ElementTree.Element("testsuites", name="quorate")
     for model in sorted({one.model for one in judged}):
@@ -80,10 +80,11 @@ def _case(
     lines = [*doubts, *(one for one in premises if one not in "".join(doubts)), *unneeded]
     if isinstance(test := judged.evidence, ConformanceSummary):
         word = bug_phrase(judged.omissions) or test.verdict.value
-        lines += [f"{name} {word}: {test.result.tried}", *test.result.remarks]
+        lines += [f"{name} {word}: {test.result.tried}"]
     elif isinstance(test, NodeSummary):
-        lines += [f"{name} {test.verdict.value}: {test.tried}", *test.remarks]
+        lines += [f"{name} {test.verdict.value}: {test.tried}", test.claims_judged(brief=False)]
     lines += evidence_lines(judged.code_evidence)
+    lines += limit_lines(judged.omissions)
     if told := "\n".join(lines):
         ElementTree.SubElement(case, "system-out").text = _UNPRINTABLE.sub("?", told)
     return case

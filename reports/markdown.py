@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import bug_phrase, doubt_lines
+from quorate.support.omissions import bug_phrase, doubt_lines, limit_lines
 from quorate.support.plurals import counted
 from quorate.traces.display.mermaid import mermaid
 
@@ -32,6 +32,7 @@ def markdown(judged: Sequence[JobResult], review: ChangeReview | None = None) ->
     if review is not None:
         lines += _changes(review, with_models=several)
     lines += _table(judged)
+    lines += _not_checked(judged)
     return plain("\n".join(lines) + "\n")
 
 
@@ -146,9 +147,16 @@ def _table(judged: Sequence[JobResult]) -> Iterator[str]:
     remarks = [
         f"{one.name} against {one.model}: {each}"
         for one in code
-        for each in (*one.evidence_lines(brief=True), *one.brief_remarks)
+        for each in (*one.evidence_lines(brief=True), *one.claims_judged(brief=True))
     ]
     yield from ["", *(f"- {_plain(one)}" for one in remarks)] if remarks else ()
+
+
+def _not_checked(judged: Sequence[JobResult]) -> Iterator[str]:
+    if limits := limit_lines(omissions_of(judged)):
+        yield from ("", "<details><summary>Not checked</summary>", "")
+        yield from (f"- {_plain(' '.join(line.splitlines()))}" for line in limits)
+        yield from ("", "</details>")
 
 
 def _fenced(text: str, language: str = "") -> Iterator[str]:

@@ -230,7 +230,10 @@ class MarkovReport:
     def remarks(self) -> list[str]:
         """The refusals and the other omissions that are no doubts, in words."""
         limits = (one for one in self.omissions if not one.is_doubt)
-        return [f"{'inconclusive' if one in self.refusals else 'note'}: {one}" for one in limits]
+        return [
+            f"inconclusive: {limit}" if limit in self.refusals else f"note: {limit} [{limit.cause}]"
+            for limit in limits
+        ]
 
     @property
     def answer(self) -> str:

@@ -15,13 +15,13 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
-from quorate.support.omissions import CodeLine, Omission, SourceLine, doubt_text
+from quorate.support.omissions import CodeLine, Omission, SourceLine, doubt_text, limit_lines
 from quorate.support.version import VERSION
 from quorate.traces.formatting import show
 from quorate.traces.participants.events import events_of, lanes
 from quorate.traces.trace import Trace
 
-from .doubts import placed_doubts, unneeded_lines
+from .doubts import omissions_of, placed_doubts, unneeded_lines
 from .findings import ReportedFinding, findings
 from .json_objects import Json
 from .judged import CiVerdict, JobResult
@@ -47,11 +47,12 @@ def sarif(judged: Sequence[JobResult]) -> str:
     same: dict[str, list[ReportedFinding]] = {}
     for finding in wrong:
         same.setdefault(_fingerprint(finding, finding.trace()), []).append(finding)
+    notes = [*unneeded_lines(judged), *limit_lines(omissions_of(judged))]
     invocation = {
         "executionSuccessful": all(one.ci_verdict is not CiVerdict.FAILED for one in judged),
         "toolExecutionNotifications": [
             *map(_notification, others),
-            *({"level": "note", "message": {"text": text}} for text in unneeded_lines(judged)),
+            *({"level": "note", "message": {"text": text}} for text in notes),
         ],
     }
     results = [
@@ -125,7 +126,7 @@ def _doubt_rule(doubt: Omission) -> Json:
     name = doubt.kind.name.lower()
     text = {"text": f"A verdict rests on a doubt: {name.replace('_', ' ')}."}
     rule = {"id": _doubt_name(doubt), "name": name, "help": {"text": doubt.remedy}}
-    return rule | {"shortDescription": text, "fullDescription": text}
+    return rule | {"shortDescription": text, "fullDescription": {"text": doubt.kind.meaning}}
 
 
 def _doubt(doubt: Omission, rule: int) -> Json:

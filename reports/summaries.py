@@ -223,16 +223,21 @@ class NodeSummary:
         """The time of the whole test."""
         return self.result.seconds
 
+    def claims_judged(self, *, brief: bool) -> str:
+        """The line that names the claims which were judged, or counts them."""
+        names = self.result.coverage.judged
+        told = counted(len(names), "claim") if brief else ", ".join(names)
+        return f"judged: {told or 'no claim'}"
+
     @property
     def remarks(self) -> tuple[str, ...]:
         """The lines on what was judged, and on the limits."""
-        judged = ", ".join(self.result.coverage.judged) or "no claim"
-        return f"judged: {judged}", self.not_checked
+        return self.claims_judged(brief=False), self.not_checked
 
     @property
     def brief_remarks(self) -> tuple[str, ...]:
         """Like `remarks`, with the number of the claims in place of their names."""
-        return f"judged: {counted(len(self.result.coverage.judged), 'claim')}", self.not_checked
+        return self.claims_judged(brief=True), self.not_checked
 
     @property
     def not_checked(self) -> str:

@@ -27,7 +27,7 @@ from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
 from quorate.support.limits import Deadline
 from quorate.support.memory import size
-from quorate.support.omissions import within
+from quorate.support.omissions import limit_lines, within
 
 EXPLANATION = "events.txt"
 """The file beside the logs that has the result in words, after all that a log map has printed."""
@@ -92,7 +92,7 @@ def _validated(log: Path, seconds: float, options: dict[str, Any]) -> EventLogVe
     result = validate(log, time_limit=None if math.isinf(seconds) else seconds, **options)
     report = result.evidence
     lines = explanation(report, lambda heading: f"\n{heading}", with_states=with_states)
-    _explain(log, "\n".join([str(result), *lines]))
+    _explain(log, "\n".join([str(result), *lines, *limit_lines(result.omissions)]))
     document = json.dumps(result.document(), indent=2)
     log.with_suffix(".json").write_text(f"{document}\n", encoding="utf-8")
 

@@ -338,9 +338,6 @@ def explanation(
         yield from (f"  {line}" for line in report.advice.lines())
         if with_states or not found.states:
             yield from _possible(_states(report), len(found.states), heading)
-    if notes := sentences(omission for omission in report.omissions if not omission.is_doubt):
-        yield heading("not checked")
-        yield from (f"  {note}" for note in notes)
 
 
 def _possible(

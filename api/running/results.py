@@ -27,7 +27,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.language.progress import progress_assumptions
 from quorate.reports.json_objects import Json, check_json
 from quorate.reports.summaries import CheckSummary, RunInputs, ViolationSummary
-from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.omissions import Cause, Omission, OmissionKind, as_limits
 from quorate.support.version import VERSION
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.printing import alias_lines
@@ -333,7 +333,9 @@ def _limits(
         pass  # and so are these
     elif not result.any_value and any(violation.trace for violation in result.violations):
         beyond = f"states beyond depth {result.depth}"
-        yield OmissionKind.OUT_OF_SCOPE.of(beyond, "the search stops at the first violation")
+        why = "the search stops at the first violation"
+        limit = OmissionKind.OUT_OF_SCOPE.of(beyond, why, cause=Cause.NEVER_REACHED)
+        yield dataclasses.replace(limit, own_remedy="repair it, and check again")
     if model.flaws and not settings.flaws:
         yield OmissionKind.FLAW.listing(model.flaws)
     yield from OmissionKind.BASE_PROPERTY.each(model.unclaimed)

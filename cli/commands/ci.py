@@ -21,7 +21,6 @@ from quorate.api.judging.project import CiShard
 from quorate.api.results import Result
 from quorate.api.running.pitfalls import PITFALLS
 from quorate.api.running.replay import load
-from quorate.checkers.result import Verdict
 from quorate.reports.annotations import in_github, without_commands, workflow_commands
 from quorate.reports.changes import promise_sentences
 from quorate.reports.contents import ChangeReview
@@ -32,7 +31,6 @@ from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.junit import junit
 from quorate.reports.markdown import markdown, tally
-from quorate.reports.problems import PROVISOS
 from quorate.reports.sarif import sarif
 from quorate.reports.summaries import NodeSummary
 from quorate.support.errors import UsageError
@@ -44,6 +42,7 @@ from quorate.traces.display.render import trace_lines
 from quorate.traces.trace import Trace
 
 from ..rendering.changes import review_details
+from ..rendering.projects import project_limits
 from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say, stdout_is_ours
@@ -273,7 +272,7 @@ def _drawn(finding: ReportedFinding, trace: Trace, limit: TextSizeLimit) -> list
     return [*draw(limit._replace(height=limit.height - 1)), *more("the steps in full")]
 
 
-def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
+def _models(judged: Sequence[JobResult]) -> Iterator[ScreenSection]:
     """A line for each model; of many, only for those with a finding."""
     models = list(dict.fromkeys(job.model for job in judged))
     wrong = {job.model for job in judged if job.ci_verdict is not CiVerdict.EXPECTED}
@@ -293,28 +292,17 @@ def _models(judged: Sequence[JobResult]) -> Iterator[Text]:
             line.append(f"{separator}{job.summary}", style=_COLOURS[job.ci_verdict])
             separator = "; "
         yield line
-        yield from _provisos(own)
         for job in tested:
             for sentence in job.evidence_lines(brief=not is_verbose()):
                 yield Text(f"  {job.name}: {sentence}")
-            for remark in job.remarks if is_verbose() else job.brief_remarks:
+            for remark in job.claims_judged(brief=not is_verbose()):
                 yield Text(f"  {job.name}: {remark}", style="dim")
+    yield project_limits([job for job in judged if job.model in shown])
     if len(shown) < len(models):
         if tests := [job.code_evidence for job in judged if job.code_evidence.lines]:
             yield Text(f"in all, {lines_that_ran(tests)}")
-        lines = ", with the lines that never ran" if tests else ""
-        yield from more(f"all {len(models)} models{lines}")
-
-
-def _provisos(judged: Sequence[JobResult]) -> Iterator[Text]:
-    """A line for each thing that may have hidden states from the searches that hold."""
-    holding = (job for job in judged if job.verdict is Verdict.HOLDS)
-    limits = (limit for job in holding for limit in job.omissions if limit.kind in PROVISOS)
-    for told, kind in {str(limit): limit.kind for limit in limits}.items():
-        if kind in PITFALLS:
-            yield Text(f"  warning: {told}", style="yellow")
-        else:
-            yield Text(f"  not checked: {told}", style="dim")
+        lines = "the lines that never ran and " if tests else ""
+        yield from more(f"all {len(models)} models, with {lines}what was not checked")
 
 
 def _tell_github(judged: Sequence[JobResult], review: ChangeReview | None, stream: IO[str]) -> None:

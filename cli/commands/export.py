@@ -62,8 +62,7 @@ def command(
     )
     report = result.evidence
     if result.omissions:  # Scripts read the names of the files from stdout.
-        limits = [f"warning: {omission}" for omission in result.omissions if not omission.is_doubt]
-        present(result, lambda _: limits, sys.stderr, whole=True)
+        present(result, lambda _: (), sys.stderr, whole=True)
     if to == TLA:
         with tolerating_closed_output():
             sys.stdout.write(plain("".join(f"{path}\n" for path in report.files)))

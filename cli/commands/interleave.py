@@ -18,7 +18,6 @@ from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.checkers.code.interleaving.search import TIME_LIMIT
 from quorate.support.omissions import INTERRUPTION, Omission
 from quorate.support.results import CommandResult
-from quorate.traces.display.fitting import Line
 
 from ..terminal.detail import is_verbose
 from ..terminal.hash_seed import with_hash_seed
@@ -32,7 +31,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput
 from ..terminal.own_process import continue_in_fork
-from ..terminal.screen import show, to_copy, window
+from ..terminal.screen import NotChecked, ScreenSection, show, to_copy, window
 from ..terminal.status import guarded
 
 EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
@@ -101,10 +100,12 @@ def command(
     return show(result, output, lambda report: _details(report, with_ or []))
 
 
-def _details(report: InterleavingReport, releases: list[str]) -> Iterator[Line]:
+def _details(report: InterleavingReport, releases: list[str]) -> Iterator[ScreenSection]:
     words = [report.program, *(f"--with={release}" for release in releases)]
     yield " ".join(words)
     yield from report.found.lines(window().width, whole=is_verbose())
+    if report.found.failure is not None and not is_verbose():
+        yield NotChecked(report.found.omissions)
     if report.saved is not None:
         again = ["quorate", "interleave", *words, "--schedule", str(report.saved)]
         yield to_copy("again:", shlex.join(again))

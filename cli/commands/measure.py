@@ -12,7 +12,6 @@ import typer
 from quorate import api
 from quorate.api.results import Result
 from quorate.reports.measures import MarkovReport
-from quorate.traces.display.fitting import Line
 
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
@@ -27,7 +26,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput, OutputTarget
-from ..terminal.screen import heading, more, show
+from ..terminal.screen import NotChecked, ScreenSection, heading, more, show
 from ..terminal.status import guarded, result_is_in
 
 EPILOG = (
@@ -99,8 +98,9 @@ def command(
     return show(result, output, partial(_details, in_full=is_repeated))
 
 
-def _details(found: Sequence[MarkovReport], *, in_full: bool) -> Iterator[Line]:
+def _details(found: Sequence[MarkovReport], *, in_full: bool) -> Iterator[ScreenSection]:
     """Each measurement; of several, only in brief unless they are wanted `in_full`."""
+    yield NotChecked()  # Each omission stands below its figures.
     if len(found) > 1 and not (in_full or is_verbose()):
         yield found[0].setting
         for report in found:

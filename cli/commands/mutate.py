@@ -15,7 +15,7 @@ from quorate.api.functions.mutate import CodeMutationOptions, MutationReport, mu
 from quorate.api.results import Result
 from quorate.language.inspection import CoverPoint, SourceChange
 from quorate.support.files import from_here
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, limits_among
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.display.fitting import Line
 
@@ -34,7 +34,7 @@ from ..terminal.options import (
 )
 from ..terminal.outputs import JsonOutput
 from ..terminal.own_process import continue_in_fork
-from ..terminal.screen import heading, more, not_checked, show
+from ..terminal.screen import NotChecked, ScreenSection, heading, more, show
 from ..terminal.status import guarded
 
 if TYPE_CHECKING:
@@ -45,7 +45,6 @@ _GUARDS = "needless guards: no claim fails without them"
 _WITHOUT_EFFECT = "without effect"
 _UNDECIDED = "undecided"
 _TITLES = _GUARDS, _SURVIVE, _WITHOUT_EFFECT, _UNDECIDED
-_SHOWN_ELSEWHERE = OmissionKind.BOUND, OmissionKind.UNDECIDED_MUTANT
 
 
 def interrupted(model: str, against: str | None, json: str | None, **_: Any) -> None:
@@ -104,14 +103,15 @@ def mutate(
 
 
 def _show(result: Result[MutationReport], output: JsonOutput) -> Result[MutationReport]:
-    limits = [limit for limit in result.omissions if limit.kind not in _SHOWN_ELSEWHERE]
+    listed = OmissionKind.UNDECIDED_MUTANT  # among the survivors
+    limits = [limit for limit in result.omissions if limit.kind is not listed]
     show(result, output, lambda report: _details(report, limits))
     if result.evidence.interrupted:
         say("interrupted: inconclusive")
     return result
 
 
-def _details(report: MutationReport, omissions: Sequence[Omission]) -> Iterator[Line]:
+def _details(report: MutationReport, omissions: Sequence[Omission]) -> Iterator[ScreenSection]:
     result = report.score
     if result.explained:
         yield f"{len(result.explained)} survive for a reason, {len(result.left)} for none"
@@ -133,8 +133,7 @@ def _details(report: MutationReport, omissions: Sequence[Omission]) -> Iterator[
         yield heading("stale reasons: these mutants are now detected or no longer exist")
     for entry in result.stale:
         yield f"  {entry.within}: {entry.mistake or 'any mistake'}: {entry.text}"
-    if report.against is None:
-        yield from not_checked(limits_among(omissions))
+    yield NotChecked(omissions)
     yield from _noticed(result) if is_verbose() else more("what notices them, and the reasons")
 
 

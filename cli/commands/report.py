@@ -25,6 +25,7 @@ from quorate.api.judging.report_data import ReportLimits
 from quorate.reports.contents import ReportContents
 
 from ..rendering.changes import review_details
+from ..rendering.projects import project_limits
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     MODEL_HELP,
@@ -109,6 +110,7 @@ def _show(result: ReportResult, output: OutputTarget, out: Path) -> ReportResult
     details: list[ScreenSection] = list(told[1:])
     contents = result.evidence
     details += _evidence(contents)
+    details.append(project_limits(contents.judged, contents.further_omissions))
     if contents.since:
         details += review_details(contents.review, with_models=len(contents.protocols) > 1)
     if not output.on_stdout:

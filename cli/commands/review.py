@@ -15,16 +15,17 @@ from quorate.checkers.specs.review.result import (
     ReviewFinding,
     ReviewResult,
 )
-from quorate.support.omissions import INTERRUPTION
+from quorate.support.omissions import INTERRUPTION, OmissionKind
 from quorate.traces.display.fitting import Line
 
 from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say
 from ..terminal.outputs import JsonOutput
-from ..terminal.screen import heading, show, to_copy
+from ..terminal.screen import NotChecked, heading, show, to_copy
 from ..terminal.status import guarded
 
+_IN_SECTIONS = OmissionKind.STOPPED, OmissionKind.UNCHECKED_NEARBY
 _SHOWN = 3
 """Lines of each list, without `--verbose`."""
 _STEPS_SHOWN = 10
@@ -65,7 +66,8 @@ def command(
         time_limit=time_limit,
         workers=workers,
     )
-    show(result, output, _details)
+    others = NotChecked([limit for limit in result.omissions if limit.kind not in _IN_SECTIONS])
+    show(result, output, lambda review: [*_details(review), others])
     if result.evidence.interrupted:
         say("interrupted: inconclusive")
     return result

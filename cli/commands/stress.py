@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import shlex
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -17,7 +18,7 @@ from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.code.stress.search import StressSearchResult
 from quorate.checkers.code.stress.workloads import WORKLOADS
 from quorate.support.errors import UsageError
-from quorate.support.omissions import INTERRUPTION
+from quorate.support.omissions import INTERRUPTION, Omission
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 from quorate.traces.display.fitting import Line
@@ -25,7 +26,7 @@ from quorate.traces.display.fitting import Line
 from ..terminal import interrupts, options
 from ..terminal.detail import is_verbose
 from ..terminal.outputs import JsonOutput, OutputTarget
-from ..terminal.screen import more, show, to_copy, window
+from ..terminal.screen import NotChecked, ScreenSection, more, show, to_copy, window
 from ..terminal.status import guarded
 
 EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothing shown."
@@ -91,7 +92,8 @@ def command(
     )
     interrupts.answered()
     if not page.on_stdout:
-        return show(result, data, _details, whole=True)  # whole, as no two runs are alike
+        details = partial(_details, result.omissions)
+        return show(result, data, details, whole=True)  # whole, as no two runs are alike
     page.write_text(timeline_page(result))
     data.write_result(result)
     return result
@@ -103,7 +105,7 @@ def _time_left(limit: float) -> float:
     return max(limit - spent, 0.001)
 
 
-def _details(report: StressReport) -> Iterator[Line]:
+def _details(omissions: Sequence[Omission], report: StressReport) -> Iterator[ScreenSection]:
     first = report.found.first
     least = report.found.shrunk or first
     yield report.title
@@ -112,6 +114,7 @@ def _details(report: StressReport) -> Iterator[Line]:
         rows = [(label, text) for label, text in rows if label not in report.target.nodes]
     width = max(len(label) for label, _ in rows)
     yield from (f"  {label:<{width}}  {text}" for label, text in rows)
+    yield NotChecked(omissions)
     if first.violated:
         yield from _faults(report.found)
         yield from _violation(least)

@@ -24,7 +24,7 @@ from quorate.api.running.conform import ConformanceReport
 from quorate.api.running.second_opinion import remarks_on
 from quorate.checkers.code.stages import CampaignStage
 from quorate.reports.evidence.words import evidence_lines
-from quorate.support.omissions import OmissionKind, limits_among
+from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.traces.display.diagram import sketch, steps_heading
@@ -33,14 +33,11 @@ from quorate.traces.display.render import trace_lines
 from quorate.traces.formatting import step_text
 
 from ..terminal.detail import is_verbose
-from ..terminal.screen import ScreenSection, heading, more, not_checked, to_copy, window
+from ..terminal.screen import NotChecked, ScreenSection, heading, more, to_copy, window
 from .checks import title
 
 if TYPE_CHECKING:
     from quorate.checkers.code.conformance import Conformance, DivergenceGroup
-
-_OF_EVERY_CAMPAIGN = OmissionKind.EFFECTS, OmissionKind.SAMPLE, OmissionKind.FIXED_SLEEPS
-"""The kinds of omission that say nothing about this code in particular, which only `-v` shows."""
 
 
 def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
@@ -63,8 +60,6 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
 
 def _agreement(report: ConformanceReport) -> Iterator[Line]:
     """The lines of a campaign without a divergence, apart from what its verdict has said."""
-    from quorate.checkers.code.conformance.result import REMARKED
-
     result = report.result
     transitions = result.transitions
     if transitions.covered < transitions.wanted or result.agreement.status is not Status.HOLDS:
@@ -72,11 +67,6 @@ def _agreement(report: ConformanceReport) -> Iterator[Line]:
     larger = result.larger
     if larger and larger.node_sets and len(larger.reached) > len(larger.node_sets):
         yield from _random_runs(result)  # The verdict names the nodes, but not the bounds.
-    hidden = {*REMARKED, *_OF_EVERY_CAMPAIGN}
-    if any(omission.kind is OmissionKind.UNSCHEDULED for omission in report.omissions):
-        hidden.add(OmissionKind.NO_OVERLAP)
-    others = (limit for limit in limits_among(report.omissions) if limit.kind not in hidden)
-    yield from not_checked([*result.remarks, *others])
     yield from more("the figures, and more about what was not checked")
 
 
@@ -113,24 +103,24 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
         yield partial(sketch, trace, fails=True)
     yield from statement_table(report, group, window().width)
     yield ""
-    for limit in limits_among(report.omissions):
-        if limit.kind in (OmissionKind.KEPT_DATABASE, OmissionKind.SERVER_VALUE):
-            yield f"not controlled: {limit}"
+    uncontrolled = OmissionKind.KEPT_DATABASE, OmissionKind.SERVER_VALUE  # They may be its cause.
+    yield NotChecked([limit for limit in report.omissions if limit.kind in uncontrolled])
     if again := report.replayed(result.groups.index(group)):
         yield to_copy("replay:", again)
-    hidden = "every state, and the figures"
+    hidden = "every state, the figures, and what was not checked"
     if len(result.groups) > 1:
         hidden = f"{counted(len(result.groups) - 1, 'more divergence')}, {hidden}"
     yield from more(hidden)
 
 
-def _everything(report: ConformanceReport) -> Iterator[Line]:
+def _everything(report: ConformanceReport) -> Iterator[ScreenSection]:
     result = report.result
     yield coverage_line(report)
     yield from _random_runs(result)
     yield from _schedules(result)
     yield from _figures(result)
-    yield from not_checked(limits_among(report.omissions))
+    yield ""
+    yield NotChecked(report.omissions)
     if CampaignStage.TRANSITIONS in result.stages:
         yield from _actions(result)
     if result.guards:

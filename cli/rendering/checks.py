@@ -30,6 +30,7 @@ from quorate.language.obstacles import obstacle_lines
 from quorate.support.installation import ROOT
 from quorate.support.memory import size
 from quorate.support.omissions import Omission, OmissionKind, limits_among, sentences
+from quorate.support.omissions.lists import limits_by_cause
 from quorate.support.plurals import counted
 from quorate.traces.claims.explanation import Explanation, explain_violation
 from quorate.traces.display.fitting import Line
@@ -37,7 +38,7 @@ from quorate.traces.trace import OF_RUNS, TEMPORAL, Setting, Trace, setting_text
 
 from ..terminal.detail import is_verbose
 from ..terminal.progress import not_reduced
-from ..terminal.screen import ScreenSection, heading, more, not_checked, to_copy, window
+from ..terminal.screen import NotChecked, ScreenSection, heading, more, to_copy, window
 
 _GOOD = {"holds", "reached"}
 _OF_MODULES = OmissionKind.MODULE_WARNING, OmissionKind.STALE_TRANSLATION
@@ -63,6 +64,7 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
             yield from (Text(line, no_wrap=True) for line in excerpt)
     yield title(report.model, report.settings, report.parameters)
     yield from _evidence(report, sparse=bool(failures) and not is_verbose())
+    yield NotChecked()  # Each of these layouts has its own place for the list.
     if is_verbose():
         yield from _everything(report)
     elif failures:
@@ -313,8 +315,8 @@ def _verdict_rows(report: CheckReport) -> dict[str, str]:
     rows["assumes"] = "; ".join(assumed)
     doubts = sentences(omission for omission in report.omissions if omission.is_doubt)
     rows["evidence"] = "\n".join(line for line in result.assumptions if line not in doubts)
-    limits = dict.fromkeys(limit.brief for limit in _limits(report))
-    rows["not checked"] = "; ".join(limits)
+    limits = limits_by_cause(_limits(report), brief=True)
+    rows["not checked"] = "\n".join(f"[{cause}] {text}" for _, cause, text in limits)
     return {name: text for name, text in rows.items() if text}
 
 
@@ -323,7 +325,7 @@ def _limits(report: CheckReport) -> list[Omission]:
     return [limit for limit in limits_among(report.omissions) if limit.kind not in _WARNINGS]
 
 
-def _everything(report: CheckReport) -> Iterator[Line]:
+def _everything(report: CheckReport) -> Iterator[ScreenSection]:
     result = report.result
     yield from _properties(report)
     yield from _coverage(result)
@@ -334,7 +336,9 @@ def _everything(report: CheckReport) -> Iterator[Line]:
         yield from (f"  {line}" for line in rest)
     for violation in (*result.unproved, *result.violations):
         yield from _counterexample(report, violation)
-    yield from not_checked(_limits(report))
+    if limits := _limits(report):
+        yield ""
+        yield NotChecked(limits)
 
 
 def _properties(report: CheckReport) -> Iterator[Text]:

@@ -33,12 +33,10 @@ def node_details(test: NodeSummary, *, is_replay: bool = False) -> Iterator[Scre
     if not test.failures:
         yield from evidence_lines(test.result.evidence, brief=not is_verbose())
     if is_verbose():
-        yield from test.remarks
+        yield test.claims_judged(brief=False)
         yield from _figures(test)
-    elif test.verdict is NodeVerdict.PASSED and not is_replay:  # Its verdict counts the claims.
-        yield test.not_checked
-    else:
-        yield from test.brief_remarks
+    elif test.verdict is not NodeVerdict.PASSED or is_replay:  # A pass counts the claims itself.
+        yield test.claims_judged(brief=True)
     yield from more("each failure in full" if test.failures else "the claims, faults and traces")
 
 

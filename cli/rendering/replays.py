@@ -17,7 +17,7 @@ from quorate.harness.judgement import CodeGrade, has_mistake
 from quorate.harness.repairs import is_repaired
 from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
 from quorate.reports.evidence.words import evidence_lines, lines_that_ran
-from quorate.support.omissions import limits_among, sentences
+from quorate.support.omissions import sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.traces.claims.explanation import explain_violation
@@ -30,7 +30,7 @@ from quorate.traces.statements import StatementRow
 from quorate.traces.trace import Outcome
 
 from ..terminal.detail import is_quiet, is_verbose
-from ..terminal.screen import ScreenSection, more, verdict, window
+from ..terminal.screen import NotChecked, ScreenSection, more, verdict, window
 
 
 def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> ReplayedFile:
@@ -49,6 +49,9 @@ def replay_details(outcomes: list[ReplayedFile]) -> Iterator[ScreenSection]:
             others = len(outcomes) - recorded
             proviso = f", not counting {others:,} of the traces" if others else ""
             yield lines_that_ran(records) + proviso
+        if not is_verbose():  # Most traces have the same limits.
+            summaries = (outcome.summary for outcome in outcomes if outcome.summary)
+            yield NotChecked([limit for summary in summaries for limit in summary.omissions])
         yield from more("each in full")
 
 
@@ -64,9 +67,7 @@ def _details(
             yield path
         is_good = replayed.reading is not None and replayed.reading.mark is CodeGrade.GOOD
         if is_good and not is_verbose():
-            limits = list(limits_among(replayed.result.omissions))
-            unchecked = ", and what was not checked" if limits else ""
-            yield from more(f"the steps of the trace{unchecked}")
+            yield from more("the steps of the trace")
         else:
             yield from _steps(replayed)
         return
@@ -99,8 +100,6 @@ def _account(replayed: FinishedReplay) -> Iterator[Line]:
         if note not in sentences(result.omissions):
             yield f"  {note}" if is_verbose() else Text("  ") + clipped(note, 2 * width - 10)
     yield from (f"  {line}" for line in _statements(result.statements, result.reason))
-    if is_verbose():
-        yield from (f"not checked: {limit}" for limit in limits_among(result.omissions))
     yield from _about_trace(replayed)
     if result.code_evidence and replayed.status is Status.HOLDS:
         yield from evidence_lines(result.code_evidence, brief=not is_verbose())

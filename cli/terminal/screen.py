@@ -7,12 +7,15 @@ import os
 import shlex
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import groupby
 from typing import IO, TYPE_CHECKING, Any, TypeVar
 
 from rich.cells import cell_len
 from rich.text import Text
 
-from quorate.support.omissions import doubt_lines
+from quorate.support.omissions import Cause, Omission, doubt_lines
+from quorate.support.omissions.lists import limits_by_cause
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 from quorate.traces.display.fitting import Line, TextSizeLimit, all_wrapped, shortened
@@ -35,6 +38,30 @@ _USUAL = TextSizeLimit(100, 40)  # of a file or a pipe
 _SMALLEST = TextSizeLimit(40, 20)
 _LEAST_LINES = 8  # lines
 _COLOURS = {Status.HOLDS: "green", Status.VIOLATED: "red", Status.INCONCLUSIVE: "yellow"}
+_STYLES = {Cause.GUESSED: "bold yellow", Cause.NEVER_REACHED: "yellow", Cause.OUT_OF_TIME: "yellow"}
+
+
+@dataclass(frozen=True)
+class NotChecked:
+    """The section on what a result has not checked.
+
+    Every result gets one with all its omissions. Details have their own if they show some of those
+    in other words, or need the room for a counterexample.
+    """
+
+    omissions: Sequence[Omission] = ()
+
+    def __call__(self, _room: TextSizeLimit | None = None) -> Iterator[Line]:
+        """Yield its lines."""
+        rows = limits_by_cause(self.omissions, brief=True, advice=is_verbose())
+        for scope, own in groupby(rows, key=lambda row: row[0]):
+            yield Text(f"not checked for {scope}" if scope else "not checked", style="bold")
+            for _, cause, text in own:
+                yield Text.assemble("  ", (f"[{cause}]", _STYLES.get(cause, "dim")), f" {text}")
+
+
+class _Hint(Text):
+    """The line that says what `-v` adds."""
 
 
 def publish(
@@ -91,10 +118,10 @@ def present(
     else:
         files = getattr(result, "tested_files", ())
         tested = [_tested_files(files, window(file).width)] if files else []
-        if is_verbose():  # Its details are too long to look below them.
-            parts = [*tested, *details(result.evidence), *closing]
-        else:
-            parts = [*details(result.evidence), *tested, *closing]
+        parts = _with_limits(list(details(result.evidence)), result.omissions)
+        # Under -v, the details are too long to look below them.
+        parts = [*tested, *parts] if is_verbose() else [*parts, *tested]
+        parts += closing
         lines = _laid_out([first, *doubts], parts, file, whole=whole)
     end()
     with tolerating_closed_output():
@@ -104,6 +131,17 @@ def present(
             print_lines(lines, console_for(file))
         else:
             write_plainly(lines, file)
+
+
+def _with_limits(parts: list[ScreenSection], omissions: Sequence[Omission]) -> list[ScreenSection]:
+    """The details with the lines on what was not checked, by default above the hint at `-v`."""
+    if not any(isinstance(part, NotChecked) for part in parts):
+        has_hint = parts and isinstance(parts[-1], _Hint)
+        parts.insert(-1 if has_hint else len(parts), NotChecked(omissions))
+    found: list[ScreenSection] = []
+    for part in parts:
+        found += part() if isinstance(part, NotChecked) else [part]
+    return found
 
 
 def _tested_files(files: Sequence[str], width: int) -> Line:
@@ -169,17 +207,10 @@ def heading(text: str) -> Text:
     return Text(f"\n{text}", style="bold")
 
 
-def not_checked(things: Sequence[object]) -> Iterator[Line]:
-    """The section that lists what a result does not cover, if there is anything."""
-    if things:
-        yield heading("not checked")
-        yield from (f"  {thing}" for thing in things)
-
-
 def more(what: str) -> Iterator[Text]:
     """The line that says what `-v` adds; none under `-v`."""
     if not is_verbose():
-        yield Text(f"-v shows {what}", style="dim")
+        yield _Hint(f"-v shows {what}", style="dim")
 
 
 def to_copy(label: str, command: str) -> Text:

@@ -21,9 +21,10 @@ from quorate.api.running.modules.report import (
 )
 from quorate.support.files import write_whole
 from quorate.support.limits import Deadline
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind, limit_lines
 from quorate.support.system import usable_cores
 
+from ..terminal.observer import say
 from . import files
 from .class_path import ClassPath
 from .failures import OTHER_FAILURE, STATUSES, report_failure, status_of
@@ -103,11 +104,15 @@ class TlcRun:
         if report.has_searched:
             self._tell_initial(report.initial)
         for doubt in result.doubts:
-            self._warn(f"{doubt}\n(Remedy: {doubt.remedy})")
+            self._warn(f"{doubt} [{doubt.cause}]\n(Remedy: {doubt.remedy})")
         omitted = {omission.kind: omission for omission in result.omissions}
         excluded = omitted.get(OmissionKind.EXCLUDED_STATES)
         if excluded and OmissionKind.CONSTRAINT in omitted:  # TLC judges the states beyond, too.
             self._warn(f"Quorate has not checked {excluded}")
+        if self._options.warns:
+            # Scripts search stdout for words such as "deadlock".
+            for line in limit_lines(result.omissions):
+                say(line)
         status = self._verdict(report)
         self._write_files(report)
         if report.has_searched:

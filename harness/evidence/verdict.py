@@ -11,7 +11,7 @@ from functools import cached_property
 from quorate.language.base.diagnostics import read_source
 from quorate.language.base.kinds import Kind
 from quorate.support.files import from_here
-from quorate.support.omissions import Omission, OmissionKind, SourceLine
+from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
 from quorate.support.suggestions import suggestion
 
 from .copies import CopySearch
@@ -172,7 +172,9 @@ class RecordReader:
             detail = "the object has outlived the crash of its host"
             doubt = OmissionKind.HIDDEN_STATE.of(f"the memory of {name}", detail)
             remedy = f"after `crash()`, replace it with a new `{name}(...)`"
-            yield replace(doubt, steps=crashes, own_remedy=remedy, since=_RULES)
+            yield replace(
+                doubt, steps=crashes, own_cause=Cause.NEVER_REACHED, own_remedy=remedy, since=_RULES
+            )
 
     @cached_property
     def _echo_search(self) -> EchoSearch:
@@ -215,16 +217,24 @@ class RecordReader:
         if names := ", ".join(sorted(self._copies() & (variables - suspected))):
             text = f"whether the code computes {names}: the adapter keeps its own copy"
             remedy = "let `project` read the code's state, if the code has such a value"
-            yield replace(OmissionKind.OUT_OF_SCOPE.of(text), own_remedy=remedy)
+            yield replace(
+                OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED), own_remedy=remedy
+            )
         if names := ", ".join(sorted(suspected)):
             text = f"whether the code computes {names}: the adapter uses `before` or `after`"
-            yield replace(OmissionKind.OUT_OF_SCOPE.of(text), own_remedy="use only `label`")
+            yield replace(
+                OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED),
+                own_remedy="use only `label`",
+            )
         caught = {f"{error} in {function}" for error, function in self._table.notes(Fact.CAUGHT)}
         if names := ", ".join(sorted(caught - settled)):
             text = (
                 f"exceptions that the adapter has dropped in tests of overlaps or faults: {names}"
             )
-            yield replace(OmissionKind.OUT_OF_SCOPE.of(text), own_remedy="let them leave `apply`")
+            yield replace(
+                OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED),
+                own_remedy="let them leave `apply`",
+            )
 
     def _echoes(self) -> Iterator[Omission]:
         changes = self._table.notes(Fact.CHANGED)
@@ -234,7 +244,9 @@ class RecordReader:
             if name == RESULT:
                 remedy = "let `apply` return the code's own answer"
             steps = tuple(action for variable, action in changes if variable == name)
-            yield replace(doubt, steps=steps, own_remedy=remedy, since=_RULES)
+            yield replace(
+                doubt, steps=steps, own_cause=Cause.NEVER_REACHED, own_remedy=remedy, since=_RULES
+            )
 
     def _dropped(self) -> Iterator[Omission]:
         for action, error, function, file, line in self._table.notes(Fact.DROPPED):

@@ -8,11 +8,13 @@ from .lists import (
     doubt_lines,
     doubt_text,
     gravest_first,
+    limit_lines,
     limits_among,
     merged,
     omission_keys,
     omit,
     sentences,
+    stopped,
     within,
 )
 from .omission import BaseKind, Omission
@@ -33,10 +35,12 @@ __all__ = [
     "doubt_lines",
     "doubt_text",
     "gravest_first",
+    "limit_lines",
     "limits_among",
     "merged",
     "omission_keys",
     "omit",
     "sentences",
+    "stopped",
     "within",
 ]

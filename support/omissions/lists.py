@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -11,6 +12,7 @@ from dataclasses import replace
 from .kinds import OmissionKind
 from .omission import Omission
 from .strictness import NEWEST_STRICT
+from .table import Cause
 
 TURNING_FAILURES = frozenset(
     {
@@ -34,6 +36,7 @@ BUG_KINDS = {
 }
 """The doubts that are failures in a strict project, each with what it says of the code."""
 
+_OF_LIMIT = re.compile(r"\b(limit|time|interrupted)\b")
 _collectors: list[list[Omission]] = []
 
 
@@ -80,11 +83,11 @@ def merged(omissions: Iterable[Omission]) -> list[Omission]:
 
     The list names each thing once.
     """
-    groups: dict[Omission, list[Omission]] = {}
+    groups: dict[tuple[Omission, Cause], list[Omission]] = {}
     for one in _distinct(omissions):
         is_listed = one.kind.template != "{}" and not one.detail
         key = replace(one, subject="", place=None) if is_listed else one
-        groups.setdefault(key, []).append(one)
+        groups.setdefault((key, one.cause), []).append(one)
     found = []
     for some in groups.values():
         own = (one for one in some if one.place and not os.path.isabs(one.place.file))
@@ -128,7 +131,12 @@ def doubt_text(doubt: Omission) -> str:
     """A doubt with its remedy or its reason, for a form of output that has a field for places."""
     if doubt.accepted:
         return f"accepted doubt: {doubt}; reason: {doubt.accepted}"
-    return f"doubt: {doubt}; {doubt.remedy}"
+    return f"doubt: {doubt}; {_advice(doubt)}"
+
+
+def _advice(doubt: Omission) -> str:
+    """The remedy and the cause. A bug that was seen has no use for a cause."""
+    return doubt.remedy if doubt.kind in BUG_KINDS else f"{doubt.remedy} [{doubt.cause}]"
 
 
 def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[str]:
@@ -140,9 +148,49 @@ def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[s
             line = doubt_text(doubt)
         elif advice:
             place = f" ({doubt.place.file}:{doubt.place.line})" if doubt.place else ""
-            line += f"{place}; {doubt.remedy}"
+            line += f"{place}; {_advice(doubt)}"
         lines.append(line)
     return lines
+
+
+def limits_by_cause(
+    omissions: Iterable[Omission], *, brief: bool = False, advice: bool = False
+) -> Iterator[tuple[str, Cause, str]]:
+    """Yield each scope and cause with a text that lists what was not checked.
+
+    A guess stands alone with its remedy, and with `advice` so does everything else.
+    """
+    scopes: dict[str, list[Omission]] = {}
+    for limit in limits_among(omissions):
+        scopes.setdefault(limit.scope, []).append(replace(limit, scope=""))
+    for scope, limits in scopes.items():
+        for cause in Cause:
+            alike = [limit for limit in limits if limit.cause is cause]
+            if advice or cause is Cause.GUESSED:
+                yield from ((scope, cause, _with_remedy(limit)) for limit in alike)
+            elif alike:
+                texts = dict.fromkeys(limit.brief if brief else str(limit) for limit in alike)
+                yield scope, cause, "; ".join(texts)
+
+
+def _with_remedy(limit: Omission) -> str:
+    return str(limit) if limit.remedy in str(limit) else f"{limit}; {limit.remedy}"
+
+
+def limit_lines(omissions: Iterable[Omission]) -> list[str]:
+    """The things that were not checked, in lines that need no heading."""
+    return [
+        ": ".join(filter(None, (f"not checked [{cause}]", scope, text)))
+        for scope, cause, text in limits_by_cause(omissions)
+    ]
+
+
+def stopped(reason: str) -> Omission:
+    """The omission for the reason of an inconclusive result, which need not be a limit."""
+    if _OF_LIMIT.search(reason):
+        return OmissionKind.STOPPED.of(reason)
+    hindrance = OmissionKind.STOPPED.of(reason, cause=Cause.NEVER_REACHED)
+    return replace(hindrance, own_remedy="change that, and run it again")
 
 
 def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:

@@ -96,7 +96,6 @@ class Omission:
     @property
     def brief(self) -> str:
         """Its text, without a long list or detail."""
-        lead = self.kind.template.removesuffix(" than {}").partition(": ")[0]
-        return (
-            str(self) if len(str(self)) <= _SHORT else lead.format(self.subject.partition(": ")[0])
-        )
+        if not self.kind.short or len(str(self)) <= _SHORT:
+            return str(self)
+        return self.kind.short.format(self.subject)

@@ -1,4 +1,4 @@
-"""Every form of output of every command shows every doubt next to the verdict."""
+"""Every form of output of every command shows the same omissions, and doubts by the verdict."""
 
 import html
 import json
@@ -21,7 +21,8 @@ from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.cli.explore_server.server import ExploreServer
 from quorate.cli.explore_server.session import ExploreSession
-from quorate.support.omissions import OmissionKind
+from quorate.cli.terminal import screen
+from quorate.support.omissions import Cause, OmissionKind, omission_keys
 from quorate.support.results import CommandResult
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.trace import Outcome
@@ -187,7 +188,7 @@ SCENARIOS = {
 }
 WITHOUT_DOUBTS = {
     "list": "it describes models, and judges none",
-    "tlc": "it has none of our forms of output; tests/cli/tlc has its warnings",
+    "tlc": "it has none of our forms of output; tests/cli/tlc compares its omissions",
     "init": "it writes files",
     "translate": "it writes a file, and judges nothing",
     "serve": "it runs a node, and judges nothing",
@@ -220,6 +221,44 @@ def unshown(doubts, text):
         return re.search(rf"doubt: .*{before}[^;\n]*{re.escape(subject)}[^;\n]*{after}", text)
 
     return {one for one in doubts if not is_shown(*one)}
+
+
+def unlisted(omissions, text, *, brief=False):
+    """The entries of the JSON that no line of a text has, with their words and their cause."""
+
+    def is_listed(omission):
+        kind = OmissionKind[omission["kind"].upper()]
+        words = [*kind.template.split("{}"), omission["subject"]]
+        if brief and kind.short:
+            words = [kind.short.format(omission["subject"])]
+        words.append(f"[{Cause(omission['cause'])}]")
+        lines = text.replace("`", "").splitlines()
+        return any(all(word.replace("`", "") in line for word in words) for line in lines)
+
+    return [omission["text"] for omission in omissions if not is_listed(omission)]
+
+
+def whole_text(option, text):
+    """All the words of a file, with a line for each item."""
+    if option == "--sarif":
+        notes = json.loads(text)["runs"][0]["invocations"][0]["toolExecutionNotifications"]
+        return "\n".join([of_sarif(text), *(note["message"]["text"] for note in notes)])
+    return html.unescape(re.sub("<[^>]*>", "", text.replace("<li", "\n<li"))).replace("\\", "")
+
+
+@pytest.fixture
+def results(monkeypatch):
+    """The omissions of each result that a terminal is given, as the JSON has them."""
+    found = []
+    with_limits = screen._with_limits
+
+    def noting(parts, omissions):
+        keys = omission_keys(omissions)
+        found.append(keys["doubts"] + keys["limits"])
+        return with_limits(parts, omissions)
+
+    monkeypatch.setattr(screen, "_with_limits", noting)
+    return found
 
 
 def below_the_verdict(text):
@@ -267,37 +306,52 @@ def test_a_command_returns_the_one_result(name):
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
-def test_every_form_shows_every_doubt(name, quorate, monkeypatch):
+def test_every_form_shows_every_omission(name, quorate, monkeypatch, results):
     words, doubts, prepare = SCENARIOS[name]
     for target, stand_in in write_project(prepare).items():
         monkeypatch.setattr(target, stand_in)
     options = {word for one in load_command(name).params for word in one.opts}
     files = [one for one in FILES if one in options and (one != "--out" or name == "report")]
     writing = [word for one in {*files, "--json"} & options for word in (one, one.lstrip("-"))]
+    if name == "infer":  # It draws a counterexample to induction.
+        writing.append("-v")
     ran = quorate(name, *words.split(), *writing)
     assert ran.status in (0, 3), ran
     forms = {"terminal": below_the_verdict(ran.err if name == "export" else ran.out)}
     forms |= {one: FILES[one](Path(one.lstrip("-")).read_text()) for one in files}
+    (omissions,) = results
+    assert unlisted(omissions, ran.out + ran.err, brief=True) == []
+    for option in files:
+        text = whole_text(option, Path(option.lstrip("-")).read_text())
+        assert unlisted(omissions, text) == [], option
+    if name in ("check", "conform", "ci"):  # They have another layout for it.
+        assert unlisted(omissions, quorate(name, *words.split(), "-v").out) == []
     if "--json" in options:
-        found = json.loads(Path("json").read_text())["doubts"]
+        document = json.loads(Path("json").read_text())
+        assert document["doubts"] + document["limits"] == omissions
+        found = document["doubts"]
         assert {(one["kind"], one["subject"]) for one in found} == doubts
         assert all(one["remedy"] for one in found)
     if "-q" in options:
         (forms["-q"],) = quorate(name, *words.split(), "-q").out.splitlines()
     if name == "ci":  # from the cache, by now
         monkeypatch.setenv("GITHUB_ACTIONS", "true")
-        forms["annotations"] = "\n".join(re.findall("::warning file=.*", quorate(name).out))
+        annotations = "\n".join(re.findall("::(?:warning|notice) .*", quorate(name).out))
+        assert unlisted(omissions, annotations.replace("%0A", "\n")) == []
+        forms["annotations"] = "\n".join(re.findall("::warning file=.*", annotations))
     missing = {form: unshown(doubts, text) for form, text in forms.items()}
     assert missing == {form: set() for form in forms}
 
 
 @pytest.mark.parametrize("fixture", FIXTURES)
-def test_pytest_shows_every_doubt(fixture, pytester, monkeypatch):
+def test_pytest_shows_every_omission(fixture, quorate, pytester, monkeypatch):
     call, name = FIXTURES[fixture]
-    _, doubts, prepare = SCENARIOS[name]
+    words, doubts, prepare = SCENARIOS[name]
     monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
     monkeypatch.setenv("COLUMNS", "1000")
     write_project(prepare)
+    document = quorate(name, *words.split(), "--json", "-").json
+    omissions = document["doubts"] + document["limits"]
     marked = 'import pytest\n@pytest.mark.quorate("manifest.toml")\n'
     pytester.makepyfile(f"{marked}def test_it({fixture}):\n    {call}\n")
     ran = pytester.runpytest_inprocess("-q", "-W", "ignore", "--junitxml=junit.xml")
@@ -305,6 +359,53 @@ def test_pytest_shows_every_doubt(fixture, pytester, monkeypatch):
     assert unshown(doubts, "\n".join(one for one in ran.outlines if one[:6] == "PASSED")) == set()
     properties = ElementTree.parse("junit.xml").iterfind(".//property")
     assert unshown(doubts, "\n".join(one.get("value") for one in properties)) == set()
+    assert unlisted(omissions, "\n".join(ran.outlines)) == []
+    assert unlisted(omissions, html.unescape(Path("junit.xml").read_text())) == []
+
+
+def test_ci_has_the_omissions_of_check_and_conform(quorate):
+    def omitted(*words):
+        document = quorate(*words, "--json", "-").json
+        return {(x["kind"], x["subject"]) for x in document["doubts"] + document["limits"]}
+
+    write_project(None)
+    assert omitted("ci") == omitted("check", "shelf") | omitted("conform", "shelf")
+
+
+def accept(kind, keys):
+    entry = f'[[accepted_doubts]]\nkind = "{kind}"\nbecause = "It is known."\n{keys}\n'
+    Path("manifest.toml").write_text(MANIFEST + entry)
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "keys", "is_accepted"),
+    [
+        ("check", "untaken_action", 'instances = ["small"]', True),
+        ("check", "untaken_action", 'implementation = "code"', False),
+        ("conform", "hidden_state", 'implementation = "code"', True),
+        ("replay", "hidden_state", 'implementation = "code"', True),
+        ("replay", "hidden_state", 'subjects = ["items"]', False),
+        ("replay", "library_state", "", False),  # retired
+    ],
+)
+def test_a_command_shows_an_accepted_doubt_as_such(name, kind, keys, is_accepted, quorate):
+    words, _, prepare = SCENARIOS[name]
+    write_project(prepare)
+    accept(kind, keys)
+    ran = quorate(name, *words.split())
+    assert (ran.status, "; reason: It is known." in ran.out) == (0, is_accepted)
+
+
+def test_the_fixtures_show_an_accepted_doubt_as_such(pytester, monkeypatch):
+    monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
+    write_project(a_run)
+    accept("hidden_state", 'implementation = "code"')
+    names = "check_code", "replay_corpus"
+    pytester.makepyfile("".join(f"def test_{x}({x}): {FIXTURES[x][0]}\n" for x in names))
+    ran = pytester.runpytest_inprocess("-q", "-W", "ignore", "-W", "error:code")
+    ran.assert_outcomes(passed=2)
+    told = [line for line in ran.outlines if "not compared: saved" in line]
+    assert ["accepted doubt" in line for line in told] == [True, True]
 
 
 def test_the_marker_interleave_shows_every_doubt(pytester, monkeypatch):

@@ -2,7 +2,16 @@
 
 from dataclasses import replace
 
-from quorate.support.omissions import OmissionKind, SourceLine, doubt_lines, merged, sentences
+from quorate.support.omissions import (
+    Cause,
+    OmissionKind,
+    SourceLine,
+    doubt_lines,
+    limit_lines,
+    merged,
+    sentences,
+    stopped,
+)
 from quorate.support.omissions.table import RECORDS
 
 HIDDEN = OmissionKind.HIDDEN_STATE
@@ -32,6 +41,30 @@ def test_a_list_names_the_steps_of_all_its_parts():
             "so mistakes in append, elect, reboot may go unseen"
         ),
     )
+
+
+def test_the_cause_decides_the_order_and_the_form():
+    limits = [
+        OmissionKind.DEADLOCK.of(),
+        OmissionKind.BOUND.of("more crashes"),
+        stopped("the limit of 5 states was reached"),
+        stopped("no code ran"),
+        OmissionKind.BOUND.of("more seats", cause=Cause.GUESSED),
+    ]
+    assert limit_lines([*limits, HIDDEN.of("log")]) == [
+        "not checked [guessed]: more seats; raise the bound",
+        "not checked [never reached]: no code ran",
+        "not checked [out of time]: the limit of 5 states was reached",
+        "not checked [chosen]: deadlock; more crashes",
+    ]
+
+
+def test_a_pickled_kind_keeps_its_meaning():
+    assert (OmissionKind(0), OmissionKind(282)) == (OmissionKind.STOPPED, OmissionKind.HIDDEN_FLAW)
+
+
+def test_the_kinds_of_doubt_do_not_grow():
+    assert sum(kind.is_doubt and not kind.is_retired for kind in OmissionKind) <= 176
 
 
 def test_each_record_has_its_kind():

@@ -13,7 +13,7 @@ from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.harness.servers.leases import reset_in_place
 from quorate.language.instance import Instance
 from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs, counted_nodes
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from quorate.support.omissions import INTERRUPTION, Cause, Omission, OmissionKind, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
 from quorate.traces.trace import stored
@@ -211,11 +211,17 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield OmissionKind.UNDECIDED_PROGRESS.of()
     if result.left_down:
         runs = counted(result.left_down, "run")
-        yield OmissionKind.OUT_OF_SCOPE.of(f"progress in {runs}, in which a node stayed down")
+        yield OmissionKind.OUT_OF_SCOPE.of(
+            f"progress in {runs}, in which a node stayed down", cause=Cause.NEVER_REACHED
+        )
     if result.error:
-        yield OmissionKind.OUT_OF_SCOPE.of(f"further runs, after an error ({result.error})")
+        yield OmissionKind.OUT_OF_SCOPE.of(
+            f"further runs, after an error ({result.error})", cause=Cause.NEVER_REACHED
+        )
     if long := ", ".join(failure.name for failure in result.failures if not failure.is_shrunk):
-        yield OmissionKind.OUT_OF_SCOPE.of(f"shorter runs for {long}, as shrinking hit its limit")
+        yield OmissionKind.OUT_OF_SCOPE.of(
+            f"shorter runs for {long}, as shrinking hit its limit", cause=Cause.OUT_OF_TIME
+        )
     if not result.failures:
         yield from OmissionKind.NO_COMPACTION.each(result.never_compacted)
         unreached = (name for name, runs in result.scenarios.items() if not runs)
@@ -230,7 +236,9 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
     yield from OmissionKind.SPARED_HOST.each(result.never_crashed)
     yield from OmissionKind.ASSUMED_GUARANTEE.each(options.needs)
     if bounds := ", ".join(options.unbounded or ()):
-        yield OmissionKind.OUT_OF_SCOPE.of(f"the bounds under `unbounded` ({bounds})")
+        yield OmissionKind.OUT_OF_SCOPE.of(
+            f"the bounds under `unbounded` ({bounds})", cause=Cause.CHOSEN
+        )
     if options.connections:
         yield OmissionKind.ASSUMED_GUARANTEE.of("order within a connection")
     if options.leases:

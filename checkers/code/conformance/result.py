@@ -19,7 +19,7 @@ from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.earlier_arguments import convert_texts, earlier_arguments
-from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
+from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences, stopped
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.differences import FieldDiff, unified
@@ -42,7 +42,6 @@ from .tested_guards import GuardVerdict, TestedGuard
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
 
-_NAMED = 12  # functions in a remark
 _EXPLAINING = OmissionKind.BLOCKED_CALL, OmissionKind.UNREACHED_SERVER
 """The doubts that tell more exactly why a step has no verdict."""
 REMARKED = (
@@ -61,7 +60,6 @@ REMARKED = (
     OmissionKind.UNUSED_ASSUMPTION,
     OmissionKind.NETWORK_GUARD,
     OmissionKind.DOWNTIME_GUARD,
-    OmissionKind.UNCALLED_FUNCTION,
 )
 """The kinds of omission that `Conformance.remarks` has."""
 
@@ -297,13 +295,8 @@ class Conformance(EarlierConformanceFields):
 
     @property
     def remarks(self) -> tuple[str, ...]:
-        """The things that were not checked and are always shown beside `tried`, in words."""
-        names = [function.text for function in self.never_ran]
-        if len(names) > _NAMED:
-            names[_NAMED:] = [f"and {len(names) - _NAMED} more"]
-        kinds = set(REMARKED) - {OmissionKind.UNCALLED_FUNCTION}
-        found = [omission for omission in self.omissions(beyond=False) if omission.kind in kinds]
-        found += OmissionKind.UNCALLED_FUNCTION.each(names)
+        """The main things that were not checked, in words. `omissions` has all."""
+        found = [limit for limit in self.omissions(beyond=False) if limit.kind in REMARKED]
         if self.failed_stage is CampaignStage.GUARDS:  # A misspelt assumption may be its cause.
             return sentences(x for x in found if x.kind is OmissionKind.UNUSED_ASSUMPTION)
         return () if self.failed_stage else sentences(found)
@@ -381,9 +374,8 @@ class Conformance(EarlierConformanceFields):
         yield from overlaps.doubts if overlaps else ()
         yield from self.unjudged
         yield from self.left_out
-        yield from OmissionKind.UNCALLED_FUNCTION.each(function.text for function in self.never_ran)
         yield from OmissionKind.BOUND.each(self.transitions.bounds)
-        yield from OmissionKind.STOPPED.each(self.reasons)
+        yield from map(stopped, self.reasons)
 
     def _of_guards(self, *, beyond: bool) -> Iterator[Omission]:
         if beyond:

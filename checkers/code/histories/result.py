@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import Omission, OmissionKind, as_limits, doubt_lines
+from quorate.support.omissions import Omission, OmissionKind, as_limits, doubt_lines, limit_lines
 from quorate.support.plurals import counted
 
 from ...result import Verdict
@@ -64,7 +64,8 @@ class HistoryResult:
         return self.verdict is Verdict.HOLDS
 
     def __str__(self) -> str:
-        return plain("\n".join([self.headline, *doubt_lines(self.omissions), *self.lines()]))
+        lines = [*doubt_lines(self.omissions), *self.lines(), *limit_lines(self.omissions)]
+        return plain("\n".join([self.headline, *lines]))
 
     @property
     def word(self) -> str:
@@ -134,11 +135,9 @@ class HistoryResult:
         return f"{those} cannot be ordered{given}{'' if self.minimal else ' (fewer may be enough)'}"
 
     def summary(self) -> Iterator[str]:
-        """The things that were not checked, and the prefix that is right."""
+        """The way in which the file was read, and the prefix that is right."""
         if self.history.reading and self.history.reading.is_news:
             yield str(self.history.reading)
-        limits = (one for one in self.omissions if one.kind is not OmissionKind.STOPPED)
-        yield from (str(one) for one in limits if not one.is_doubt)
         if self.hint:
             yield self.hint
         if self.verdict is Verdict.INCONCLUSIVE:

@@ -15,7 +15,7 @@ from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.support.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text, write_whole
-from quorate.support.omissions import Omission, OmissionKind, doubt_lines, sentences
+from quorate.support.omissions import Omission, OmissionKind, doubt_lines, limit_lines, sentences
 from quorate.support.passwords import without_passwords
 from quorate.support.plurals import counted
 from quorate.support.results import Status, StrVerdictEnum
@@ -276,8 +276,6 @@ class Interleaving:
             yield f"delays of up to {duration(self.max_delay)} a run; {faults or 'no faults'}"
         if self and self.coverage is not None:
             yield str(self.coverage)
-        limits = (omission for omission in self.omissions if not omission.is_doubt)
-        yield from (f"not checked: {limit}" for limit in limits)
 
     def save(self, path: Path, program: str) -> str:
         """Write the failing schedule to a file. Return the reason if that fails."""
@@ -293,7 +291,8 @@ class Interleaving:
 
     def __str__(self) -> str:
         doubts = doubt_lines(self.omissions)
-        return "\n".join((f"{self.verdict}: {self.reason}", *doubts, *self.lines()))
+        limits = limit_lines(self.omissions)
+        return "\n".join((f"{self.verdict}: {self.reason}", *doubts, *self.lines(), *limits))
 
     def document(self) -> dict[str, Any]:
         """The JSON object."""

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import State
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Cause, Omission, OmissionKind
 from quorate.traces.differences import changed_values, state_differences, visible_variables
 from quorate.traces.partial_states import IGNORE, Named
 
@@ -68,4 +68,4 @@ def broken_claim_doubt(claim: str, when: str) -> Omission:
     """The doubt about a claim that was false in a run which is no proof of a mistake."""
     doubt = OmissionKind.UNDECIDED_STEP.of(f"{claim} was false in the code's own state", when)
     remedy = "repair the code or the adapter; accept this doubt if that run cannot happen"
-    return replace(doubt, own_remedy=remedy, since="0.4")
+    return replace(doubt, own_remedy=remedy, own_cause=Cause.GUESSED, since="0.4")

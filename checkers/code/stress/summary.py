@@ -34,7 +34,7 @@ def headline(outcome: StressRunResult) -> str:
 
 
 def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str, str]]:
-    """The figures and limits of a run, each with its label."""
+    """The figures of a run, each with its label."""
     ends = ", ".join(f"{outcome.count(kind):,} {word}" for kind, word in _OUTCOMES.items())
     seconds = outcome.window[1] - outcome.window[0]
     yield "operations", f"{outcome.count('invoke'):,} in {seconds:.1f} s: {ends}"
@@ -68,8 +68,6 @@ def facts(outcome: StressRunResult, target: StressTarget) -> Iterator[tuple[str,
         yield name, f"memory {_course(memory)}, disk {_course(disk)}"
     for text, number in outcome.errors.most_common(3):
         yield "errors", f"{number:,} × {text}"
-    limits = (one for one in outcome.omissions if not one.is_doubt)
-    yield from (("note", one) for one in sentences(limits))
 
 
 def _example(write: Operation) -> str:

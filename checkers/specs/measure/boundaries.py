@@ -11,7 +11,7 @@ from quorate.language.ir.bounds import bounds_of
 from quorate.language.ir.nodes import Action, Apply, Op, Require, SpecIR
 from quorate.language.ir.walk import find, state_read, state_written
 from quorate.support.errors import FileError
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Cause, Omission, OmissionKind
 
 from .budgets import behaviours, spent_faults, steps_of
 from .chain import MarkovChain
@@ -123,7 +123,7 @@ def fault_budget(
     omissions += OmissionKind.GUESSED_DAMAGE.each(one.name for one in spent if not one.is_damage)
     if names := ", ".join(one.name for one in spent if one.is_damage):
         text = f"the damage of {names} is taken to be permanent"
-        omissions.append(OmissionKind.OUT_OF_SCOPE.of(text))
+        omissions.append(OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED))
     faults = [one for one in ir.actions if one.kind.is_fault]
     if (process.lasting & among).any():
         end = _used_up(chain, process, ir, faults) or _without_budget(chain, process, ir)

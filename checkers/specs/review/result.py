@@ -6,7 +6,7 @@ from collections import Counter
 from dataclasses import dataclass
 from enum import StrEnum
 
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from quorate.support.omissions import INTERRUPTION, Cause, Omission, OmissionKind, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 
@@ -293,9 +293,10 @@ class ReviewResult:
     @property
     def omissions(self) -> tuple[Omission, ...]:
         """The claims that are undecided in some instance, and all that was not finished."""
+        causes = dict.fromkeys(self.undecidable, Cause.UNSUPPORTED)
         found = (
             *OmissionKind.UNDECIDED_CLAIM.each(self.claims(ClaimStrength.UNDECIDED)),
-            *OmissionKind.STOPPED.each(self.unfinished),
+            *(OmissionKind.STOPPED.of(text, cause=causes.get(text)) for text in self.unfinished),
             *OmissionKind.UNCHECKED_NEARBY.each(self.unchecked),
             *[INTERRUPTION] * self.interrupted,
         )

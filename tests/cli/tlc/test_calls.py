@@ -55,6 +55,17 @@ def test_a_flag_is_refused_by_name(flags, quorate):
     assert flags.split()[0] in ran.out.splitlines()[0]
 
 
+def test_it_lists_what_check_has_not_checked(quorate):
+    words = Case(f"{SPEC} CHECK_DEADLOCK FALSE", 0, "").write()
+    limits = quorate("check", "M.tla", "--json", "-").json["limits"]
+    assert "deadlock" in [limit["kind"] for limit in limits]
+    ran = quorate("tlc", *words)
+    assert [limit["text"] for limit in limits if limit["text"] not in ran.err] == []
+    assert "not checked [chosen]: " in ran.err
+    assert "deadlock" not in ran.out.lower()
+    assert "not checked" not in quorate("tlc", "-nowarning", *words).err
+
+
 def test_all_that_follows_java_is_taken(quorate):
     jvm = "-Xmx1g -XX:+UseParallelGC -ea -DTLA-Library= --add-opens a=b -jar gone/tla2tools.jar"
     flags = "-cleanup -checkpoint 0 -fpmem .25 -lncheck final -metadir m -workers auto -note"

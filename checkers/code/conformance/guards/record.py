@@ -10,7 +10,7 @@ from quorate.harness.evidence.summary import Refuser, StepEvidence
 from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Cause, Omission, OmissionKind
 from quorate.traces.formatting import step_text
 
 from ...judge.claims import broken_claim_doubt
@@ -237,7 +237,8 @@ class GuardRecord:
         yield from self._guesses()
         if (run := self._differing) and not self.violations:
             subject = f"the code differs from the spec in {run[-1].label.action}"
-            doubt = OmissionKind.UNDECIDED_STEP.of(subject, f"in the run {_steps(run)}")
+            detail = f"in the run {_steps(run)}"
+            doubt = OmissionKind.UNDECIDED_STEP.of(subject, detail, cause=Cause.GUESSED)
             yield replace(doubt, own_remedy="repair the code or the spec", since="0.4")
 
     def _guesses(self) -> Iterator[Omission]:

@@ -207,7 +207,7 @@ def test_a_replay_that_clears_the_code_names_the_power_loss(quorate, tested, pow
     quorate("check", "till.py:Forgetful", "--flaw", "forgets", "--property", "nothing_is_lost")
     (trace,) = Path("quorate-traces").glob("*.json")
     ran = quorate("replay", trace, "--fixed", "--against", code, "-v")
-    assert (ran.status, "not checked: a power loss" in ran.out) == (0, power_loss)
+    assert (ran.status, "[unsupported] a power loss" in ran.out) == (0, power_loss)
 
 
 def test_a_write_past_the_interception_is_named_without_a_power_loss_too(tested):

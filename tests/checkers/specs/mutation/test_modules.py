@@ -209,7 +209,7 @@ def test_a_claim_that_only_a_review_can_break_is_not_empty(quorate):
     )
     out = quorate("mutate", "M.tla").out
     assert "Positive" not in out
-    assert "\nnot checked\n  the steps from states outside the constraint\n" in out
+    assert "\nnot checked\n  [chosen] the steps from states outside the constraint;" in out
     assert "the assumption that VIEW Same is sound" in out
 
 
