@@ -7,16 +7,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from quorate.language.base.kinds import Kind
+from quorate.language.instance import Instance
+from quorate.language.roles.library import library_networks
+from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 
 from .adapter import NamesNetwork, PlayingAdapter, TrustingAdapter
-
-_NETWORK_NAME = re.compile(
-    r"(.*_|(?-i:[a-z]+(?=[A-Z])))?"
-    r"(net(work)?|msgs|messages|chan(nel)?s?|(in|mail)box(es)?|in_?flight|wire|packets)",
-    re.IGNORECASE,
-)
 
 
 @dataclass(frozen=True)
@@ -63,11 +60,11 @@ class Assumptions:
             return cls(tuple(entries))
         return cls(tuple(entries), frozenset(map(str, _listed(names, "message_variables"))))
 
-    def may_hold_messages(self, variable: str) -> bool:
-        """True for a variable that the adapter lists or, without a list, for a usual name."""
+    def roles_in(self, instance: Instance) -> SpecRoles:
+        """The roles of an instance for this adapter, whose network replaces the manifest's."""
         if self.message_variables is None:
-            return _NETWORK_NAME.fullmatch(variable) is not None
-        return variable in self.message_variables
+            return instance.roles.with_derived(Role.NETWORK, library_networks(instance.spec))
+        return instance.roles.with_declared(Role.NETWORK, sorted(self.message_variables))
 
     def covers(self, action: str, kind: Kind, guard: str = "") -> bool:
         """True if a guard is assumed. Without a text, all guards of the action have to be."""

@@ -7,7 +7,7 @@ flawed restart loses, those that overlapped, and the step at which the code has 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import chain
 
@@ -77,6 +77,7 @@ class ClearingAudit:
     result: ReplayResult
     record: StepRecord
     correct: Instance
+    _guesses: list[Omission] = field(default_factory=list, init=False)
 
     def audited(self) -> ReplayResult:
         """The result with the lines that ran, and without its pass if that is unfounded."""
@@ -95,7 +96,7 @@ class ClearingAudit:
             action = self._labels[self._flawed_steps[0] - 1].action
             detail = f"the adapter plays {action}, in which the flaw acts"
             return replace(result, finding=FlawFinding(FlawEvidence.ASSUMED, detail))
-        return omitting(result, list(self._reader.undecided(self._unrelated)))
+        return omitting(result, [*self._reader.undecided(self._unrelated), *self._guesses[:1]])
 
     def _ran_no_code(self) -> bool:
         """False if an action of another lane or key, which the trace lacks, may have run some."""
@@ -192,7 +193,10 @@ class ClearingAudit:
         trials = GuardTrials(self.correct, self._run.states)
         if state != self._run.states[step - 1] and step not in self._flawed_steps:
             return label.kind is Kind.TIMEOUT or trials.may_deliver(label)
-        return trials.lacks_message(Assumptions.of(self.record.adapter), state, label)
+        assumptions = Assumptions.of(self.record.adapter)
+        if not self.result.step_evidence[step].is_declared:
+            self._guesses.extend(trials.unsent_doubts(assumptions, state, label))
+        return trials.lacks_message(assumptions, state, label)
 
     def _played_doubt(self, step: int) -> Omission:
         label = self._labels[step - 1]

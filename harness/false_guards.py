@@ -12,8 +12,10 @@ from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard, UnguardedSemantics
 from quorate.language.instance import Instance
 from quorate.language.observable import unguarded
+from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label
+from quorate.support.omissions import Omission
 from quorate.traces.formatting import is_record
 
 from .assumptions import Assumptions
@@ -76,10 +78,24 @@ class GuardTrials:
 
     def lacks_message(self, assumptions: Assumptions, state: State, label: Label) -> bool:
         """True if the spec refuses a step because something is not in the network."""
-        if assumptions.message_variables is None and not self.may_deliver(label):
-            return False
-        network = list(filter(assumptions.may_hold_messages, self.empty))
-        return any(self.waits(x, state, label, network) for x in self.false(state, label) or ())
+        return bool(self._awaited(assumptions.roles_in(self._instance), state, label))
+
+    def unsent_doubts(self, assumptions: Assumptions, state: State, label: Label) -> list[Omission]:
+        """The doubts about excusing a step that `lacks_message`, if only guesses say so."""
+        roles = assumptions.roles_in(self._instance)
+        awaited = self._awaited(roles, state, label)
+        if roles.guesses(Role.NETWORK, awaited) != awaited:
+            return []
+        effect = f"the code did not have to refuse {label.action}, which waits for it"
+        return [roles.doubt(Role.NETWORK, name, effect, self.empty) for name in awaited]
+
+    def _awaited(self, roles: SpecRoles, state: State, label: Label) -> list[str]:
+        if Role.NETWORK not in roles.declared and not self.may_deliver(label):
+            return []
+        network = roles.names(Role.NETWORK, self.empty)
+        false = self.false(state, label) or ()
+        read = {name for x in false if self.waits(x, state, label, network) for name in x.reads}
+        return [name for name in network if name in read]
 
     def may_deliver(self, label: Label) -> bool:
         """True for a delivery, a step with a message, and any step of a module that has no kind."""

@@ -17,6 +17,7 @@ from typing import TypeVar
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.retries import with_capacity
+from quorate.language.roles.table import SpecRoles
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
@@ -45,7 +46,7 @@ from .evidence.summary import StepEvidence
 from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
 from .lockstep.line_tracing import mismatches
-from .lockstep.torn_steps import only_discards
+from .lockstep.torn_steps import discard_doubts, only_discards
 from .replay import PARTED, ReplayResult, follow_in, omitting
 from .whole_trace import WholeTraceResult, WholeTraceTest, only
 
@@ -432,6 +433,9 @@ class _DesignPair:
             if looks_alike and result.outcome is Outcome.STATE_MISMATCH:
                 return _left_earlier(result)
         if shown is not None and refuses and self._discards(steps, step, shown):
+            label = steps.labels[step - 1]
+            doubts = discard_doubts(label, steps.named(step - 1), shown, self._roles)
+            result = omitting(result, doubts)
             return _not_shown(result, found.hidden) if found.refused else _cleared(result)
         possible = found.alternatives
         if shown is not None and result.outcome is Outcome.STATE_MISMATCH and not has_run_on:
@@ -452,8 +456,11 @@ class _DesignPair:
         label = steps.labels[step - 1] if step else None
         if label is None:
             return False
-        assumptions = Assumptions.of(self.tester.adapter)
-        return only_discards(label, steps.named(step - 1), shown, claimed, assumptions)
+        return only_discards(label, steps.named(step - 1), shown, claimed, self._roles)
+
+    @property
+    def _roles(self) -> SpecRoles:
+        return Assumptions.of(self.tester.adapter).roles_in(self.correct)
 
     def _has_done(
         self, steps: Trace, step: int, alternative: Alternative, result: ReplayResult

@@ -16,6 +16,7 @@ from quorate.language.guards import Guard
 from quorate.language.instance import Instance
 from quorate.language.observable import observable
 from quorate.language.retries import with_capacity
+from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
@@ -30,7 +31,7 @@ from .designs import compare, extended, is_cut, state_like
 from .false_guards import GuardTrials, compound_arguments
 from .flaw_findings import FlawEvidence, FlawFinding
 from .flaws import FlawTester
-from .replay import ANYWHERE, IMPLEMENTATION, PARTED, ReplayResult, replay_on_code
+from .replay import ANYWHERE, IMPLEMENTATION, PARTED, ReplayResult, omitting, replay_on_code
 
 T = TypeVar("T")
 
@@ -119,11 +120,13 @@ class RepairTester:
     def _excused(self) -> ReplayResult | None:
         """The result for a trace that needs the world to do what the design rules out."""
         ended = replace(self.on_spec, differences=())
+        assumed = Assumptions.of(self.adapter)
         for step in self._refused:
-            if self._trials.is_assumed(Assumptions.of(self.adapter), step.state, step.label):
+            if self._trials.is_assumed(assumed, step.state, step.label):
                 detail = f"it needs {step}, which is assumed not to happen"
             elif self._is_unsent(step):
                 detail = f"{step}, delivers a message that nobody has sent"
+                ended = omitting(ended, self._trials.unsent_doubts(assumed, step.state, step.label))
             else:
                 continue
             return replace(ended, finding=FlawFinding(FlawEvidence.ASSUMED, detail))
@@ -145,8 +148,7 @@ class RepairTester:
         """True also if that message may come from outside, or from a network of another name."""
         if self._lacks_message(step):
             return True
-        is_declared = Assumptions.of(self.adapter).message_variables is not None
-        if self._is_of_code or is_declared:
+        if self._is_of_code or Role.NETWORK in self._roles.declared:
             return False
         if not (_is_from_nowhere(step) or self._has_unknown_network(step.label)):
             return False
@@ -157,7 +159,11 @@ class RepairTester:
         """True for a delivery that names no message, if no variable has a network's name."""
         if label.kind is not Kind.DELIVER or compound_arguments(label):
             return False
-        return not any(map(Assumptions().may_hold_messages, self.trace.variables))
+        return not self._roles.names(Role.NETWORK, self.trace.variables)
+
+    @cached_property
+    def _roles(self) -> SpecRoles:
+        return Assumptions.of(self.adapter).roles_in(self.design)
 
     def _lacks_message(self, step: _RefusedStep) -> bool:
         if self._is_of_code:

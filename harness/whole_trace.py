@@ -39,7 +39,7 @@ from .lockstep.session_run import UNAIMED
 from .lockstep.setup import SessionSetup
 from .lockstep.steps import AllowedStep, BreakOff, ProposedStep, TriedStep, UncomparedStep
 from .lockstep.stops import ReplayStopped
-from .lockstep.torn_steps import only_discards
+from .lockstep.torn_steps import discard_doubts, only_discards
 
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
 _STEP_LIMIT = 10.0  # seconds for a call of the session
@@ -213,7 +213,9 @@ class _Walk:
             raise _End  # The spec has no state for the code to be in.
         self._found.step_evidence[self._step] = self._runner.session.evidence
         shown = self._runner.look()
-        if only_discards(label, here, shown, self._claimed, Assumptions.of(self._test.adapter)):
+        roles = Assumptions.of(self._test.adapter).roles_in(self._test.correct)
+        if only_discards(label, here, shown, self._claimed, roles):
+            self._found.doubts += discard_doubts(label, here, shown, roles)
             raise _End  # The spec has no state without that message.
         others = self._semantics.successors(self._state) if label.kind in UNAIMED else ()
         ends = [x.target for x in others if x.label.kind is label.kind]

@@ -234,9 +234,9 @@ class Instance:
         sizes = [cells(one.type) for one in grown.ir.variables if is_growable(one.type)]
         if not origin.followed and max(sizes, default=0) > MOST_CELLS:
             raise CapacityLimitReached(short)
-        self._become(grown)
+        self._take_translation(grown)
 
-    def _become(self, other: Instance) -> None:
+    def _take_translation(self, other: Instance) -> None:
         vars(self).update(vars(other), roles=self.roles)
 
     def _surveyed(self, origin: _TranslationSource, short: OutOfCapacity) -> Instance | None:
@@ -268,7 +268,7 @@ class Instance:
     def grow_like(self, other: Instance) -> None:
         """Take the provisional capacity of another instance of the spec, to work on its states."""
         if self._origin and other._origin and other._origin.shape.resolver.capacities.sizes:
-            self._become(self._origin.again(other._origin.shape.resolver.capacities))
+            self._take_translation(self._origin.again(other._origin.shape.resolver.capacities))
 
     @property
     def capacities(self) -> Mapping[Key, int]:
@@ -278,7 +278,7 @@ class Instance:
     def take_capacities(self, sizes: Mapping[Key, int]) -> None:
         """Translate again with the `capacities` that an instance of the spec had before."""
         if self._origin is not None and sizes != self.capacities:
-            self._become(self._origin.again(CapacityTable(sizes)))
+            self._take_translation(self._origin.again(CapacityTable(sizes)))
 
     # Their earlier names.
     rooms = capacities

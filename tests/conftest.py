@@ -123,7 +123,7 @@ def shared_instances():
         spec = model.spec
         properties = model.outside
         if not spec.__module__.startswith("quorate.models."):
-            return instantiate(spec, parameters, flaws, properties, **options)
+            return model._with_roles(instantiate(spec, parameters, flaws, properties, **options))
         bound = shape_of(spec, parameters | dict.fromkeys(flaws, True)).parameters  # with defaults
         key = spec, repr(sizes(bound)), flaws, *properties.items(), *options.items()
         if key not in _INSTANCES:

@@ -269,7 +269,7 @@ class ClassModel(AnyModel):
     def runnable(self, parameters: Mapping[str, Any], flaws: tuple[str, ...]) -> Instance:
         """A translated instance or, if the compiler refuses it, one that runs under CPython."""
         try:
-            return self.prepared(parameters, flaws)
+            return self._with_roles(instantiate(self.spec, parameters, flaws, self.outside))
         except SpecErrors as errors:
             return self.interpreted(parameters, flaws, errors)
 

@@ -450,7 +450,8 @@ def _campaign(
     result = with_evidence(found.conformance, record, found.instance)
     # In a worker of `ci`, only the report can carry the doubts about imports.
     left_out = [*current_observer().doubts, *chooser.omissions.values()]
-    result = replace(result, switched_off=tuple(campaign_switches(adapter, asked.stages)))
+    switches = campaign_switches(adapter, asked.stages, found.instance.roles)
+    result = replace(result, switched_off=tuple(switches))
     if asked.stages:
         unselected = [stage.value for stage in CampaignStage if stage not in asked.stages]
         left_out += OmissionKind.UNSELECTED_STAGE.each(unselected)

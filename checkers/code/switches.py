@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from quorate.harness.adapter import loses_answers, loses_power
 from quorate.harness.assumptions import Assumptions
+from quorate.language.roles.table import Role, SpecRoles
 
 from .stages import CampaignCounts, CampaignStage
 
@@ -25,7 +26,7 @@ class SwitchedOff:
 
 
 def campaign_switches(
-    adapter: object, named_stages: Collection[CampaignStage] | None
+    adapter: object, named_stages: Collection[CampaignStage] | None, roles: SpecRoles
 ) -> Iterator[SwitchedOff]:
     """The stages that were left out, and the declarations of an adapter that spare the code."""
     stages = named_stages or tuple(CampaignStage)
@@ -40,6 +41,9 @@ def campaign_switches(
         yield SwitchedOff(f"trusted: {entry.name}", effect, entry.because)
     for name in sorted(assumptions.message_variables or ()):
         yield SwitchedOff(f"message_variables: {name}", "guards that wait for it are not tested")
+    if assumptions.message_variables is None:
+        for name in roles.declared.get(Role.NETWORK, ()):
+            yield SwitchedOff(f"network: {name}", "guards that wait for it are not tested")
     if not loses_power(adapter):
         yield SwitchedOff("power_loss = False", "no crash loses unsynced writes")
     if not loses_answers(adapter):

@@ -15,11 +15,13 @@ from quorate.api.catalog.modules import find_module, module_model
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.kinds import Kind
 from quorate.language.ir.nodes import Action
+from quorate.language.roles.table import Role
 from quorate.language.roles.words import KIND_BY_WORD
 from quorate.language.tlaplus.formulas.guards import is_ending
 from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
+from quorate.traces.participants.nodes import names_in_use
 from quorate.traces.plain_values import plain
 
 from .project import (
@@ -107,6 +109,10 @@ def _manifest(path: Path, instances: Mapping[Path, ModuleInstance], adapter: str
     sizes = [name for name in every[0] if all(type(given.get(name)) is int for given in every)]
     actions = _actions(instances)
     kinds = (f'# {action.name} = "{_guessed_kind(action).value}"' for action in actions)
+    roles = (
+        role.line(name for instance in instances.values() for name in _playing(role, instance))
+        for role in Role
+    )
     return _filled(
         "module_manifest.toml.in",
         name=_quoted("-".join([*_words(path.stem), "tla"])),
@@ -114,10 +120,27 @@ def _manifest(path: Path, instances: Mapping[Path, ModuleInstance], adapter: str
         title=_quoted(path.stem),
         sizes=_quoted(sizes),
         kinds="\n".join(kinds),
+        roles="\n".join(f"# {line}" for line in roles),
         action=next((action for action in actions if action.parameters), actions[0]).name,
         instances="\n\n".join(_entries(instances)),
         adapter=adapter,
     )
+
+
+def _playing(role: Role, instance: ModuleInstance) -> list[str]:
+    """The names that are derived or guessed to play a role."""
+    match role:
+        case Role.NETWORK:
+            among = instance.candidates(role)
+        case Role.BOUNDS:
+            among = [name for name, value in instance.parameters.items() if type(value) is int]
+        case Role.TYPE_INVARIANTS:
+            among = [claim.name for claim in instance.ir.properties]
+        case _:
+            # A module's words include those of its claims, such as `NoDebt`.
+            others = {part.name for part in (*instance.ir.properties, *instance.ir.actions)}
+            among = [name for name in names_in_use(instance, role) if name not in others]
+    return [*instance.roles.derived.get(role, ()), *instance.roles.names(role, among)]
 
 
 def _guessed_kind(action: Action) -> Kind:

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator
 
 from quorate.language.ir.nodes import Kind
+from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap
+from quorate.support.omissions import Omission
 from quorate.traces.differences import FieldDiff, parts_of, state_differences
 from quorate.traces.formatting import record_fields, show
 from quorate.traces.partial_states import Named
 
 from ..adapter import TornStep
-from ..assumptions import Assumptions
 from ..in_flight import holds_message, without_one
 
 
@@ -83,7 +84,7 @@ def described(crash: TornStep) -> tuple[str, tuple[FieldDiff, ...]]:
 
 
 def only_discards(
-    label: Label, before: Named, shown: Named, claimed: Collection[str], assumptions: Assumptions
+    label: Label, before: Named, shown: Named, claimed: Collection[str], roles: SpecRoles
 ) -> bool:
     """True if code has refused a delivery by taking its message out of the network.
 
@@ -95,12 +96,23 @@ def only_discards(
     network = before[changed[0]]
     arguments = [value for _, value in label.parameters]
     messages = [value for value in arguments if holds_message(network, value)]
-    if not messages and assumptions.may_hold_messages(changed[0]):
+    is_network = roles.origin(Role.NETWORK, changed[0]) is not None
+    if not messages and is_network:
         messages = [part for part in parts_of(network) if _names_any(part, arguments)]
-    is_delivery = label.kind is Kind.DELIVER or assumptions.may_hold_messages(changed[0])
+    is_delivery = label.kind is Kind.DELIVER or is_network
     rests = (rest for message in messages for rest in without_one(network, message))
     left = {changed[0]: shown[changed[0]]}
     return is_delivery and any(not state_differences({changed[0]: x}, left) for x in rests)
+
+
+def discard_doubts(label: Label, before: Named, shown: Named, roles: SpecRoles) -> list[Omission]:
+    """The doubt about code that `only_discards`, if that rests on the name of the variable."""
+    if only_discards(label, before, shown, (), roles.with_declared(Role.NETWORK, ())):
+        return []
+    changed = (name for name in shown if state_differences(before, {name: shown[name]}))
+    effect = f"the code takes an element out of it in {label.action}, which counts as a refusal"
+    guessed = roles.guesses(Role.NETWORK, changed)
+    return [roles.doubt(Role.NETWORK, name, effect, before) for name in guessed]
 
 
 def _names_any(message: Value, arguments: list[Value]) -> bool:

@@ -32,6 +32,8 @@ POSSIBLE_NETWORK = re.compile(r"(.*_)?(bus|sent|requests|replies|responses)", re
 # The fields of messages. Of those for one end, the first that a message has counts.
 TYPE_FIELDS = "type", "kind", "tag", "mtype"
 SENDERS = "source", "sender", "src", "origin", "from_", "frm", "from", "msource"
+WEAK_SENDERS = "origin", "from_", "frm"
+"""Those that do not by themselves make a record look like a message."""
 RECEIVERS = "to", "receiver", "destination", "recipient", "dest", "dst", "target", "mdest"
 
 KIND_BY_WORD = {

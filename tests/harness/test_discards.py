@@ -2,9 +2,9 @@
 
 import pytest
 
-from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.torn_steps import only_discards
 from quorate.language.base.kinds import Kind
+from quorate.language.roles.table import SpecRoles
 from quorate.language.values.core import FrozenBag, FrozenMap
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaFunction, TlaSequence
@@ -27,7 +27,7 @@ OTHER = "vote", 2
 def test_one_copy_of_the_message_is_discarded(before, after):
     def discards(message):
         label = Label(action="take", parameters=(("message", message),), kind=Kind.DELIVER)
-        return only_discards(label, {"bus": before}, {"bus": after}, (), Assumptions())
+        return only_discards(label, {"bus": before}, {"bus": after}, (), SpecRoles())
 
     assert discards(VOTE)
     assert not discards(OTHER)

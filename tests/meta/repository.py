@@ -324,6 +324,17 @@ def plain_engine(root: Path) -> list[str]:
     ]
 
 
+def roles_apart(root: Path) -> list[str]:
+    """Imports by tests of code from the display of traces, but for its table of statements."""
+    return [
+        f"{path.relative_to(root)}:{line}: take nodes and messages from the roles, not {target}"
+        for path in python_files(root)
+        if module_name(root, path).startswith(("checkers.code.", "harness."))
+        for line, target, *_ in imports_of(root, path)
+        if re.search(r"\btraces\.display\b(?!\.statements)", target)
+    ]
+
+
 def handlers(root: Path) -> list[str]:
     """Imports of the compiler's handlers and extensions, which only tables and hooks may reach."""
     found = set()

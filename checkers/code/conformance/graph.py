@@ -71,11 +71,11 @@ class SpecGraph:
         return Network.of(self.graph, list(sampled_steps(self.graph)), self._assumptions)
 
     @cached_property
-    def lossy(self) -> frozenset[str]:
+    def lossy(self) -> dict[str, Omission | None]:
         """The variables from which a message may be missing after a crash."""
         graph = self.graph
         if not len(graph.initial):
-            return frozenset()
+            return {}
         start = graph.state(int(graph.initial[0]))
         return lossy_variables(graph.instance, start, list(sampled_steps(graph)), self._assumptions)
 
@@ -98,9 +98,12 @@ class SpecGraph:
         asked = {label.action: label.kind for label in self.others}
         for action, kind in asked.items():
             receipt = self._network.receipt(action)
-            spared = receipt.guards if receipt.doubt else frozenset()
+            spared = [
+                x for x in receipt.guards if not self._assumptions.covers(action, kind, x.text)
+            ]
+            yield from self._network.doubts(spared)
             for guard in sorted(spared, key=lambda guard: guard.text):
-                if not self._assumptions.covers(action, kind, guard.text):
+                if receipt.doubt:
                     name = f"`{guard.action}: {guard.text}`"
                     why = f"the code was not asked, since {receipt.doubt}"
                     yield OmissionKind.UNTESTED_GUARD.of(name, why, guard.place)

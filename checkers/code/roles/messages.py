@@ -5,16 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.language.base.kinds import Kind
-from quorate.language.roles.words import RECEIVERS
+from quorate.language.roles.table import Guess, Origin, Role, SpecRoles
+from quorate.language.roles.words import WEAK_SENDERS
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
 from quorate.traces.formatting import is_record, record_fields
 from quorate.traces.participants.messages import message_of
 
-_TYPES = "type", "kind", "tag", "mtype"
-_SENDERS = "from", "sender", "source", "src", "msource"
-ROUTING_FIELDS = frozenset({*_TYPES, *RECEIVERS})
-"""The fields that say for which action, or which node, a message is."""
+_HEAD = "#type"  # the text at the beginning of a tuple
+_ROUTING = Role.TYPE_FIELDS, Role.RECEIVERS, Role.SENDERS
 
 
 def named_message(label: Label) -> Value:
@@ -30,21 +29,28 @@ def is_compound(value: Value) -> bool:
     return is_record(value) or isinstance(value, tuple)
 
 
-def looks_like_message(value: Value) -> bool:
+def looks_like_message(value: Value, roles: SpecRoles) -> bool:
     """True for a record or a tuple that has a type, a sender or a receiver."""
-    return any(name in ROUTING_FIELDS or name in _SENDERS for name, _ in _fields(value))
+    names = [name for name, _ in _fields(value) if name not in WEAK_SENDERS]
+    return _HEAD in names or any(roles.names(role, names) for role in _ROUTING)
 
 
-def differs_in_content(own: Value, other: Value, label: Label) -> bool:
-    """True if a message is of the same type as a step's `own`, and is for the same step."""
+def routing_guesses(own: Value, other: Value, label: Label, roles: SpecRoles) -> list[Guess] | None:
+    """The guesses by which a message is for another step than a step's `own`.
+
+    There are none if it differs only in content. None says that it is known to be for another.
+    """
     ours = dict(_fields(own))
     theirs = dict(_fields(other))
     if own == other or type(own) is not type(other) or ours.keys() != theirs.keys():
-        return False
+        return None
     arguments = [value for _, value in label.parameters]
-    routing = ROUTING_FIELDS.union(_SENDERS if own in arguments else ())
-    different = (name for name in ours if ours[name] != theirs[name])
-    return not any(name in routing or _is_among(ours[name], arguments) for name in different)
+    different = [name for name in ours if ours[name] != theirs[name]]
+    if _HEAD in different or any(_is_among(ours[name], arguments) for name in different):
+        return None
+    routing = (role for role in _ROUTING if role is not Role.SENDERS or own in arguments)
+    found = [Guess(role, str(name)) for role in routing for name in roles.names(role, different)]
+    return found if all(roles.origin(*guess) is Origin.GUESSED for guess in found) else None
 
 
 def _is_among(value: Value, values: list[Value]) -> bool:
@@ -57,6 +63,6 @@ def _fields(message: Value) -> Iterator[tuple[str, Value]]:
         yield from record_fields(message)
     elif isinstance(message, tuple):
         for at, part in enumerate(message):
-            yield "type" if at == 0 and isinstance(part, str) else str(at), part
+            yield _HEAD if at == 0 and isinstance(part, str) else str(at), part
     else:
         yield "value", message

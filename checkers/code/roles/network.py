@@ -1,16 +1,18 @@
-"""Finds the actions that wait for messages, so that none is delivered before it is sent.
+r"""Finds the actions that wait for messages, so that none is delivered before it is sent.
 
 What is known of an action decides about its guards. If it only waits for one message, they describe
 the world. If it may do more than that, or the variable may be no network, they are in doubt.
+
+For example, take `Purge(m) == m \in msgs /\ ...`. If `Purge` is a delivery, `msgs` is derived to be
+a network, since it alone holds the argument. Without that kind, only the name says so: the guard is
+still not tested, but the result names the guess.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import islice
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions
@@ -19,14 +21,19 @@ from quorate.harness.in_flight import holds_message, messages_in, taken_out
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.language.instance import Instance
+from quorate.language.roles.table import Guess, Role
+from quorate.language.roles.words import POSSIBLE_NETWORK
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label
+from quorate.support.omissions import Omission
+from quorate.traces.participants.nodes import names_in_use
 
-from .messages import differs_in_content, is_compound, looks_like_message, named_message
+from .messages import is_compound, looks_like_message, named_message, routing_guesses
 from .needs import StepNeeds, some
 from .sample import SampledStep
 
-_POSSIBLE_NAME = re.compile(r"(.*_)?(bus|sent|requests|replies|responses)", re.IGNORECASE)
+_UNTESTED = "the guards that wait for such a message were not tested"
+_EXCUSED = "a crash may lose what a step adds to it"
 _ALIKE = 8  # other messages that are tried in place of a step's own
 
 
@@ -37,7 +44,7 @@ class Receipt:
     The `holders` are those that hold its argument, each with its position. They are `carriers` if
     they are known to be a network. It `consumes` if it takes messages out. A `doubt` says why its
     waiting guards may be up to the code all the same, as when they have `refused` some steps for
-    the content of a message.
+    the content of a message. All this would be different without the `guesses`.
     """
 
     variables: frozenset[str] = frozenset()
@@ -47,6 +54,7 @@ class Receipt:
     consumes: bool = False
     refused: tuple[Label, ...] = ()
     doubt: str = ""
+    guesses: tuple[Guess, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -56,6 +64,7 @@ class Network:
     variables: frozenset[str]
     receipts: Mapping[str, Receipt]
     trials: GuardTrials
+    doubt: Callable[[Guess, str], Omission]
 
     @classmethod
     def of(
@@ -65,7 +74,17 @@ class Network:
         start = graph.state(int(graph.initial[0]))
         finder = _ReceiptFinder(graph.instance, start, sample, assumptions)
         receipts = {action: finder.receipt(action) for action in finder.awaited}
-        return cls(finder.known, receipts, finder.trials)
+        return cls(finder.known, receipts, finder.trials, finder.doubt)
+
+    def doubts(self, untested: Iterable[Guard]) -> list[Omission]:
+        """A doubt for each guess that has kept one of some guards from being tested."""
+        guesses = {
+            guess
+            for guard in untested
+            for guess in self.receipt(guard.action).guesses
+            if guard.reads & self.receipt(guard.action).variables
+        }
+        return [self.doubt(guess, _UNTESTED) for guess in sorted(guesses, key=repr)]
 
     def receipt(self, action: str) -> Receipt:
         """The receipt of an action, which is empty if it waits for no message."""
@@ -91,9 +110,16 @@ class Network:
 
 def lossy_variables(
     instance: Instance, start: State, sample: Sequence[list[SampledStep]], assumptions: Assumptions
-) -> frozenset[str]:
-    """The variables from which a message may be missing after a crash, as it was not sent yet."""
-    return _ReceiptFinder(instance, start, sample, assumptions).lossy()
+) -> dict[str, Omission | None]:
+    """The variables from which a message may be missing after a crash, as it was not sent yet.
+
+    Each has its doubt, if it is only guessed to be a network.
+    """
+    finder = _ReceiptFinder(instance, start, sample, assumptions)
+    return {
+        name: finder.doubt(Guess(Role.NETWORK, name), _EXCUSED) if name in finder.guessed else None
+        for name in finder.lossy()
+    }
 
 
 class _ReceiptFinder:
@@ -112,13 +138,24 @@ class _ReceiptFinder:
         self._names = [variable.name for variable in ir.variables]
         self._steps = {steps[0].label.action: steps for steps in sample}
         self._needs = StepNeeds(instance, start, self.trials.empty)
-        self._named = frozenset(filter(assumptions.may_hold_messages, self._names))
-        self._is_declared = assumptions.message_variables is not None
+        self._instance = instance
+        self._roles = roles = assumptions.roles_in(instance)
+        self._named = frozenset(roles.names(Role.NETWORK, self._names))
+        self._is_declared = Role.NETWORK in roles.declared
         self._has_deliveries = any(action.kind is Kind.DELIVER for action in ir.actions)
-        self._certain = {action: self._source(steps) for action, steps in self._steps.items()}
+        self._certain = self._sources(self._named)
         self.known = frozenset[str]().union(*self._certain.values())
+        self._sure = self._named.difference(roles.guesses(Role.NETWORK, self._names))
+        self._derived = self._certain if self._sure == self._named else self._sources(self._sure)
+        self.guessed = self.known.difference(self._sure, *self._derived.values())
         found = {x: own or self._guessed(self._steps[x]) for x, own in self._certain.items()}
         self.awaited = {action: variables for action, variables in found.items() if variables}
+
+    def doubt(self, guess: Guess, effect: str) -> Omission:
+        """The doubt about a guess, whose line to paste keeps the other networks."""
+        roles = self._roles.with_derived(Role.NETWORK, self.known)
+        fields = () if guess.role is Role.NETWORK else names_in_use(self._instance, guess.role)
+        return roles.doubt(*guess, effect, fields)
 
     def lossy(self) -> frozenset[str]:
         """The variables that deliveries draw on, and other networks whose elements are messages."""
@@ -143,9 +180,11 @@ class _ReceiptFinder:
         emptied = ((self.trials.emptied(step.before, awaited), step.label) for step in some(steps))
         false = (guard for trial in emptied for guard in self.trials.false(*trial) or ())
         guards = frozenset(guard for guard in false if guard.reads & awaited)
-        refused: tuple[Label, ...] = ()
-        if self._certain[action]:
-            refused = tuple(dict.fromkeys(self._refused(action, guards)))
+        refusals = list(self._refused(action, guards)) if self._certain[action] else []
+        refused = tuple(dict.fromkeys(label for label, routing in refusals if not routing))
+        guesses = [Guess(Role.NETWORK, name) for name in self._only_named(action)]
+        if not refused:
+            guesses += (routing[0] for _, routing in refusals)
         return Receipt(
             variables=awaited,
             guards=guards,
@@ -154,6 +193,7 @@ class _ReceiptFinder:
             consumes=any(self._taken(step, awaited) for step in steps),
             refused=refused,
             doubt=self._doubt(action, guards, refused),
+            guesses=tuple(dict.fromkeys(guesses)),
         )
 
     def _doubt(self, action: str, guards: frozenset[Guard], refused: Sequence[Label]) -> str:
@@ -171,10 +211,24 @@ class _ReceiptFinder:
 
     # -- the variables -----------------------------------------------------------------------------
 
-    def _source(self, steps: list[SampledStep]) -> frozenset[str]:
+    def _only_named(self, action: str) -> frozenset[str]:
+        """The variables in which an action would not be taken to wait, but for some name."""
+        steps = self._steps[action]
+        if self._certain[action]:
+            return self._certain[action] - self._derived[action] - self._sure
+        if steps[0].label.kind is Kind.DELIVER:
+            return frozenset()
+        sure = self._sure | (self.known - self.guessed)
+        holding = self._holding(steps) if steps[0].label.kind is Kind.INTERNAL else frozenset()
+        return self.awaited[action] - sure - holding
+
+    def _sources(self, networks: frozenset[str]) -> dict[str, frozenset[str]]:
+        return {action: self._source(steps, networks) for action, steps in self._steps.items()}
+
+    def _source(self, steps: list[SampledStep], networks: frozenset[str]) -> frozenset[str]:
         """The variables from which an action is known to take its messages."""
         kind = steps[0].label.kind
-        named = self._needs.variables(steps, self._named)
+        named = self._needs.variables(steps, networks)
         if self._is_declared:
             return named
         holding = self._holding(steps)
@@ -199,7 +253,9 @@ class _ReceiptFinder:
             return self._needs.variables(steps, self.known)
         possible = {*self._named, *self.known, *self._holding(steps)}
         possible.update(filter(self._has_messages, self._names))
-        possible.update(x for x in self._names if _POSSIBLE_NAME.fullmatch(x) and self._records(x))
+        possible.update(
+            x for x in self._names if POSSIBLE_NETWORK.fullmatch(x) and self._records(x)
+        )
         return self._needs.variables(steps, possible)
 
     def _holding(self, steps: list[SampledStep]) -> frozenset[str]:
@@ -215,7 +271,7 @@ class _ReceiptFinder:
         return list(filter(is_compound, self._sent[name]))
 
     def _has_messages(self, name: str) -> bool:
-        return any(map(looks_like_message, self._sent[name]))
+        return any(looks_like_message(message, self._roles) for message in self._sent[name])
 
     @cached_property
     def _sent(self) -> dict[str, list[Value]]:
@@ -252,17 +308,25 @@ class _ReceiptFinder:
                 return True
         return False
 
-    def _refused(self, action: str, guards: frozenset[Guard]) -> Iterator[Label]:
-        """Yield steps whose waiting refuses a message for its content, which nobody else takes."""
+    def _refused(
+        self, action: str, guards: frozenset[Guard]
+    ) -> Iterator[tuple[Label, list[Guess]]]:
+        """Yield steps whose waiting refuses a message that nobody else takes.
+
+        Each has the guesses by which that is mere routing, and none if it is for the content.
+        """
         awaited = self.awaited[action]
         others = (x for x in self.awaited if x != action and self._is_receiver(x))
         taken = {m for x in others for messages in self._sufficient[x] for m in messages or ()}
         left = [message for name in awaited for message in self._sent[name] if message not in taken]
         for step, messages in zip(some(self._steps[action]), self._sufficient[action], strict=True):
             for own in (messages or [])[:1]:
-                alike = islice((x for x in left if differs_in_content(own, x, step.label)), _ALIKE)
-                trials = (self._needs.exchanged(step, awaited, own, other) for other in alike)
-                yield from (trial[1] for trial in trials if self._is_refused(*trial, guards))
+                routed = ((x, routing_guesses(own, x, step.label, self._roles)) for x in left)
+                alike = [(other, routing) for other, routing in routed if routing is not None]
+                for other, routing in sorted(alike, key=lambda pair: len(pair[1]))[:_ALIKE]:
+                    state, label = self._needs.exchanged(step, awaited, own, other)
+                    if self._is_refused(state, label, guards):
+                        yield label, routing
 
     def _is_refused(self, state: State, label: Label, guards: frozenset[Guard]) -> bool:
         """True if one of the waiting guards is false, or one on a message that is not named."""

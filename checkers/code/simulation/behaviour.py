@@ -10,6 +10,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import BagType, RecordType, SetType, UnionType
 from quorate.language.retries import growing
+from quorate.language.roles.table import Role
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.claims.disabled import false_guards
@@ -71,6 +72,8 @@ class _EventToStepMatcher:
         self._names = tuple(variable.name for variable in instance.ir.variables)
         kinds = enumerate(variable.type for variable in instance.ir.variables)
         self._messages = [at for at, kind in kinds if _is_of_messages(kind)]
+        if (declared := instance.roles.declared.get(Role.NETWORK)) is not None:
+            self._messages = [at for at in self._messages if self._names[at] in declared]
 
     def after(self, runs: Sequence[ReferenceRun], event: ObservedEvent) -> list[ReferenceRun]:
         """Return the shortest extensions of the runs that match the event, within a step limit."""

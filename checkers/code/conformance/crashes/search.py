@@ -10,7 +10,6 @@ from itertools import count
 from typing import NamedTuple
 
 from quorate.harness.adapter import CancellableAdapter, StepRefused
-from quorate.harness.assumptions import Assumptions
 from quorate.harness.event_loop.moments import SLOW_JOBS
 from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
@@ -168,8 +167,7 @@ class CrashTester(CaseRunner):
         judged = [(case.fault, run.point) for case, run in runs if run.ending not in _UNJUDGED]
         faults = Counter(fault for fault, _ in judged)
         sent = {name for x, _ in runs if x.fault == CRASH and x.moment for name in self._sends(x)}
-        if self._is_network_guessed:
-            omissions += OmissionKind.GUESSED_NETWORK.each(sorted(sent))
+        omissions += filter(None, map(states.network_doubts.get, sorted(sent)))
         coverage = CrashCoverage(
             crashes=faults[CRASH],
             cancellations=faults[CANCEL],
@@ -241,12 +239,6 @@ class CrashTester(CaseRunner):
         for name in case.messages:
             if any(x.right for x in state_differences({name: step.before[name]}, step.after)):
                 yield name
-
-    @property
-    def _is_network_guessed(self) -> bool:
-        """True if neither the spec nor the adapter says what is a message."""
-        has_deliveries = any(action.kind is Kind.DELIVER for action in self.instance.ir.actions)
-        return not has_deliveries and Assumptions.of(self.adapter).message_variables is None
 
     def _harmless(self, runs: Runs, deadline: Deadline = NO_DEADLINE) -> list[str]:
         """The actions whose half steps, which a retry completes, lead to no violation."""

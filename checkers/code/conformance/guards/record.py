@@ -325,6 +325,7 @@ class GuardRecord:
             yield OmissionKind.OTHER_GUARDS.of("guards in other states than a sample")
         awaited = (x.reads & rule.network.receipt(x.action).variables for x in rule.waiting)
         yield from OmissionKind.NETWORK_GUARD.each(sorted(set[str]().union(*awaited)))
+        yield from rule.network.doubts({*rule.waiting, *self.needs.withheld, *self.undecided})
         yield from OmissionKind.DOWNTIME_GUARD.each(sorted(rule.up))
         for guard in self.lacked:
             is_listed = (

@@ -19,6 +19,7 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
+from quorate.support.omissions import Omission
 from quorate.traces.participants.nodes import node_of
 from quorate.traces.spec_run import SpecRun
 
@@ -55,10 +56,11 @@ class SampledStates(ABC):
     starts: Sequence[int]
     has_shortest_ways = False
 
-    def __init__(self, instance: Instance, messages: Collection[str] = ()) -> None:
+    def __init__(self, instance: Instance, messages: Mapping[str, Omission | None]) -> None:
         self.instance = instance
         self.node = partial(node_of, roles=instance.roles)
         self.messages = tuple(sorted(messages))
+        self.network_doubts = messages
         self._steered = steered_actions(instance)
         self.steps = cache(self._steps)
 
@@ -227,9 +229,9 @@ class RunStates(SampledStates):
 
 def _lossy_in(
     instance: Instance, runs: Sequence[SpecRun], assumptions: Assumptions
-) -> frozenset[str]:
+) -> dict[str, Omission | None]:
     if not runs:
-        return frozenset()
+        return {}
     steps: list[sample.SampledStep] = []
     for run in runs:
         steps += map(sample.SampledStep, run.states, run.labels, run.states[1:])

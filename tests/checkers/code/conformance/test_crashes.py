@@ -93,6 +93,10 @@ def test_an_action_that_no_crash_struck_is_named(tested):
 def test_a_step_that_a_role_takes_is_not_expected_of_the_node_that_it_names(tested, monkeypatch):
     roles = "quorate.checkers.code.conformance.crashes.search.steps_of_roles"
     monkeypatch.setattr(roles, lambda _: {"pay"})
+    (doubt,) = tested("Right", session="PaysByItself")[0].omissions
+    assert "by its docstring" in doubt.subject
+    assert doubt.since == "0.4"
+    monkeypatch.setattr(roles.replace("steps_of_roles", "declared_actors"), lambda _: {"pay"})
     assert tested("Right", session="PaysByItself")[0].omissions == ()
 
 

@@ -95,8 +95,8 @@ def test_a_crash_that_may_lose_from_an_unmarked_network_names_it(tmp_path):
     with project_in(tmp_path / "project", case.subject) as project:
         project.attach(case)
         found = api.conform("design46", stages=["crashes"], workers=1).evidence.result
-    guesses = (x for x in found.left_out if x.kind.name == "GUESSED_NETWORK")
-    assert [guess.subject for guess in guesses] == ["network"]
+    guesses = (x for x in found.left_out if x.kind.name == "GUESSED_ROLE")
+    assert [guess.subject for guess in guesses] == ["`network` is taken to be a network"]
 
 
 def test_a_task_that_sends_while_its_pool_job_writes_fails(tmp_path, monkeypatch):

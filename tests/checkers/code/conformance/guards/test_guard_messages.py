@@ -133,19 +133,25 @@ class Coordinator(Server):
 COUNTING = "commit: len(self.msgs) == len(self.voters)"
 
 
+def test_one_message_leaves_only_the_guess_of_the_network():
+    result = run(Coordinator, Quorum, {"voters": 1})
+    assert not verdicts(result)
+    assert doubts(result) == {"GUESSED_ROLE"}
+
+
 def test_a_guard_that_counts_messages_is_a_doubt():
     result = run(Coordinator, Quorum, {"voters": 2})
     assert reasons(result) == {
         COUNTING: "the code was not asked, since it counts the messages in msgs"
     }
     assert result.guards[0].claim == "unanimous"
-    assert doubts(result) == {"UNTESTED_GUARD"}
+    assert doubts(result) == {"UNTESTED_GUARD", "GUESSED_ROLE"}
 
 
 @pytest.mark.parametrize(
     ("voters", "adapter", "expected"),
     [
-        (1, {}, {}),
+        (1, {"message_variables": ("msgs",)}, {}),
         (2, {"trusted": (COUNTING,)}, {COUNTING: "assumed"}),
         (2, {"message_variables": ()}, {COUNTING: "missing"}),
     ],
