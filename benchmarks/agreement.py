@@ -73,9 +73,9 @@ def compare(
     if not _same(bounded, explored):
         raise InternalDisagreement(
             f"{instance.name} {dict(instance.parameters)} {instance.flaws}: bmc says "
-            f"{bounded.verdict.value} {sorted(lengths(bounded))} {dict(bounded.witnesses)}, "
+            f"{bounded.verdict.value} {sorted(lengths(bounded))} {dict(bounded.claims.witnesses)}, "
             f"the explorer {explored.verdict.value} {sorted(lengths(explored))} "
-            f"{dict(explored.witnesses)} (up to {depth or explored.depth} states)"
+            f"{dict(explored.claims.witnesses)} (up to {depth or explored.depth} states)"
         )
     return EnginesAgreedVerdict(bounded, explored)
 
@@ -90,12 +90,12 @@ def _same(bounded: CheckResult, explored: CheckResult) -> bool:
         return explored.verdict is Verdict.ERROR and bounds <= theirs <= ours
     if bounded.verdict is Verdict.INCONCLUSIVE:
         # Up to this depth; the explorer may know already that there are no more states.
-        far = {n: at for n, at in bounded.witnesses.items() if at <= bounded.depth}
-        return all(at == 0 for _, at in theirs) and far == explored.witnesses
+        far = {n: at for n, at in bounded.claims.witnesses.items() if at <= bounded.depth}
+        return all(at == 0 for _, at in theirs) and far == explored.claims.witnesses
     if bounded.violations and bounded.reason:  # the time was over before the level was
         return ours <= theirs
     same = bounded.verdict is explored.verdict and ours == theirs
-    return same and bounded.witnesses == explored.witnesses
+    return same and bounded.claims.witnesses == explored.claims.witnesses
 
 
 def claims_of(instance: Instance, properties: Sequence[str] | None) -> list[str]:

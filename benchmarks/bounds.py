@@ -80,7 +80,7 @@ def main() -> None:
         sys.stdout.write(
             f"{spec.__name__}: {result.verdict.value}, {result.distinct_states:,} states, "
             f"search {result.seconds:.2f} s, in all {time.perf_counter() - begun:.2f} s, "
-            f"{result.engine_bytes / 2**20:.0f} MiB\n"
+            f"{result.resources.engine_bytes / 2**20:.0f} MiB\n"
         )
 
 

@@ -101,7 +101,7 @@ def show(measured: Sequence[ConsensusBenchmark]) -> None:
         steps = case.known.generated / one.seconds
         print(f"{case.name:40}{case.known.distinct:>12,}{case.known.generated:>13,}", end="")
         print(f"{case.rate(1) / 1e6:>12.2f}{steps / 1e6:>11.1f}", end="")
-        print(f"{one.engine_bytes / case.known.distinct:>7.0f}", end="")
+        print(f"{one.resources.engine_bytes / case.known.distinct:>7.0f}", end="")
         print(f"{case.rate(2) / case.rate(1):>6.2f}{case.rate(1) / standard.rate(1):>7.2f}")
     print("\ntwo: speed of two workers over one. ratio: states per second over the first line's.")
 

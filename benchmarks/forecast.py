@@ -39,7 +39,7 @@ def searched(names: Sequence[str], most: int) -> Iterator[tuple[str, Sequence[in
             instance = build(model, settings.parameters, settings.flaws)
             result = explore(instance, properties=[], symmetry=settings.symmetry, max_states=most)
             if result.distinct_states == entry.distinct:
-                yield model.spec.__module__.split(".")[2], result.levels
+                yield model.spec.__module__.split(".")[2], result.search.levels
 
 
 def record(searches: Sequence[Sequence[int]], first: float, last: float) -> str:

@@ -61,7 +61,11 @@ def search(size: ScalingBenchmarkCase, workers: int) -> tuple[float, int, int]:
     result = explore(instance, properties=[], symmetry=settings.symmetry, workers=workers)
     assert result.verdict is Verdict.HOLDS, result.reason
     assert result.distinct_states == size.states, f"{result.distinct_states}, not {size.states}"
-    return result.seconds, result.engine_bytes, result.peak_memory_bytes - loaded.peak_memory_bytes
+    return (
+        result.seconds,
+        result.resources.engine_bytes,
+        result.peak_memory_bytes - loaded.peak_memory_bytes,
+    )
 
 
 def main(arguments: Sequence[str] | None = None) -> None:

@@ -81,7 +81,7 @@ class Echo(Spec):
 def findings(result: CheckResult) -> object:
     """All that a check with the reduction must share with one without it."""
     lengths = {(v.property, v.kind, len(v.trace) if v.trace else 0) for v in result.violations}
-    return result.verdict, dict(result.properties), lengths, dict(result.witnesses)
+    return result.verdict, dict(result.properties), lengths, dict(result.claims.witnesses)
 
 
 def _check(name: str, entry: str | None, set_: Sequence[str] = (), only: Sequence[str] = ()) -> Run:
@@ -111,7 +111,7 @@ def _rows() -> Iterator[tuple[str, Run]]:
 def _measured(run: Run, **options: object) -> str:
     begun = time.process_time()
     result = run(**options)
-    if result.unskipped:
+    if result.search.partial_order_obstacle:
         return "not applied"
     more = "over " if result.stopped_by else ""
     return f"{more}{result.distinct_states:,} ({time.process_time() - begun:.1f} s)"
@@ -130,7 +130,7 @@ def table(seconds: float) -> None:
 
 def _outcome(run: Run, seconds: float) -> str:
     reduced = run(partial_order=True, time_limit=seconds)
-    if reduced.unskipped:
+    if reduced.search.partial_order_obstacle:
         return "not applied"
     if reduced.stopped_by:
         return "unfinished"

@@ -74,7 +74,7 @@ def paxos(ballots: int) -> SpinBenchmark:
 def by_explorer(instance: Instance, properties: Sequence[str] = ()) -> SearchTiming:
     """Search with the explorer. The bytes are its own count, as SPIN's are."""
     result = explore(instance, properties=properties, workers=1)
-    return SearchTiming(result.distinct_states or 0, result.seconds, result.engine_bytes)
+    return SearchTiming(result.distinct_states or 0, result.seconds, result.resources.engine_bytes)
 
 
 def verifier(case: SpinBenchmark, folder: Path) -> list[str]:

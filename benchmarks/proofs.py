@@ -36,10 +36,10 @@ def main(names: list[str]) -> int:
     open_ = 0
     for name in chosen:
         result = proved(from_manifest(known[name]))
-        slowest = max(result.queries, key=lambda query: query.seconds)
+        slowest = max(result.proof.queries, key=lambda query: query.seconds)
         total += result.seconds
         open_ += result.verdict is not Verdict.HOLDS
-        asked = f"{len(result.queries):3} queries, the slowest {slowest.seconds:.2f} s"
+        asked = f"{len(result.proof.queries):3} queries, the slowest {slowest.seconds:.2f} s"
         verdict = f"{result.verdict.value:<12} {result.seconds:7.2f} s"
         print(f"{name:<24} {verdict}  {asked} {result.reason}".rstrip(), flush=True)
     print(f"{'together':<24} {'':<12} {total:7.2f} s")

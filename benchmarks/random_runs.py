@@ -57,7 +57,9 @@ def measure(model: Model, entry: InstanceEntry, seeds: int, runs: int) -> None:
         return  # no run can show it: a deadlock, or what is always possible
     found = [result for result in results if result.violations]
     lengths = [len(v.trace) for one in found for v in one.violations if v.trace is not None]
-    taken = [result.reach.runs for result in results if result.reach is not None]
+    taken = [
+        result.random_runs.reach.runs for result in results if result.random_runs.reach is not None
+    ]
     span = f"{min(lengths)}-{max(lengths)}" if lengths else ""
     print(f"{model.name + '/' + entry.name:60}{f'{len(found)}/{seeds}':>7}", end="")
     print(f"{median(taken):>8.0f}{median(one.seconds for one in results):>9.2f}", end="")

@@ -46,7 +46,7 @@ def variants(size: ScalingBenchmarkCase, cluster: str | None) -> Iterator[tuple[
     yield "two workers", partial(check, workers=2)
     prepare(instance, safety)
     yield f"{len(safety)} properties", partial(check, properties=safety)
-    whole = check().engine_bytes
+    whole = check().resources.engine_bytes
     for fraction in _FRACTIONS:
         if not check(max_memory=whole // fraction).cut_short:
             yield f"1/{fraction} of the memory", partial(check, max_memory=whole // fraction)

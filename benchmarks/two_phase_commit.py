@@ -142,7 +142,7 @@ def one_search(rms: int, workers: int) -> tuple[int, int]:
     small = instantiate(TwoPhaseCommit, {"rms": 3})
     before = explore(small, properties=[], workers=workers).peak_memory_bytes
     result = explore(instantiate(TwoPhaseCommit, {"rms": rms}), properties=[], workers=workers)
-    return result.engine_bytes, result.peak_memory_bytes - before
+    return result.resources.engine_bytes, result.peak_memory_bytes - before
 
 
 if __name__ == "__main__":

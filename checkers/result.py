@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import KW_ONLY, dataclass, field, replace
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from quorate.language.base.diagnostics import CompilerObstacle
 from quorate.language.declare.processes import ALL_ENDED
-from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.earlier_arguments import (
+    WITH_MOVED_FIELDS,
+    MovedField,
+    convert_texts,
+    earlier_arguments,
+)
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
@@ -55,7 +60,7 @@ class Violation:
     of range or an undefined expression) or `sometimes` (an unreachable witness). A failed `assert`
     has the kind `assertion`, and the name of its invariant or else `assertions`. `sometimes`
     and a failing initial state have no trace. A failed proof has the kind `inductive`: see
-    `CheckResult.unproved`. A claim of progress has its own kind, and a lasso as its trace.
+    `ProofDetails.counterexamples`. A claim of progress has its own kind, and a lasso as trace.
     A `postcondition` has a trace only if the search has ended in a state without a step.
     `place` is the line of a trap. `cause` is a trap that is in no step of the trace, as in `start`.
     """
@@ -294,6 +299,190 @@ NO_START: str = StopCause.NO_START
 """The reason given when every property would hold vacuously."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class ClaimDetails:
+    """The findings on single claims, beyond their verdicts."""
+
+    witnesses: Mapping[str, int] = field(default_factory=dict)
+    """For each witness that was reached, the number of states in a shortest run to it."""
+    witness_traces: Mapping[str, Trace] = field(default_factory=dict)
+    """For each witness that was reached, a run to it, if the engine has kept one."""
+    progress_assumptions: Mapping[str, tuple[ProgressAssumption, ...]] = field(default_factory=dict)
+    """For each liveness property, its assumptions. Commands add them."""
+    fair_runs: Mapping[str, bool] = field(default_factory=dict)
+    """For each liveness property, whether any run satisfies its assumptions, if that is known."""
+    remarks: tuple[tuple[str, str], ...] = ()
+    """Pairs of a claim and a remark of the engine. The result's `assumptions` have them too."""
+    undecided: tuple[str, ...] = ()
+    """The claims for which the result's `reason` says why they are undecided."""
+    passed_by_tlc: tuple[str, ...] = ()
+    """The undecided claims that TLC would pass, since the complete graph has no counterexample."""
+    possible_violations: tuple[Violation, ...] = ()
+    """Counterexamples that TLC would report, but that may be no runs, and so decide nothing."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SearchDetails:
+    """The course of a search, and its reductions."""
+
+    levels: tuple[int, ...] = ()
+    """The number of distinct states at each depth, from depth 1."""
+    coverage: Mapping[str, int] = field(default_factory=dict)
+    """For each action, the number of its steps out of visited states, skipped steps included."""
+    found_by: Mapping[str, int] | None = field(default=None, compare=False, repr=False)
+    """For each action, the number of states that it reached first, if the engine knows."""
+    switched_off: tuple[str, ...] = ()
+    """The actions in `coverage` that the parameters disable, or that only a translator needs."""
+    shortest_runs: tuple[ShortestRun | None, ...] = field(default=(), compare=False, repr=False)
+    """On request, a run to each action and branch that was taken, or None if time ran out."""
+    symmetry_obstacles: tuple[SymmetryObstacle, ...] = ()
+    """The reasons why symmetry reduction was requested but not applied."""
+    skipped_steps: int | None = None
+    """The number of steps that partial order reduction skipped. None without that reduction."""
+    partial_order_obstacle: str = ""
+    """The reason why partial order reduction was requested but not applied."""
+    recounted: str = ""
+    """A note on the other reductions with which a second search found the manifest's counts."""
+    checkpoint: str = ""
+    """The folder of a checkpoint from which the search can go on."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class BoundDetails:
+    """The effect of the model's bounds, and the bounds that it lacks."""
+
+    cut_steps: Mapping[str, int] = field(default_factory=dict)
+    """For each `within`, the number of steps that it cut off in visited states, if known."""
+    proposed: Mapping[str, str] = field(default_factory=dict)
+    """Annotations for unbounded variables and fields, after a small and complete search."""
+    growing: tuple[str, ...] = ()
+    """The variables and fields that kept growing until the search reached a limit."""
+    growth_limits: Mapping[str, str] = field(default_factory=dict)
+    """For each of those, a condition that would stop it."""
+    growth: tuple[GrowingPart, ...] = field(default=(), compare=False, repr=False)
+    """The growing parts in detail. Commands remove those that the spec's guards bound already."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ProofDetails:
+    """The work of the engines that use a solver."""
+
+    queries: tuple[SolverQuery, ...] = ()
+    """The solver's queries, in order."""
+    obligations: tuple[ProofObligation, ...] = ()
+    """The parts of the proof."""
+    counterexamples: tuple[Violation, ...] = ()
+    """A counterexample to induction for each proof that failed. It need not be reachable."""
+    any_value: tuple[str, ...] = ()
+    """The parameters for all of whose values the proof holds."""
+    other_sizes: tuple[OtherSizeCheck, ...] = ()
+    """The instances that were explored to cross-check the proof."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class RandomRunDetails:
+    """The work of the engines that take random runs."""
+
+    events: int | None = None
+    """The number of simulated events."""
+    reach: RandomSearchCoverage | None = None
+    """The coverage of the random runs."""
+    long_walks: RandomSearchCoverage | None = None
+    """The coverage of the long walks of `simulate`."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class CompilationDetails:
+    """The limits of compiled code, and its cross-checks against the spec's source."""
+
+    refusal: str = ""
+    """The reason why the spec was left to the interpreter."""
+    obstacles: tuple[CompilerObstacle, ...] = ()
+    """All places to rewrite, if the spec is not compiled or an unsafe store has run."""
+    at_capacity: bool = False
+    """True if a limit of compiled code, such as the length of a list, ended the search."""
+    second_opinion: SecondOpinion | None = None
+    """The comparison of compiled code with the interpreter, if there was one."""
+    coroutines: CoroutineOpinion | None = None
+    """The comparison of a spec's processes with the real coroutines."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ResourceUse:
+    """The threads, memory, disk and network that an engine used."""
+
+    workers: int = field(default=1, compare=False)
+    """The number of the explorer's threads."""
+    engine_bytes: int = 0
+    """The peak size of the engine's data."""
+    state_bits: int = field(default=0, compare=False)
+    """The size of a packed state at the end of the explorer's search."""
+    disk_bytes: int = field(default=0, compare=False)
+    """The size of the states that went to disk."""
+    exchanged_bytes: int = field(default=0, compare=False)
+    """The size of the states that went from one actor of a cluster to another."""
+
+
+class _EarlierFields:
+    """The names under which `CheckResult` also offers the fields of its parts."""
+
+    if WITH_MOVED_FIELDS:
+        witnesses = MovedField[Mapping[str, int]]("claims.witnesses")
+        witness_traces = MovedField[Mapping[str, Trace]]("claims.witness_traces")
+        progress_assumptions = MovedField[Mapping[str, tuple["ProgressAssumption", ...]]](
+            "claims.progress_assumptions"
+        )
+        fair_runs = MovedField[Mapping[str, bool]]("claims.fair_runs")
+        remarks = MovedField[tuple[tuple[str, str], ...]]("claims.remarks")
+        open_for = MovedField[tuple[str, ...]]("claims.undecided")
+        unrefuted = MovedField[tuple[str, ...]]("claims.passed_by_tlc")
+        unconfirmed = MovedField[tuple[Violation, ...]]("claims.possible_violations")
+        levels = MovedField[tuple[int, ...]]("search.levels")
+        coverage = MovedField[Mapping[str, int]]("search.coverage")
+        found_by = MovedField[Mapping[str, int] | None]("search.found_by")
+        switched_off = MovedField[tuple[str, ...]]("search.switched_off")
+        shortest_runs = MovedField[tuple[ShortestRun | None, ...]]("search.shortest_runs")
+        symmetry_obstacles = MovedField[tuple[SymmetryObstacle, ...]]("search.symmetry_obstacles")
+        skipped_steps = MovedField[int | None]("search.skipped_steps")
+        unskipped = MovedField[str]("search.partial_order_obstacle")
+        recounted = MovedField[str]("search.recounted")
+        resumable = MovedField[str]("search.checkpoint")
+        left_out = MovedField[Mapping[str, int]]("bounds.cut_steps")
+        proposed_bounds = MovedField[Mapping[str, str]]("bounds.proposed")
+        growing = MovedField[tuple[str, ...]]("bounds.growing")
+        growth_limits = MovedField[Mapping[str, str]]("bounds.growth_limits")
+        growth = MovedField[tuple[GrowingPart, ...]]("bounds.growth")
+        queries = MovedField[tuple[SolverQuery, ...]]("proof.queries")
+        obligations = MovedField[tuple[ProofObligation, ...]]("proof.obligations")
+        unproved = MovedField[tuple[Violation, ...]]("proof.counterexamples")
+        any_value = MovedField[tuple[str, ...]]("proof.any_value")
+        other_sizes = MovedField[tuple[OtherSizeCheck, ...]]("proof.other_sizes")
+        events = MovedField[int | None]("random_runs.events")
+        reach = MovedField[RandomSearchCoverage | None]("random_runs.reach")
+        walked = MovedField[RandomSearchCoverage | None]("random_runs.long_walks")
+        not_compiled = MovedField[str]("compilation.refusal")
+        compiler_obstacles = MovedField[tuple[CompilerObstacle, ...]]("compilation.obstacles")
+        at_capacity = MovedField[bool]("compilation.at_capacity")
+        second_opinion = MovedField[SecondOpinion | None]("compilation.second_opinion")
+        coroutines = MovedField[CoroutineOpinion | None]("compilation.coroutines")
+        workers = MovedField[int]("resources.workers")
+        engine_bytes = MovedField[int]("resources.engine_bytes")
+        state_bits = MovedField[int]("resources.state_bits")
+        disk_bytes = MovedField[int]("resources.disk_bytes")
+        exchanged_bytes = MovedField[int]("resources.exchanged_bytes")
+
+
+_ARGUMENT_ORDER = """
+    engine verdict reason depth seconds peak_memory_bytes properties violations distinct_states
+    generated_states levels engine_bytes coverage omissions witnesses witness_traces covered
+    assumptions any_value queries events obligations unproved reach other_sizes
+    symmetry_obstacles left_out proposed_bounds growing fair_runs progress_assumptions
+    skipped_steps unskipped growth_limits at_capacity not_compiled second_opinion cut_short
+    resumable workers disk_bytes exchanged_bytes walked remarks stopped_by open_for would_help
+    coroutines shortest_runs state_bits growth recounted switched_off total_seconds found_by
+"""
+
+
 def _from_texts(arguments: dict[str, Any]) -> None:
     convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
     convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
@@ -307,125 +496,64 @@ def _from_texts(arguments: dict[str, Any]) -> None:
 
 @earlier_arguments(
     _from_texts,
+    _ARGUMENT_ORDER,
     not_checked="omissions",
     unreduced="symmetry_obstacles",
     assumed="progress_assumptions",
 )
 @dataclass(frozen=True)
-class CheckResult:
-    """The result of a check.
-
-    1. `distinct_states`, `generated_states` and `depth` are counted as in TLC; None if the engine
-       counts no states. `levels` has the distinct states per depth, from depth 1.
-    2. `seconds` covers the search, with the code that is compiled for other widths on its way.
-       `engine_bytes` is the peak size of the engine's data, `peak_memory_bytes` that of the
-       process. The explorer packs a state into `state_bits` in the end.
-    3. `properties` has every requested claim. Those still undecided when a violation stops the
-       search are inconclusive.
-    4. `witnesses` has the length in states of a shortest run to each reached witness.
-    5. `covered` is the evidence for "holds", and `omissions` what it leaves out; commands
-       add those of the settings. `queries` are the solver queries, in order.
-    6. `events` counts simulated events.
-    7. `obligations` are the parts of a proof. `unproved` has a counterexample to induction for each
-       failed proof. `assumptions` lists the proof's premises and method, `any_value` the parameters
-       it covers for all values, and `other_sizes` the instances explored as a cross-check.
-    8. `reach` is the coverage of random runs, and `walked` that of the long walks of `simulate`.
-    9. `symmetry_obstacles` explain why a requested symmetry reduction was not applied.
-    10. `left_out` counts the steps that each model bound (`within`) cut off, if the engine knows.
-    11. `proposed_bounds` has annotations for the variables and record fields without bounds, after
-        a complete search of at most `proposals_up_to` states (see `explore`). After one that
-        reached a limit, `growing` names those that kept growing, and `growth_limits` has for each
-        a condition that would stop it. Both come from `growth`, out of which commands take the
-        parts that the spec's guards bound already.
-    12. `fair_runs` tells for a claim of progress if any run satisfies its assumptions. A claim is
-        missing if the engine does not know. Commands add these `progress_assumptions`.
-        `remarks` are the engine's lines on each claim; `assumptions` has them too.
-    13. `skipped_steps` counts the steps that partial order reduction left out; None without it. If
-        there are any, `coverage` and `left_out` are about the visited states only, and `coverage`
-        includes the skipped steps. `unskipped` explains why it was requested but not applied.
-    14. `not_compiled` says why the compiler left a spec to CPython. `second_opinion` is that of
-        CPython on a compiled spec, if it gave one. `at_capacity`: a limit of compiled code, such
-        as the length of a list, has ended the search. `compiler_obstacles` are all the places to
-        rewrite, if the spec is not compiled or an unsafe store has run.
-    15. `cut_short`: a limit or an interrupt has ended a search of all states before its end.
-        `resumable` is the folder of a checkpoint from which it can go on.
-    16. `workers` is how many threads the explorer took. `disk_bytes` of its states went to disk,
-        and `exchanged_bytes` from one actor of a cluster to another.
-    17. `stopped_by` is the cause that ended the search, to which `reason` may add figures and
-        advice. `open_for` names the claims of which `reason` says why they are undecided.
-    18. `would_help` names changes to the command or the spec that may finish a failed proof, or
-        the command for random runs after a search that has reached a limit.
-    19. `coroutines` is the opinion of the real coroutines on a spec with processes.
-    20. `shortest_runs` lead to each action and branch that was taken, if they were asked for. None
-        stands for one that there was no time for.
-    21. `recounted` says with which other reductions a search has found the manifest's counts.
-    22. `switched_off` are the actions in `coverage` that the parameters disable, or that only a
-        translator has asked for. Compiled code has no such actions.
-    23. `unrefuted` are those in `open_for` to which the graph of a complete search has no
-        counterexample, so that TLC passes them. `unconfirmed` are counterexamples that TLC would
-        report, but that are not known to be runs of the spec. They leave their claims undecided.
-    24. `total_seconds` is the time of the whole command or call of `check`, and None elsewhere.
-    25. `found_by` counts for each action the states that it has reached first, if the engine knows.
-    """
+class CheckResult(_EarlierFields):
+    """The result of a check. A part that does not concern the engine is empty."""
 
     engine: str
+    """The name of the engine that answered."""
     verdict: Verdict
+    """The overall answer."""
     reason: str
+    """The explanation of an error or an inconclusive answer, with figures and advice."""
     depth: int
+    """The depth that was reached, counted as in TLC."""
     seconds: float
+    """The time of the search, including any code that was compiled on its way."""
     peak_memory_bytes: int
+    """The peak memory of the process."""
     properties: Mapping[str, PropertyVerdict]
+    """The answer for each requested claim. A violation may leave the others inconclusive."""
     violations: tuple[Violation, ...]
+    """The claims that failed, with their counterexamples."""
     distinct_states: int | None = None
+    """The number of distinct states, as in TLC. None if the engine counts no states."""
     generated_states: int | None = None
-    levels: tuple[int, ...] = ()
-    engine_bytes: int = 0
-    coverage: Mapping[str, int] = field(default_factory=dict)
-    omissions: tuple[Omission, ...] = ()
-    witnesses: Mapping[str, int] = field(default_factory=dict)
-    witness_traces: Mapping[str, Trace] = field(default_factory=dict)
+    """The number of generated states, as in TLC. None if the engine counts no states."""
+    _: KW_ONLY
     covered: str = EVERY_STATE
+    """The evidence for "holds", in words."""
     assumptions: tuple[str, ...] = ()
-    any_value: tuple[str, ...] = ()
-    queries: tuple[SolverQuery, ...] = ()
-    events: int | None = None
-    obligations: tuple[ProofObligation, ...] = ()
-    unproved: tuple[Violation, ...] = ()
-    reach: RandomSearchCoverage | None = None
-    other_sizes: tuple[OtherSizeCheck, ...] = ()
-    symmetry_obstacles: tuple[SymmetryObstacle, ...] = ()
-    left_out: Mapping[str, int] = field(default_factory=dict)
-    proposed_bounds: Mapping[str, str] = field(default_factory=dict)
-    growing: tuple[str, ...] = ()
-    fair_runs: Mapping[str, bool] = field(default_factory=dict)
-    progress_assumptions: Mapping[str, tuple[ProgressAssumption, ...]] = field(default_factory=dict)
-    skipped_steps: int | None = None
-    unskipped: str = ""
-    growth_limits: Mapping[str, str] = field(default_factory=dict)
-    at_capacity: bool = False
-    not_compiled: str = ""
-    second_opinion: SecondOpinion | None = None
-    cut_short: bool = False
-    resumable: str = ""
-    workers: int = field(default=1, compare=False)
-    disk_bytes: int = field(default=0, compare=False)
-    exchanged_bytes: int = field(default=0, compare=False)
-    walked: RandomSearchCoverage | None = None
-    remarks: tuple[tuple[str, str], ...] = ()
+    """The premises and the method of a proof, and the engine's remarks on claims."""
+    omissions: tuple[Omission, ...] = ()
+    """The doubts, and the things that were not checked. Commands add those of the settings."""
     stopped_by: str = ""
-    open_for: tuple[str, ...] = ()
+    """The cause that ended the check early."""
+    cut_short: bool = False
+    """True if a limit or an interrupt ended a search of all states before it was complete."""
     would_help: tuple[str, ...] = ()
-    coroutines: CoroutineOpinion | None = None
-    shortest_runs: tuple[ShortestRun | None, ...] = field(default=(), compare=False, repr=False)
-    state_bits: int = field(default=0, compare=False)
-    compiler_obstacles: tuple[CompilerObstacle, ...] = field(default=(), kw_only=True)
-    growth: tuple[GrowingPart, ...] = field(default=(), compare=False, repr=False)
-    recounted: str = ""
-    switched_off: tuple[str, ...] = ()
-    unrefuted: tuple[str, ...] = field(default=(), kw_only=True)
-    unconfirmed: tuple[Violation, ...] = field(default=(), kw_only=True)
+    """Changes that may finish a failed proof, or a command for random runs after a limit."""
     total_seconds: float | None = field(default=None, compare=False)
-    found_by: Mapping[str, int] | None = field(default=None, compare=False, repr=False)
+    """The time of the whole command or call of `check`. None elsewhere."""
+    claims: ClaimDetails = field(default_factory=ClaimDetails)
+    """The findings on single claims, beyond their verdicts."""
+    search: SearchDetails = field(default_factory=SearchDetails)
+    """The course of a search, and its reductions."""
+    bounds: BoundDetails = field(default_factory=BoundDetails)
+    """The effect of the model's bounds, and the bounds that it lacks."""
+    proof: ProofDetails = field(default_factory=ProofDetails)
+    """The work of the engines that use a solver."""
+    random_runs: RandomRunDetails = field(default_factory=RandomRunDetails)
+    """The work of the engines that take random runs."""
+    compilation: CompilationDetails = field(default_factory=CompilationDetails)
+    """The limits of compiled code, and its cross-checks against the spec's source."""
+    resources: ResourceUse = field(default_factory=ResourceUse)
+    """The threads, memory, disk and network that an engine used."""
 
     @classmethod
     def unanswered(cls, engine: str, cause: str) -> Self:
@@ -461,12 +589,13 @@ class CheckResult:
     @property
     def unreduced(self) -> tuple[str, ...]:
         """The `symmetry_obstacles` in words."""
-        return tuple(map(str, self.symmetry_obstacles))
+        return tuple(map(str, self.search.symmetry_obstacles))
 
     @property
     def assumed(self) -> Mapping[str, tuple[str, ...]]:
         """The assumptions of each claim of progress, in words."""
-        return {name: tuple(map(str, some)) for name, some in self.progress_assumptions.items()}
+        assumed = self.claims.progress_assumptions
+        return {name: tuple(map(str, some)) for name, some in assumed.items()}
 
     @property
     def not_checked(self) -> tuple[str, ...]:
@@ -483,15 +612,15 @@ class CheckResult:
 
     def bounds_felt(self) -> list[str]:
         """The bounds of the model that have left something out, the constraint included."""
-        felt = [bound for bound, steps in self.left_out.items() if steps]
+        felt = [bound for bound, steps in self.bounds.cut_steps.items() if steps]
         if any(omission.kind is OmissionKind.CONSTRAINT for omission in self.omissions):
             felt.append("the constraint")
         return felt
 
     def never_taken(self) -> list[str]:
         """The actions without a step; none where the search had no time to reach them."""
-        excused = ALL_ENDED, *self.switched_off
-        idle = [name for name, n in self.coverage.items() if not n and name not in excused]
+        excused = ALL_ENDED, *self.search.switched_off
+        idle = [name for name, n in self.search.coverage.items() if not n and name not in excused]
         return [] if self.cut_short else idle
 
     def has_no_start(self) -> bool:
@@ -501,7 +630,7 @@ class CheckResult:
         if any(violation.kind == "assertion" for violation in self.violations):
             return False
         # Solvers count no states, and search at least one level where there is a start.
-        is_solved = self.distinct_states is None and self.events is None
+        is_solved = self.distinct_states is None and self.random_runs.events is None
         return is_solved and not self.depth and self.verdict in (Verdict.HOLDS, Verdict.VIOLATED)
 
     def vacuity_doubts(self) -> list[Omission]:
@@ -509,15 +638,16 @@ class CheckResult:
         doubts = []
         if self.verdict is Verdict.HOLDS and not self.properties:
             doubts.append(OmissionKind.NO_CLAIM.of())
-        idle = OmissionKind.UNSEEN_ACTION if self.skipped_steps else OmissionKind.UNTAKEN_ACTION
+        skipped = self.search.skipped_steps
+        idle = OmissionKind.UNSEEN_ACTION if skipped else OmissionKind.UNTAKEN_ACTION
         doubts += idle.each(self.never_taken())
-        if reach := self.reach or self.walked:
+        if reach := self.random_runs.reach or self.random_runs.long_walks:
             doubts += OmissionKind.POOR_SAMPLE.each(reach.warnings)
         return doubts
 
     def is_open_for(self, names: Iterable[str]) -> bool:
         """True if the reason is about one of these claims, and not a limit of the search."""
-        return not self.stopped_by and any(name in self.open_for for name in names)
+        return not self.stopped_by and any(name in self.claims.undecided for name in names)
 
     def ended(self) -> Self:
         """Return self, or raise KeyboardInterrupt if the run was interrupted."""

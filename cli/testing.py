@@ -206,8 +206,8 @@ def _told(report: CheckReport, violates: str | None) -> Iterator[str]:
     wanted = "to hold" if violates is None else f"to violate {violates}"
     reason = f" ({result.reason})" if result.reason else ""
     yield f"{report.model.name} is expected {wanted}: {result.verdict.value}{reason}"
-    if result.growing:
-        yield growth_note(result.growing, result.growth_limits)
+    if result.bounds.growing:
+        yield growth_note(result.bounds.growing, result.bounds.growth_limits)
     for violation in result.violations:
         yield from _violation(report, violation)
     yield f"check again: {report.command}"

@@ -68,7 +68,7 @@ class ReportedInstance:
     @property
     def is_proof(self) -> bool:
         """True if the result is a proof, which a search of the same instance stands beside."""
-        return bool(self.judged.result.obligations)
+        return bool(self.judged.result.proof.obligations)
 
 
 @dataclass(frozen=True)
@@ -346,10 +346,12 @@ def _gaps_closed_by(result: CheckResult) -> Iterator[Omission]:
     answers = result.properties.items()
     decided = {name for name, answer in answers if answer.status is not Status.INCONCLUSIVE}
     yield from OmissionKind.UNASKED_PROPERTY.each(decided)
-    yield from OmissionKind.UNTAKEN_ACTION.each(name for name, n in result.coverage.items() if n)
+    yield from OmissionKind.UNTAKEN_ACTION.each(
+        name for name, n in result.search.coverage.items() if n
+    )
     if "deadlock" in decided:
         yield OmissionKind.DEADLOCK.of()
-    if not decided.isdisjoint(result.progress_assumptions):
+    if not decided.isdisjoint(result.claims.progress_assumptions):
         yield OmissionKind.LIVENESS.of()
 
 

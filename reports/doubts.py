@@ -22,7 +22,7 @@ def with_doubts_closed(judged: Sequence[JobResult]) -> list[JobResult]:
     taken = {
         (one.model, action)
         for one in judged
-        for action, times in one.result.coverage.items()
+        for action, times in one.result.search.coverage.items()
         if times and not one.check.inputs.flaws
     }
 

@@ -81,8 +81,8 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
                 yield ReportedFinding(case, about, _unaccepted(case, judged), open=True)
             case CiVerdict.INCONCLUSIVE:
                 reason = f"inconclusive: {case.reason}"
-                if names := case.result.growing:
-                    reason += f"\n{growth_note(names, case.result.growth_limits)}"
+                if names := case.result.bounds.growing:
+                    reason += f"\n{growth_note(names, case.result.bounds.growth_limits)}"
                 place = case.place if case.implementation else _place(case, case.violates)
                 yield ReportedFinding(case, about, reason, place, open=True)
             case CiVerdict.SURPRISING if case.implementation:

@@ -236,14 +236,14 @@ def _figure(number: int | None) -> str:
 
 def _deepest(protocol: ProtocolReport) -> ReportedInstance | None:
     """Of the instances without flaws, the one with the most states that has them by depth."""
-    known = [one for one in protocol.clean if not one.flaws and one.judged.result.levels]
+    known = [one for one in protocol.clean if not one.flaws and one.judged.result.search.levels]
     return max(known, key=lambda one: states(one) or 0, default=None)
 
 
 def _charts(protocol: ProtocolReport) -> tuple[SvgChart | None, SvgChart | None]:
     """States by depth, and by instance; None where there are too few for a chart."""
     deepest = _deepest(protocol)
-    levels = deepest.judged.result.levels if deepest else ()
+    levels = deepest.judged.result.search.levels if deepest else ()
     correct = (one for one in protocol.clean if not one.flaws)
     sizes = [(one.judged.instance, count) for one in correct if (count := states(one))]
     return (

@@ -24,41 +24,19 @@ Json = dict[str, Any]
 
 _OF_CHECK = (
     "engine",
-    "not_compiled",
-    "compiler_obstacles",
     "verdict",
     "covered",
     "distinct_states",
     "generated_states",
     "depth",
-    "levels",
     "seconds",
     "total_seconds",
     "peak_memory_bytes",
-    "engine_bytes",
-    "disk_bytes",
-    "exchanged_bytes",
     "properties",
     "assumptions",
     "assumed",
-    "fair_runs",
-    "unrefuted",
-    "other_sizes",
-    "obligations",
-    "events",
-    "queries",
-    "witnesses",
-    "coverage",
-    "reach",
     "unreduced",
-    "skipped_steps",
-    "unskipped",
-    "left_out",
-    "proposed_bounds",
-    "growing",
-    "growth_limits",
     "would_help",
-    "state_bits",
 )
 
 
@@ -88,22 +66,37 @@ def _inputs(inputs: RunInputs) -> Json:
 def check_json(check: CheckSummary) -> Json:
     """The object of `quorate check`."""
     result = check.result
-    opinion = check.result.second_opinion
+    opinion = check.result.compilation.second_opinion
     counted = result.distinct_states is not None and result.seconds > 0
     return {
         **_inputs(check.inputs),
         **_attributes(result, *_OF_CHECK),
+        **_attributes(result.claims, "fair_runs", "witnesses"),
+        "unrefuted": as_json(result.claims.passed_by_tlc),
+        **_attributes(result.search, "levels", "coverage", "skipped_steps"),
+        "unskipped": as_json(result.search.partial_order_obstacle),
+        **_attributes(result.bounds, "growing", "growth_limits"),
+        "left_out": as_json(result.bounds.cut_steps),
+        "proposed_bounds": as_json(result.bounds.proposed),
+        **_attributes(result.proof, "other_sizes", "obligations", "queries"),
+        **_attributes(result.random_runs, "events", "reach"),
+        "not_compiled": as_json(result.compilation.refusal),
+        "compiler_obstacles": as_json(result.compilation.obstacles),
+        **_attributes(
+            result.resources, "engine_bytes", "disk_bytes", "exchanged_bytes", "state_bits"
+        ),
         **_attributes(check, "violations", "unproved"),
         "unconfirmed": [
-            _attributes(it, "property", "kind", "message") for it in result.unconfirmed
+            _attributes(it, "property", "kind", "message")
+            for it in result.claims.possible_violations
         ],
         "reason": result.reason or None,
-        "coroutines": result.coroutines and as_json(result.coroutines),
+        "coroutines": as_json(result.compilation.coroutines),
         "second_opinion": opinion
         and {**_without(opinion, "interpreter"), "lines": opinion.lines()},
-        "workers": max(check.inputs.workers, result.workers),
+        "workers": max(check.inputs.workers, result.resources.workers),
         "states_per_second": (result.distinct_states or 0) / result.seconds if counted else None,
-        "resumable": result.resumable or None,
+        "resumable": result.search.checkpoint or None,
         "not_checked": list(sentences(check.omissions)),
         **omission_keys(check.omissions),
     }

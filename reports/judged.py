@@ -222,9 +222,9 @@ class JobResult:
     def premises(self) -> dict[str, list[str]]:
         """The assumptions of each claim of progress, and if a run satisfies them."""
         assumed = self.result.assumed
-        fair = self.result.fair_runs
+        fair = self.result.claims.fair_runs
         found = {name: premises(texts, fair.get(name)) for name, texts in assumed.items()}
-        for name, text in self.result.remarks:
+        for name, text in self.result.claims.remarks:
             if name in found:
                 found[name].append(text)
         return found

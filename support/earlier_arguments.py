@@ -68,7 +68,7 @@ def earlier_arguments(
         if moved:
             cls.__setstate__ = unpickle
         if order:
-            cls.__match_args__ = tuple(order.split())
+            cls.__match_args__ = tuple(order.split())  # type: ignore[misc]
         cls.__init__ = accept
         return cls
 

@@ -21,7 +21,8 @@ PUBLIC = {
         PublicModule(
             "checkers.result",
             "the result of a check",
-            "CheckResult PropertyVerdict Verdict Violation",
+            "CheckResult PropertyVerdict Verdict Violation ClaimDetails SearchDetails "
+            "BoundDetails ProofDetails RandomRunDetails CompilationDetails ResourceUse",
         ),
         PublicModule("support.omissions", "limits and doubts", "Cause Omission OmissionKind"),
         PublicModule("traces", "traces in memory"),

@@ -38,7 +38,7 @@ def unmet_expectations(entry: InstanceEntry, result: CheckResult) -> list[str]:
     if violated and entry.loop not in (None, loop := _loop(entry, result)):
         told = "none" if loop is None else f"one to state {loop}"
         found.append(f"{entry.violates}: expected a loop back to state {entry.loop}, got {told}")
-    if not result.recounted:
+    if not result.search.recounted:
         found += unmet_counts(entry, result)
     for name in entry.witnesses:
         verdict = result.properties.get(name)
@@ -105,4 +105,4 @@ def _loop(entry: InstanceEntry, result: CheckResult) -> int | None:
 
 def _is_random(result: CheckResult) -> bool:
     """Return True if the result comes from random runs."""
-    return result.reach is not None or result.events is not None
+    return result.random_runs.reach is not None or result.random_runs.events is not None

@@ -45,7 +45,7 @@ class CheckedSpec(Result[CheckReport]):
 
     def _counterexamples(self) -> Iterator[Counterexample]:
         report = self.evidence
-        for violation in (*report.result.violations, *report.result.unproved):
+        for violation in (*report.result.violations, *report.result.proof.counterexamples):
             if violation.trace is not None:
                 path = report.saved.get(violation.property)
                 instance = instance_of(report.model, report.instance, violation.trace)

@@ -104,7 +104,7 @@ def cached_verdict(
     shows_places = result.unreduced or has_trap
     holds = result.verdict is Verdict.HOLDS
     has_kept = any(each.kind is OmissionKind.KEPT_VOLATILE for each in result.omissions)
-    shows_names = shows_places or result.proposed_bounds or result.assumed or has_kept or not holds
+    shows_names = shows_places or result.bounds.proposed or result.assumed or has_kept or not holds
     if shows_names and entry.meaning.names != meaning.names:
         return None
     if shows_places and entry.meaning.places != meaning.places:

@@ -166,7 +166,7 @@ def _of_progress(
     """Fairness and the like. Each is tried where its claims hold, until one breaks."""
     uses: dict[str, list[tuple[ReportedInstance, ProgressAssumption, list[str]]]] = {}
     for case in sorted(cases, key=lambda case: states(case) or 0):
-        assumed = case.judged.result.progress_assumptions
+        assumed = case.judged.result.claims.progress_assumptions
         for own in dict.fromkeys(assumption for some in assumed.values() for assumption in some):
             if own != NO_FAIRNESS:
                 claims = [name for name in assumed if own in assumed[name]]

@@ -274,7 +274,9 @@ def _faults(
     searched = [case.judged for case in cases if not (case.flaws or case.is_proof)]
     holding = [job for job in searched if PropertyVerdict.HOLDS in job.result.properties.values()]
     correct = holding or searched
-    taken = {action for job in correct for action, times in job.result.coverage.items() if times}
+    taken = {
+        action for job in correct for action, times in job.result.search.coverage.items() if times
+    }
     given = (job.check.inputs.parameters for job in correct)
     switched = {name for parameters in given for name, value in parameters.items() if value is True}
     kinds = dict(model.step_kinds(instance))

@@ -199,7 +199,7 @@ def _compiled(
     # A witness that the entry does not demand counts too, if the spec itself reaches it.
     unlisted = [name for name in one.claims if name not in claims]
     result = search([*claims, *unlisted])
-    reached = [name for name in unlisted if name in result.witnesses]
+    reached = [name for name in unlisted if name in result.claims.witnesses]
     claims += reached
     if reached != unlisted:
         result = search(claims)
@@ -236,7 +236,7 @@ def _left_out(edited: Sequence[EditedInstance]) -> Iterator[Omission]:
     """The things that the checks of the instances leave out, and so those of their mutants."""
     each = [(*one.result.omissions, *one.result.vacuity_doubts()) for one in edited]
     for one, omissions in zip(edited, each, strict=True):
-        yield from OmissionKind.OPEN_CLAIM.each(one.result.open_for)
+        yield from OmissionKind.OPEN_CLAIM.each(one.result.claims.undecided)
         yield from OmissionKind.LIBRARY_COPY.each(one.editor.library_copies())
         for omission in omissions:
             if omission.kind not in _MADE_UP_FOR or all(omission in other for other in each):

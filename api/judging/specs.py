@@ -149,7 +149,7 @@ def judge(
     entry = for_violated_part(case.entry, report.model, violated)
     found = () if limited else tuple(unmet_expectations(entry, report.result))
     # A busy machine may be their obstacle.
-    opinions = report.result.second_opinion, report.result.coroutines
+    opinions = report.result.compilation.second_opinion, report.result.compilation.coroutines
     has_obstacle = any(opinion and opinion.obstacle for opinion in opinions)
     if means and not (limited or found or report.unsaved or has_obstacle):
         store_verdict(question, means, report)
@@ -177,7 +177,7 @@ def _meaning(instance: Instance, settings: CheckSettings, source: str | None) ->
 def _not_saved(report: CheckReport) -> dict[str, ItfDocument]:
     """The unsaved counterexamples by property, so that they can still be replayed."""
     found = {}
-    for violation in (*report.result.unproved, *report.result.violations):
+    for violation in (*report.result.proof.counterexamples, *report.result.violations):
         trace = violation.trace
         if trace is not None and violation.property not in report.saved:
             instance = report.instance

@@ -118,7 +118,7 @@ def trial(question: bytes) -> bytes:
         result = explore_compiled(instance, once=True, **options)
     only_witnesses = all(violation.kind == "sometimes" for violation in result.violations)
     whole = only_witnesses and not result.cut_short
-    levels = result.levels if whole else result.levels[:-1]
+    levels = result.search.levels if whole else result.search.levels[:-1]
     return json.dumps([levels, whole]).encode()
 
 

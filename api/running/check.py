@@ -77,7 +77,7 @@ def run(
         result = within_specification(result, instance, seconds)
         result = without_excluded_runs(result, instance, seconds)
         result = with_hidden_witnesses(result)
-    if result.growth:
+    if result.bounds.growth:
         from .follow_ups.bounds import with_safe_bounds  # Most checks need neither of these.
 
         result = with_safe_bounds(result, model, instance, trace_dir or DEFAULT_TRACE_DIR)

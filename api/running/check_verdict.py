@@ -23,7 +23,7 @@ def check_result(report: CheckReport) -> CommandResult[CheckReport]:
         word = result.covered
     elif result.verdict is Verdict.HOLDS:
         reason = result.covered
-        if bounds_reached := sum(map(bool, result.left_out.values())):
+        if bounds_reached := sum(map(bool, result.bounds.cut_steps.values())):
             reason += f", within {counted(bounds_reached, 'bound')}"
     elif result.verdict is Verdict.VIOLATED:
         reason = ", ".join(dict.fromkeys(violation.property for violation in result.violations))

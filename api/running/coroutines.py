@@ -56,8 +56,10 @@ def decided_with_coroutines(
     model = _variant_like(model, variant)
     limits = in_place_of(engine, limits)
     other, own = decided_with_coroutines(PYTHON, model, variant, settings, limits, quiet=quiet)
-    if result.second_opinion and result.second_opinion.store:  # It names the copy that would help.
-        own = replace(own, second_opinion=result.second_opinion)
+    cross_check = result.compilation.second_opinion
+    if cross_check and cross_check.store:  # It names the copy that would help.
+        compilation = replace(own.compilation, second_opinion=cross_check)
+        own = replace(own, compilation=compilation)
     if engine == PROVE:
         own = unproved(own)
     return other, own

@@ -164,7 +164,7 @@ def answer(
         progress = _ObstacleMeter(meter, obstacles) if obstacles else meter
         job = _EngineInputs(model, instance, settings, limits, progress)
         result = _ENGINES[engine].start(job)
-    return replace(result, compiler_obstacles=obstacles)
+    return replace(result, compilation=replace(result.compilation, obstacles=obstacles))
 
 
 def plain_answer(
@@ -275,12 +275,14 @@ def _python(job: _EngineInputs) -> CheckResult:
     )
     is_reduced = any(told.kind is OmissionKind.TRUSTED_SYMMETRY for told in result.omissions)
     why = f"the spec runs under {job.instance.interpreter}"
+    obstacle = SymmetryObstacle(job.model.language.no_symmetry)
     return replace(
         result,
-        symmetry_obstacles=(SymmetryObstacle(job.model.language.no_symmetry),)
-        if settings.symmetry and not is_reduced
-        else (),
-        unskipped=why if settings.partial_order else "",
+        search=replace(
+            result.search,
+            symmetry_obstacles=(obstacle,) if settings.symmetry and not is_reduced else (),
+            partial_order_obstacle=why if settings.partial_order else "",
+        ),
     )
 
 

@@ -24,8 +24,8 @@ def pitfalls(model: Model, flaws: Sequence[str], result: CheckResult) -> Iterato
     yield from _shared_classes(model)
     if flaws and result.verdict is Verdict.HOLDS:
         yield _harmless(flaws, result)
-    if result.recounted:
-        yield OmissionKind.OTHER_COUNTS.of(result.recounted)
+    if result.search.recounted:
+        yield OmissionKind.OTHER_COUNTS.of(result.search.recounted)
 
 
 def _harmless(flaws: Sequence[str], result: CheckResult) -> Omission:

@@ -67,15 +67,19 @@ class CheckReport:
         """The check without its traces."""
         result = self.result
         inputs = inputs_of(self.model, self.settings, self.parameters, self.command)
-        unconfirmed = tuple(dataclasses.replace(it, trace=None) for it in result.unconfirmed)
+        unconfirmed = tuple(
+            dataclasses.replace(it, trace=None) for it in result.claims.possible_violations
+        )
+        claims = dataclasses.replace(
+            result.claims, witness_traces={}, possible_violations=unconfirmed
+        )
+        proof = dataclasses.replace(result.proof, counterexamples=())
         return CheckSummary(
             dataclasses.replace(inputs, workers=self.limits.workers),
-            dataclasses.replace(
-                result, violations=(), unproved=(), witness_traces={}, unconfirmed=unconfirmed
-            ),
+            dataclasses.replace(result, violations=(), proof=proof, claims=claims),
             self.omissions,
             tuple(map(self._summarised, result.violations)),
-            tuple(map(self._summarised, result.unproved)),
+            tuple(map(self._summarised, result.proof.counterexamples)),
         )
 
     def _summarised(self, violation: Violation) -> ViolationSummary:
@@ -124,10 +128,10 @@ def finished(
         return dataclasses.replace(violation, trace=trace)
 
     result = with_kept_volatile(result, instance)
+    unproved = tuple(map(signed, result.proof.counterexamples))
     result = dataclasses.replace(
         result,
         violations=tuple(map(signed, result.violations)),
-        unproved=tuple(map(signed, result.unproved)),
         would_help=(
             *_inference(model, settings, instance, result, engine),
             *result.would_help,
@@ -135,14 +139,22 @@ def finished(
             *_other_draws(result),
             *_random_runs(model, settings, instance, result, engine),
         ),
-        fair_runs={**result.fair_runs, **{lasso.property: True for lasso in _lassos(result)}},
-        progress_assumptions={
-            item.name: progress_assumptions(instance.ir, item)
-            for item in instance.ir.properties
-            if item.kind.of_runs and item.name in result.properties
-        },
+        proof=dataclasses.replace(result.proof, counterexamples=unproved),
+        claims=dataclasses.replace(
+            result.claims,
+            fair_runs={
+                **result.claims.fair_runs,
+                **{lasso.property: True for lasso in _lassos(result)},
+            },
+            progress_assumptions={
+                item.name: progress_assumptions(instance.ir, item)
+                for item in instance.ir.properties
+                if item.kind.of_runs and item.name in result.properties
+            },
+        ),
     )
-    traces = {v.property: v.trace for v in (*result.unproved, *result.violations) if v.trace}
+    failures = (*result.proof.counterexamples, *result.violations)
+    traces = {v.property: v.trace for v in failures if v.trace}
     names = {
         name: file_name(model, settings, trace.meta.parameters, name, engine)
         for name, trace in traces.items()
@@ -178,7 +190,7 @@ def _inference(
     """The command that looks for the missing invariants, if a step shows that some are."""
     kinds = {item.name: item.kind for item in instance.ir.properties}
     goals = [name for name in result.properties if kinds.get(name) is PropertyKind.ALWAYS]
-    is_shown = any(violation.property in goals for violation in result.unproved)
+    is_shown = any(violation.property in goals for violation in result.proof.counterexamples)
     if not is_shown or result.violations or engine == INFER or settings.given.flaws:
         return []
     words = ["quorate", INFER, model.name, *instance_options(settings, settings.parameters)]
@@ -299,7 +311,7 @@ def omissions_of(
     found = [*result.omissions, *_limits(model, settings, parameters, result), *_doubts(result)]
     if _stands_still(model, settings, result):
         found.append(OmissionKind.NO_STEP.of())
-    opinion = result.second_opinion or SecondOpinion()
+    opinion = result.compilation.second_opinion or SecondOpinion()
     unconfirmed = opinion.doubts()
     if any(found.trace or found.trap() or found.kind == "bounds" for found in result.violations):
         # Only CPython could turn a counterexample.
@@ -314,13 +326,16 @@ def _limits(
 ) -> Iterator[Omission]:
     yield from OmissionKind.OUT_OF_SCOPE.each(left_out_by_refinements(model, result))
     yield from pitfalls(model, settings.flaws, result)
-    if result.not_compiled:
-        yield OmissionKind.NOT_COMPILED.of(result.not_compiled)
-    bound = {name: value for name, value in parameters.items() if name not in result.any_value}
+    if result.compilation.refusal:
+        yield OmissionKind.NOT_COMPILED.of(result.compilation.refusal)
+    bound = {
+        name: value for name, value in parameters.items() if name not in result.proof.any_value
+    }
     if bound:
         yield OmissionKind.OTHER_PARAMETERS.of(", ".join(assignments(bound)))
-    drawn = result.events is not None or result.reach is not None  # these add their own
-    if result.verdict is Verdict.INCONCLUSIVE and not (result.obligations or drawn):
+    runs = result.random_runs
+    drawn = runs.events is not None or runs.reach is not None  # these add their own
+    if result.verdict is Verdict.INCONCLUSIVE and not (result.proof.obligations or drawn):
         kinds = {omission.kind for omission in result.omissions}
         is_unchecked = OmissionKind.UNCHECKED_FORMULA in kinds and not result.stopped_by
         is_counted = OmissionKind.EXCLUDED_STATES in kinds and not result.cut_short
@@ -331,7 +346,7 @@ def _limits(
         pass  # these are looked for after a complete search
     elif any(violation.kind == POSTCONDITION for violation in result.violations):
         pass  # and so are these
-    elif not result.any_value and any(violation.trace for violation in result.violations):
+    elif not result.proof.any_value and any(violation.trace for violation in result.violations):
         beyond = f"states beyond depth {result.depth}"
         why = "the search stops at the first violation"
         limit = OmissionKind.OUT_OF_SCOPE.of(beyond, why, cause=Cause.NEVER_REACHED)
@@ -355,5 +370,5 @@ def _stands_still(model: Model, settings: CheckSettings, result: CheckResult) ->
 
 def _doubts(result: CheckResult) -> Iterator[Omission]:
     yield from result.vacuity_doubts()
-    unknown = (name for name in result.assumed if name not in result.fair_runs)
+    unknown = (name for name in result.assumed if name not in result.claims.fair_runs)
     yield from OmissionKind.UNKNOWN_FAIR_RUN.each(unknown)

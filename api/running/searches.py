@@ -91,13 +91,14 @@ class MultiSeedSearch:
         coverage: Counter[str] = Counter()
         reasons: dict[object, str] = {}  # one of each kind
         for number, result in results.items():
-            for name, length in result.witnesses.items():
+            for name, length in result.claims.witnesses.items():
                 witnesses[name] = min(length, witnesses.get(name, length))
-            coverage.update(result.coverage)
-            kind = (result.stopped_by, result.open_for)
+            coverage.update(result.search.coverage)
+            kind = (result.stopped_by, result.claims.undecided)
             reasons.setdefault(kind, f"seed {number}: {result.reason}")
-        reach = _reach([result.reach for result in every if result.reach])
-        steps = reach.steps if reach else sum(result.events or 0 for result in every)
+        samples = [result.random_runs for result in every]
+        reach = _reach([sample.reach for sample in samples if sample.reach])
+        steps = reach.steps if reach else sum(result.random_runs.events or 0 for result in every)
         nothing = f"nothing found in {counted(steps, 'step')} of seeds {seed} to {max(results)}"
         holds = bool(self.wanted) and witnesses.keys() >= set(self.wanted or ())
         judged = counted(steps, "step was judged", "steps were judged")
@@ -111,15 +112,21 @@ class MultiSeedSearch:
             seconds=seconds,
             peak_memory_bytes=max(result.peak_memory_bytes for result in every),
             properties={**first.properties, **dict.fromkeys(witnesses, PropertyVerdict.REACHED)},
-            coverage=dict(coverage),
             omissions=tuple(note for note in notes if note.subject not in witnesses),
-            witnesses=witnesses,
             covered=WITNESSES_REACHED if holds else judged,
             assumptions=tuple(f"{line} (seed {seed})" for line in first.assumptions),
-            events=None if reach else steps,
-            reach=reach,
-            walked=_reach([result.walked for result in every if result.walked]),
-            at_capacity=any(result.at_capacity for result in every),
+            search=replace(first.search, coverage=dict(coverage)),
+            claims=replace(first.claims, witnesses=witnesses),
+            random_runs=replace(
+                first.random_runs,
+                events=None if reach else steps,
+                reach=reach,
+                long_walks=_reach([sample.long_walks for sample in samples if sample.long_walks]),
+            ),
+            compilation=replace(
+                first.compilation,
+                at_capacity=any(result.compilation.at_capacity for result in every),
+            ),
         )
 
 

@@ -194,11 +194,16 @@ class _CompiledCheck:
             opinion = replace(opinion, unconfirmed=())
         if opinion.difference:
             return self._overruled(result, opinion)
-        result = replace(result, second_opinion=opinion, shortest_runs=())
+        compilation = replace(result.compilation, second_opinion=opinion)
+        result = replace(
+            result, compilation=compilation, search=replace(result.search, shortest_runs=())
+        )
         if self.engine in (EXPLORE, SWARM) and (trap := _doubtful_order(result)):
             instance, own = self._plain_search(self.engine, self.limits)
-            return instance, replace(own, not_compiled=f"not compiled: {trap.message}; {SLOWER}")
-        if self.engine in (EXPLORE, SWARM) and result.at_capacity and self.seconds:
+            refusal = f"not compiled: {trap.message}; {SLOWER}"
+            compilation = replace(own.compilation, refusal=refusal)
+            return instance, replace(own, compilation=compilation)
+        if self.engine in (EXPLORE, SWARM) and result.compilation.at_capacity and self.seconds:
             return self._beyond_capacity(result)
         return self.instance, result
 
@@ -208,7 +213,9 @@ class _CompiledCheck:
         instance, own = self._plain_search(PYTHON, replace(self.limits, time_limit=seconds))
         if own.verdict is Verdict.INCONCLUSIVE:
             return self.instance, result
-        return instance, replace(own, not_compiled=f"not compiled: {result.stopped_by}; {SLOWER}")
+        limit = f"not compiled: {result.stopped_by}; {SLOWER}"
+        compilation = replace(own.compilation, refusal=limit)
+        return instance, replace(own, compilation=compilation)
 
     def _overruled(
         self, result: CheckResult | None, opinion: SecondOpinion
@@ -222,10 +229,11 @@ class _CompiledCheck:
         )
         if result is not None and result.verdict is own.verdict is Verdict.ERROR:
             agreement = SecondOpinion(opinion.states, failed=True)
-            return self.instance, replace(result, second_opinion=agreement)
+            compilation = replace(result.compilation, second_opinion=agreement)
+            return self.instance, replace(result, compilation=compilation)
         if self.engine == PROVE:
             own = unproved(own)
-        return instance, replace(own, second_opinion=opinion)
+        return instance, replace(own, compilation=replace(own.compilation, second_opinion=opinion))
 
 
 def require_same(

@@ -16,6 +16,8 @@ from quorate.checkers.result import (
     INTERRUPTED,
     CheckResult,
     PropertyVerdict,
+    RandomRunDetails,
+    SearchDetails,
     Verdict,
     Violation,
     of_random_runs,
@@ -289,10 +291,12 @@ class SimulationRunner:
             peak_memory_bytes=peak_memory(),
             properties=answers,
             violations=violations,
-            coverage={name: times for name, times in sorted(done.happened.items()) if times},
             omissions=tuple(self._omissions(cluster, done)),
             covered=f"{events} were judged",
-            events=done.events,
+            search=SearchDetails(
+                coverage={name: times for name, times in sorted(done.happened.items()) if times}
+            ),
+            random_runs=RandomRunDetails(events=done.events),
         )
 
     def _omissions(self, cluster: SimulatedSystem, done: SimulationTotals) -> Iterator[Omission]:

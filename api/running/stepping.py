@@ -151,7 +151,7 @@ class OpenedInstance:
             once=True,
         )
         traces = {violation.property: violation.trace for violation in result.violations}
-        traces.update(result.witness_traces)
+        traces.update(result.claims.witness_traces)
         if trace := traces.get(goal):
             return self.navigator.path_of(trace)[0]
         if result.verdict is Verdict.INCONCLUSIVE:

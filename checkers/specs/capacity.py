@@ -56,7 +56,7 @@ def _answer(
     from quorate.support.omissions import OmissionKind
     from quorate.support.system import peak_memory
 
-    from ..result import CheckResult, PropertyVerdict, Verdict
+    from ..result import CheckResult, CompilationDetails, PropertyVerdict, Verdict
 
     assert instance.compiled, "an outline has no bodies, so every claim would hold"
 
@@ -82,7 +82,8 @@ def _answer(
         if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
             if so_far.violations:
                 return so_far
-            return replace(so_far, reason=str(limit), stopped_by=cause, at_capacity=True)
+            compilation = replace(so_far.compilation, at_capacity=True)
+            return replace(so_far, reason=str(limit), stopped_by=cause, compilation=compilation)
         asked = options.get("properties")
         if asked is None:
             asked = [item.name for item in instance.ir.properties]
@@ -97,5 +98,5 @@ def _answer(
             properties=dict.fromkeys(asked, PropertyVerdict.INCONCLUSIVE),
             violations=(),
             covered="the check did not end",
-            at_capacity=True,
+            compilation=CompilationDetails(at_capacity=True),
         )

@@ -59,7 +59,7 @@ def within_specification(
     if not assumed:
         return result
     excluding = [name for name, formula in assumed.items() if not ltl.is_liveness(formula)]
-    if result.verdict is Verdict.HOLDS and not any(result.fair_runs.values()):
+    if result.verdict is Verdict.HOLDS and not any(result.claims.fair_runs.values()):
         exists = _Behaviours(semantics, semantics.machine, seconds).exists() if may_search else None
         if not exists:
             names = ", ".join(assumed)
@@ -103,8 +103,11 @@ def _with_excluded_states(result: CheckResult, machine: Machine, conjuncts: str)
         result,
         verdict=verdict,
         reason=reason,
-        open_for=(*result.open_for, *names),
-        unrefuted=(*result.unrefuted, *names),
+        claims=replace(
+            result.claims,
+            undecided=(*result.claims.undecided, *names),
+            passed_by_tlc=(*result.claims.passed_by_tlc, *names),
+        ),
     )
 
 
@@ -129,7 +132,7 @@ def without_excluded_runs(
         trace = violation.trace
         if trace is None or violation.kind in OF_RUNS:
             kept.append(violation)
-            if trace and trace.loop is None and not result.fair_runs.get(violation.property):
+            if trace and trace.loop is None and not result.claims.fair_runs.get(violation.property):
                 is_in_doubt = True
             continue
         found = behaviours.verdict(violation) if violation.kind in _SAFETY else None
@@ -165,9 +168,12 @@ def _with_violations(
         reason=reason,
         properties={**result.properties, **dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE)},
         violations=tuple(kept),
-        unconfirmed=(*result.unconfirmed, *excluded),
-        open_for=() if kept else tuple(names),
         cut_short=True,
+        claims=replace(
+            result.claims,
+            possible_violations=(*result.claims.possible_violations, *excluded),
+            undecided=() if kept else tuple(names),
+        ),
     )
 
 

@@ -35,16 +35,18 @@ _HIDING_WITNESSES = {
 def with_parts(result: CheckResult, claims: Iterable[PropertyRule]) -> CheckResult:
     """A result in which the name of a property has the verdict of all its parts together."""
     verdicts = dict(result.properties)
-    unrefuted = list(result.unrefuted)
+    unrefuted = list(result.claims.passed_by_tlc)
     for claim in claims:
         if claim.kind is not PropertyKind.TEMPORAL or claim.part_of not in verdicts:
             continue
         own = verdicts.get(claim.name, PropertyVerdict.HOLDS)
         if own is PropertyVerdict.VIOLATED or verdicts[claim.part_of] is PropertyVerdict.HOLDS:
             verdicts[claim.part_of] = own
-            unrefuted += [claim.part_of] if claim.name in result.unrefuted else []
+            unrefuted += [claim.part_of] if claim.name in result.claims.passed_by_tlc else []
     still_open = (name for name in unrefuted if verdicts.get(name) is not PropertyVerdict.VIOLATED)
-    return replace(result, properties=verdicts, unrefuted=tuple(still_open))
+    return replace(
+        result, properties=verdicts, claims=replace(result.claims, passed_by_tlc=tuple(still_open))
+    )
 
 
 def with_whole_configuration(result: CheckResult, *, deadlock: bool) -> CheckResult:
@@ -59,8 +61,8 @@ def with_whole_configuration(result: CheckResult, *, deadlock: bool) -> CheckRes
         result,
         verdict=Verdict.INCONCLUSIVE,
         reason=f"--engine {result.engine} cannot check {', '.join(left)}; all else holds",
-        open_for=tuple(left),
         would_help=(*result.would_help, *ways),
+        claims=replace(result.claims, undecided=tuple(left)),
     )
 
 
@@ -111,13 +113,14 @@ def with_unchecked(
         if result.properties.get(name) is not PropertyVerdict.VIOLATED:
             known = {**result.properties, name: PropertyVerdict.INCONCLUSIVE}
             result = replace(result, properties=known)
-        if result.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE) and name not in result.open_for:
+        undecided = result.claims.undecided
+        if result.verdict in (Verdict.HOLDS, Verdict.INCONCLUSIVE) and name not in undecided:
             reasons = filter(None, [result.reason, f"{subject} was not checked: {reason}"])
             result = replace(
                 result,
                 verdict=Verdict.INCONCLUSIVE,
                 reason="; ".join(reasons),
-                open_for=(*result.open_for, name),
+                claims=replace(result.claims, undecided=(*undecided, name)),
             )
     return result
 
@@ -161,7 +164,7 @@ def postconditions_after(
     result: CheckResult, unchecked: Iterable[UncheckedClaim], properties: Collection[str] | None
 ) -> list[SearchVerdict]:
     """Judge the postconditions on the figures of a result, if those are of all states."""
-    if result.violations or result.stopped_by or result.cut_short or result.skipped_steps:
+    if result.violations or result.stopped_by or result.cut_short or result.search.skipped_steps:
         return []
     if not (result.depth and result.distinct_states and result.generated_states):
         return []
@@ -182,7 +185,7 @@ def _with_verdict(result: CheckResult, found: SearchVerdict) -> CheckResult:
         result,
         verdict=verdict,
         reason=reason,
-        open_for=(),
         violations=violations,
         properties={**result.properties, name: PropertyVerdict.VIOLATED},
+        claims=replace(result.claims, undecided=()),
     )

@@ -49,7 +49,7 @@ _WARNINGS = {*PITFALLS, *_OF_MODULES, OmissionKind.ALTERED_INPUT}
 def check_details(report: CheckReport) -> Iterator[ScreenSection]:
     """The lines below the verdict."""
     result = report.result
-    failures = (*result.violations, *result.unproved)
+    failures = (*result.violations, *result.proof.counterexamples)
     first = next((failure for failure in failures if failure.trace is not None), None)
     why = None
     if not is_verbose():
@@ -68,7 +68,7 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
     if is_verbose():
         yield from _everything(report)
     elif failures:
-        unproved = sum(obligation.answer != "proved" for obligation in result.obligations)
+        unproved = sum(obligation.answer != "proved" for obligation in result.proof.obligations)
         if unproved > 1:
             yield from _obligations(result, every=False)
         yield from _first_failure(report, failures, first, why)
@@ -79,9 +79,9 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
 def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
     """The second opinion, the figures and the warnings. With `sparse`, the warnings alone."""
     result = report.result
-    opinion = result.second_opinion
-    if result.not_compiled:
-        yield Text(result.not_compiled, style="yellow")
+    opinion = result.compilation.second_opinion
+    if result.compilation.refusal:
+        yield Text(result.compilation.refusal, style="yellow")
     doubted = (omission.subject for omission in report.omissions if omission.is_doubt)
     if opinion is not None and opinion.summary not in doubted:
         is_confirmed = opinion.states and not (
@@ -93,7 +93,7 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
             yield Text(opinion.store, style="yellow")
     yield from _obstacles(result)
     if not sparse:
-        if (real := result.coroutines) and real.states and not real.difference:
+        if (real := result.compilation.coroutines) and real.states and not real.difference:
             yield Text(real.summary)
         yield figures(result, brief=not is_verbose())
         yield from _savings(result)
@@ -102,10 +102,10 @@ def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
 
 def _obstacles(result: CheckResult) -> Iterator[Line]:
     """The places to rewrite. The line above has named one, and for a store its copy too."""
-    obstacles = result.compiler_obstacles
+    obstacles = result.compilation.obstacles
     if len(obstacles) > 1:
         yield from map(Text, obstacle_lines(obstacles))
-    elif obstacles and obstacles[0].advice and result.not_compiled:
+    elif obstacles and obstacles[0].advice and result.compilation.refusal:
         yield Text(f"  instead: {obstacles[0].advice}")
 
 
@@ -118,11 +118,11 @@ def _warnings(report: CheckReport) -> Iterator[Line]:
             warnings.append(f"warning: {omission}; {omission.remedy}")
         elif omission.kind in (*PITFALLS, OmissionKind.ALTERED_INPUT):
             warnings.append(str(omission))
-    warnings += map(not_reduced, result.symmetry_obstacles)
-    if result.unskipped:
-        warnings.append(f"partial order reduction not used: {result.unskipped}")
-    if result.growing:
-        warnings.append(growth_note(result.growing, result.growth_limits))
+    warnings += map(not_reduced, result.search.symmetry_obstacles)
+    if result.search.partial_order_obstacle:
+        warnings.append(f"partial order reduction not used: {result.search.partial_order_obstacle}")
+    if result.bounds.growing:
+        warnings.append(growth_note(result.bounds.growing, result.bounds.growth_limits))
     for warning in warnings:
         yield Text(warning, style="yellow")
     for advice in result.would_help:
@@ -130,18 +130,18 @@ def _warnings(report: CheckReport) -> Iterator[Line]:
             yield to_copy("would help:", advice)
         else:
             yield f"would help: {advice}"
-    if result.resumable:
-        yield f"to go on, run this check with --resume {shlex.quote(result.resumable)}"
+    if result.search.checkpoint:
+        yield f"to go on, run this check with --resume {shlex.quote(result.search.checkpoint)}"
 
 
 def _savings(result: CheckResult) -> Iterator[str]:
-    if result.disk_bytes:
-        yield f"{size(result.disk_bytes)} of states went to disk"
-    if result.exchanged_bytes:
-        yield f"{size(result.exchanged_bytes)} of states went from one actor to another"
-    if result.skipped_steps is not None and not result.unskipped:
-        steps = counted(sum(result.coverage.values()), "step")
-        saving = f"skipped {result.skipped_steps:,} of {steps} out of the visited states"
+    if result.resources.disk_bytes:
+        yield f"{size(result.resources.disk_bytes)} of states went to disk"
+    if result.resources.exchanged_bytes:
+        yield f"{size(result.resources.exchanged_bytes)} of states went from one actor to another"
+    if result.search.skipped_steps is not None and not result.search.partial_order_obstacle:
+        steps = counted(sum(result.search.coverage.values()), "step")
+        saving = f"skipped {result.search.skipped_steps:,} of {steps} out of the visited states"
         yield f"partial order reduction {saving}"
 
 
@@ -161,11 +161,11 @@ def title(model: Model, settings: CheckSettings, parameters: Mapping[str, Settin
 
 def figures(result: CheckResult, *, brief: bool = False) -> str:
     """The figures of a search as one line; `brief` leaves out rates, memory and other costs."""
-    if result.reach is not None:
-        return _drawn(result, result.reach, brief=brief)
-    if result.events is not None:
-        line = f"{counted(result.events, 'event')}, {_time(result)}"
-        return line if brief else f"{line} {_costs(result, result.events)}"
+    if result.random_runs.reach is not None:
+        return _drawn(result, result.random_runs.reach, brief=brief)
+    if result.random_runs.events is not None:
+        line = f"{counted(result.random_runs.events, 'event')}, {_time(result)}"
+        return line if brief else f"{line} {_costs(result, result.random_runs.events)}"
     if result.distinct_states is None or result.generated_states is None:
         return _queried(result, brief=brief)
     states = counted(result.distinct_states, "distinct state")
@@ -198,14 +198,14 @@ def _drawn(result: CheckResult, reach: RandomSearchCoverage, *, brief: bool) -> 
 
 def _queried(result: CheckResult, *, brief: bool) -> str:
     """The figures of an engine that asks a solver."""
-    told = [f"{counted(len(result.queries), 'query', 'queries')}", f"{_time(result)}"]
+    told = [f"{counted(len(result.proof.queries), 'query', 'queries')}", f"{_time(result)}"]
     if result.depth:
         told.insert(0, f"depth {result.depth}")
     if brief:
         return ", ".join(told)
-    if result.queries:
-        asked = sum(query.seconds for query in result.queries)
-        slowest = max(result.queries, key=lambda query: query.seconds)
+    if result.proof.queries:
+        asked = sum(query.seconds for query in result.proof.queries)
+        slowest = max(result.proof.queries, key=lambda query: query.seconds)
         told[-1] += f" ({asked:.2f} s in the solver"
         told[-1] += f"; the slowest {slowest.seconds:.2f} s: {slowest.purpose}, {slowest.answer})"
     return ", ".join([*told, size(result.peak_memory_bytes)])
@@ -334,7 +334,7 @@ def _everything(report: CheckReport) -> Iterator[ScreenSection]:
     if rest := [line for line in result.assumptions if line not in sentences(report.omissions)]:
         yield heading("assumptions and evidence")
         yield from (f"  {line}" for line in rest)
-    for violation in (*result.unproved, *result.violations):
+    for violation in (*result.proof.counterexamples, *result.violations):
         yield from _counterexample(report, violation)
     if limits := _limits(report):
         yield ""
@@ -343,7 +343,8 @@ def _everything(report: CheckReport) -> Iterator[ScreenSection]:
 
 def _properties(report: CheckReport) -> Iterator[Text]:
     found = report.result.properties
-    places = {name: after_steps(length - 1) for name, length in report.result.witnesses.items()}
+    witnesses = report.result.claims.witnesses
+    places = {name: after_steps(length - 1) for name, length in witnesses.items()}
     for violation in report.result.violations:
         if violation.trace:
             places[violation.property] = when(violation.trace)
@@ -360,14 +361,15 @@ def _properties(report: CheckReport) -> Iterator[Text]:
             line.append(f"  {info.text}", style="dim")
         yield line
         if name in report.result.assumed:
-            for text in premises(report.result.assumed[name], report.result.fair_runs.get(name)):
+            fair_run = report.result.claims.fair_runs.get(name)
+            for text in premises(report.result.assumed[name], fair_run):
                 yield Text(f"    {text}")
 
 
 def _obligations(result: CheckResult, *, every: bool) -> Iterator[Text]:
     """List the conjuncts of a proof, or the unproved ones, with the actions that break each."""
     unproved: dict[tuple[str, str, str], list[tuple[str, str]]] = {}
-    for obligation in result.obligations:
+    for obligation in result.proof.obligations:
         conjunct = (obligation.property, obligation.conjunct, obligation.place)
         if obligation.answer != "proved":
             action = obligation.action or "the start"
@@ -391,10 +393,10 @@ def _obligations(result: CheckResult, *, every: bool) -> Iterator[Text]:
 
 
 def _bounds(result: CheckResult) -> Iterator[Text]:
-    if not result.proposed_bounds:
+    if not result.bounds.proposed:
         return
     yield heading("bounds seen").append(" (declare them to catch a value outside)", "not bold")
-    for name, annotation in result.proposed_bounds.items():
+    for name, annotation in result.bounds.proposed.items():
         record, _, field = name.rpartition(".")
         comment = f"  # in {record}" if record else ""
         yield Text(f"  {field}: {annotation}{comment}")
@@ -403,12 +405,15 @@ def _bounds(result: CheckResult) -> Iterator[Text]:
 
 
 def _coverage(result: CheckResult) -> Iterator[Text]:
-    if not result.coverage:
+    coverage = result.search.coverage
+    if not coverage:
         return
-    yield heading("steps enabled in the visited states" if result.skipped_steps else "steps taken")
-    width = max(len(name) for name in result.coverage)
-    digits = max(len(f"{times:,}") for times in result.coverage.values())
-    for name, times in result.coverage.items():
+    yield heading(
+        "steps enabled in the visited states" if result.search.skipped_steps else "steps taken"
+    )
+    width = max(len(name) for name in coverage)
+    digits = max(len(f"{times:,}") for times in coverage.values())
+    for name, times in coverage.items():
         yield Text(f"  {name:<{width}}  {times:>{digits},}")
 
 

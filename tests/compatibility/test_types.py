@@ -11,6 +11,9 @@ import zipfile
 
 import pytest
 
+from quorate.checkers.code.conformance import Conformance
+from quorate.checkers.result import CheckResult
+from quorate.support.earlier_arguments import MovedField
 from quorate.support.installation import ROOT
 from quorate.tests.compatibility.test_names import listed
 from quorate.tests.depth import when_deep
@@ -79,6 +82,17 @@ def program():
                     line += f"; import {home} as of_{alias}"
                     line += f"; reveal_type(of_{alias}.{thing.__qualname__})"
             yield line
+    yield from moved_fields()
+
+
+def moved_fields():
+    """Yield a line for each field that has moved into a part, with its type in both places."""
+    for cls in CheckResult, Conformance:
+        yield f"import {cls.__module__}"
+        result = cls.__name__.lower()
+        yield f"{result}: {cls.__module__}.{cls.__name__}"
+        for name, moved in inspect.getmembers(cls, lambda member: isinstance(member, MovedField)):
+            yield f"reveal_type({result}.{name}); reveal_type({result}.{moved.part}.{moved.field})"
 
 
 @pytest.mark.parametrize("install", [editable, *when_deep(wheel)])

@@ -67,7 +67,7 @@ def _is_usable(case: ReportedInstance) -> bool:
     if result.verdict is Verdict.INCONCLUSIVE and result.depth < 2:
         return False
     choices = (result.generated_states or 0) / count
-    return max(sum(result.levels[:1]), choices) < MOST_STEPS // 2
+    return max(sum(result.search.levels[:1]), choices) < MOST_STEPS // 2
 
 
 def _taken(model: Model, name: str, instance: Instance, deadline: Deadline) -> DesignPictures:

@@ -26,17 +26,21 @@ def with_safe_bounds(
 ) -> CheckResult:
     """Propose no bound for what has one, and none that a saved counterexample exceeds."""
     seconds = _AFTER_INTERRUPT if result.interrupted else _SECONDS
-    parts = unbounded(result.growth, plain_engine_of(instance), Deadline(seconds))
+    parts = unbounded(result.bounds.growth, plain_engine_of(instance), Deadline(seconds))
     deadline = Deadline(seconds)
     for path in saved_of(model, trace_dir) if parts else ():
         if deadline.is_over or _is_too_large(path):
             # Any bound might hide a counterexample that was not read.
             growing = tuple(sorted(limits_of(parts)))
-            return replace(result, growth=(), growing=growing, growth_limits={})
+            bounds = replace(result.bounds, growth=(), growing=growing, growth_limits={})
+            return replace(result, bounds=bounds)
         if states := _saved_states(model, path):
             parts = admitting(parts, states)
     limits = limits_of(parts)
-    return replace(result, growth=parts, growing=tuple(sorted(limits)), growth_limits=limits)
+    bounds = replace(
+        result.bounds, growth=parts, growing=tuple(sorted(limits)), growth_limits=limits
+    )
+    return replace(result, bounds=bounds)
 
 
 def _is_too_large(path: Path) -> bool:

@@ -65,7 +65,7 @@ def recounted(
                 f"record `distinct = {result.distinct_states}` and this search's other counts "
                 "to save its time"
             )
-            return replace(result, recounted=note)
+            return replace(result, search=replace(result.search, recounted=note))
     return result
 
 
@@ -73,7 +73,7 @@ def _other_searches(
     result: CheckResult, ir: SpecIR, settings: CheckSettings
 ) -> Iterator[tuple[tuple[str, ...], bool, str]]:
     """For each other search, the sorts that it does not rename, if it skips steps, and its name."""
-    has_skipped = result.skipped_steps is not None
+    has_skipped = result.search.skipped_steps is not None
     checked = restricted_to(ir, settings.properties)
     skipping = {has_skipped: ""}
     if settings.partial_order and not why_not_reducible(checked, settings.deadlock):

@@ -113,8 +113,9 @@ def _sampled_resets(instance: Instance, faults: list[Action], wanted: set[str]) 
 
 def _may_happen(action: Action, result: CheckResult) -> bool:
     """True if it was taken or, where steps were skipped or not counted, its guards may hold."""
-    if action.name in result.coverage and not (result.cut_short or result.skipped_steps):
-        return bool(result.coverage[action.name])
+    search = result.search
+    if action.name in search.coverage and not (result.cut_short or search.skipped_steps):
+        return bool(search.coverage[action.name])
     guards = (statement for statement in action.body if isinstance(statement, Require))
     return not any(_is_never_true(guard.condition) for guard in guards)
 

@@ -209,13 +209,13 @@ class Describer:
         """The counts of the initial predicate, and then of each definition that is an action."""
         if self._specification.init is None:
             return
-        yield ActionCount(self._start, generated - sum(result.coverage.values()), initial)
+        yield ActionCount(self._start, generated - sum(result.search.coverage.values()), initial)
         names: dict[ModuleAction, list[str]] = {}
         for action in self._actions.values():
             names.setdefault(self._action(action), []).append(action.name)
-        found_by = result.found_by
+        found_by = result.search.found_by
         for described, own in names.items():
-            steps = sum(result.coverage.get(name, 0) for name in own)
+            steps = sum(result.search.coverage.get(name, 0) for name in own)
             found = None if found_by is None else sum(found_by.get(name, 0) for name in own)
             yield ActionCount(described, steps, found)
 

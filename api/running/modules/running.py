@@ -207,7 +207,8 @@ class ModuleRunner:
         if isinstance(search, UniformRuns) and search.is_done:
             return True
         is_late = self._options.time_limit is not None and self._deadline.is_over
-        is_past_start = bool(search.runs if isinstance(search, UniformRuns) else result.levels[1:])
+        levels = result.search.levels
+        is_past_start = bool(search.runs if isinstance(search, UniformRuns) else levels[1:])
         is_ended = (is_late and is_past_start) or self._machine.has_ended_search
         return is_ended and not result.interrupted
 
@@ -238,7 +239,8 @@ class ModuleRunner:
         return replace(result, violations=found, reason=reason, omissions=tuple(omissions))
 
     def _report(self, result: CheckResult, search: CPythonStateSearch | None) -> ModuleReport:
-        found = (*result.violations, *result.unconfirmed) or self._missing_witnesses(result)
+        reported = (*result.violations, *result.claims.possible_violations)
+        found = reported or self._missing_witnesses(result)
         violations = with_hidden_witnesses(replace(result, violations=found)).violations
         stopped_by = "" if result.has_no_start() else result.stopped_by
         open_claims = [] if violations else self._open_claims(result)
@@ -254,14 +256,14 @@ class ModuleRunner:
             is_as_asked=self._is_as_asked(result, search),
             is_interrupted=stopped_by == INTERRUPTED,
             has_searched=True,
-            initial=result.levels[0] if result.levels else 0,
+            initial=result.search.levels[0] if result.search.levels else 0,
             generated=result.generated_states or 0,
             distinct=result.distinct_states or 0,
             waiting=_waiting(result),
             depth=result.depth,
         )
         if isinstance(search, UniformRuns):
-            result = replace(result, found_by=None)
+            result = replace(result, search=replace(result.search, found_by=None))
             report = replace(
                 report,
                 initial=search.starts,
@@ -282,20 +284,20 @@ class ModuleRunner:
         return tuple(
             Violation(claim.name, "sometimes", None, f"{_NO_WITNESS} {claim.name}")
             for claim in specification.claims
-            if claim.kind in WITNESSES and claim.name in result.open_for
+            if claim.kind in WITNESSES and claim.name in result.claims.undecided
         )
 
     def _open_claims(self, result: CheckResult) -> list[str]:
         verdicts = result.properties.items()
         names = [name for name, verdict in verdicts if verdict is PropertyVerdict.INCONCLUSIVE]
-        if result.verdict is Verdict.INCONCLUSIVE and not (names or result.open_for):
+        if result.verdict is Verdict.INCONCLUSIVE and not (names or result.claims.undecided):
             return [] if result.stopped_by else [self._instance.name]
-        return list(dict.fromkeys([*names, *result.open_for]))
+        return list(dict.fromkeys([*names, *result.claims.undecided]))
 
     def _unrefuted(self, result: CheckResult, search: CPythonStateSearch | None) -> set[str]:
         """The claims that were evaluated on all that was searched."""
         if not result.stopped_by:
-            return {*result.unrefuted, *self._judged_at_end}
+            return {*result.claims.passed_by_tlc, *self._judged_at_end}
         specification = self._instance.specification
         judges_runs = isinstance(search, UniformRuns) or result.has_no_start()
         left = {
@@ -310,9 +312,9 @@ class ModuleRunner:
 def _waiting(result: CheckResult) -> int:
     """The states of the level that a search has left unexpanded."""
     if result.cut_short:
-        return sum(result.levels[-1:])
+        return sum(result.search.levels[-1:])
     for violation in result.violations[:1]:
         if (trace := violation.trace) and violation.kind not in (*OF_RUNS, POSTCONDITION):
             is_expanded = violation.kind == "deadlock" or trace.meta.trap is not None
-            return sum(result.levels[len(trace) if is_expanded else len(trace) - 1 :])
+            return sum(result.search.levels[len(trace) if is_expanded else len(trace) - 1 :])
     return 0

@@ -145,5 +145,5 @@ def _search(model: Model, settings: CheckSettings, deadline: Deadline) -> dict[s
     parameters = stored(instance.parameters)
     return {
         name: in_memory(sign(trace, model, settings, parameters, ""), instance)
-        for name, trace in {**traces, **result.witness_traces}.items()
+        for name, trace in {**traces, **result.claims.witness_traces}.items()
     }

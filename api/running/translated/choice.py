@@ -155,11 +155,15 @@ class OutlineCheck:
         """A result of the plain engine with the reason why it has decided."""
         if result.engine == EXPLORE:
             return result
-        result = replace(result, second_opinion=self._opinion)
+        compilation = replace(result.compilation, second_opinion=self._opinion)
+        result = replace(result, compilation=compilation)
         if self._obstacle is None:
             return result
         return replace(
-            result, not_compiled=self._not_compiled(), compiler_obstacles=(self._obstacle,)
+            result,
+            compilation=replace(
+                result.compilation, refusal=self._not_compiled(), obstacles=(self._obstacle,)
+            ),
         )
 
 

@@ -272,12 +272,15 @@ class Race:
             distinct_states=figures.distinct,
             generated_states=figures.generated,
             depth=figures.depth,
-            levels=(*figures.levels, rest) if rest and figures.levels else figures.levels,
             seconds=figures.seconds,
             peak_memory_bytes=figures.memory_bytes,
-            engine_bytes=figures.engine_bytes,
-            coverage={},
             covered=counted(figures.distinct, "state was visited", "states were visited"),
+            search=replace(
+                own.search,
+                levels=(*figures.levels, rest) if rest and figures.levels else figures.levels,
+                coverage={},
+            ),
+            resources=replace(own.resources, engine_bytes=figures.engine_bytes),
         )
 
 

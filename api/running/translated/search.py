@@ -137,13 +137,15 @@ class CompiledSearch:
         self, result: CheckResult, found: CheckResult, comparison: BackgroundComparison
     ) -> CheckResult | SecondOpinion:
         cut_off = SecondOpinion(obstacle=TOO_LATE, interpreter=self.compiled.interpreter)
-        self.on_searched(replace(result, second_opinion=cut_off) if self._seconds else result)
+        compilation = replace(result.compilation, second_opinion=cut_off)
+        self.on_searched(replace(result, compilation=compilation) if self._seconds else result)
         if not self.quiet:
             current_observer().idle()
         with doing(f"asking {self.compiled.interpreter} for a second opinion"):
             opinion = comparison.opinion(found)
         opinion = replace(opinion, interpreter=self.compiled.interpreter)
-        return opinion if opinion.difference else replace(result, second_opinion=opinion)
+        compilation = replace(result.compilation, second_opinion=opinion)
+        return opinion if opinion.difference else replace(result, compilation=compilation)
 
     def _search(self) -> CheckResult:
         """Run the engine. Symmetry hides and invents cycles, so progress gets a search without."""
@@ -165,13 +167,15 @@ class CompiledSearch:
         limits = replace(self.limits, checkpoint=None, checkpoint_every=None, resume=None)
         whole = self._run(settings, limits.within(deadline))
         if self.compiled.ir is not ir:
-            safety = replace(safety, shortest_runs=())  # Their states have the earlier types.
+            search = replace(safety.search, shortest_runs=())
+            safety = replace(safety, search=search)  # Their states have the earlier types.
         return results.with_progress(safety, whole, progress)
 
     def _run(self, settings: CheckSettings, limits: CheckLimits) -> CheckResult:
         deadline = Deadline(limits.time_limit)
         result = answer(self.engine, self.model, self.compiled, settings, limits, quiet=self.quiet)
-        if result.at_capacity and self.engine in (EXPLORE, SWARM) and not deadline.is_over:
+        at_capacity = result.compilation.at_capacity
+        if at_capacity and self.engine in (EXPLORE, SWARM) and not deadline.is_over:
             raise SpecErrors([Diagnostic(Code.SIZE, result.reason, None)])
         return result
 
@@ -190,7 +194,7 @@ class CompiledSearch:
             result = results.left_open(result, left, why)
             result = result.omitting(*OmissionKind.UNJUDGED_PROPERTY.each(left))
             return results.completed(result, machine, asked)
-        is_reduced = bool(self.settings.symmetry) and not result.symmetry_obstacles
+        is_reduced = bool(self.settings.symmetry) and not result.search.symmetry_obstacles
         if reduction := machine.reduction(symmetry=is_reduced):
             result = result.omitting(*reduction.assumptions)
         is_complete = not (result.violations or result.stopped_by or result.cut_short)

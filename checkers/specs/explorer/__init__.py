@@ -77,7 +77,7 @@ def explore(
     answers, however long it took. `deadlock` asks for states without a step, even beyond a
     `within`. `progress` is called a few times a second. `witness_traces` asks for a run to each
     witness, not only its length. `once` says that this spec will not be checked again: no time goes
-    into code for the next check. `shortest_runs` are seconds for `CheckResult.shortest_runs`.
+    into code for the next check. `shortest_runs` are seconds for `SearchDetails.shortest_runs`.
     Bounds are proposed after a search of at most `proposals_up_to` states.
 
     Without `workers`, a large search takes all cores. `max_memory` is in bytes of the engine's own
@@ -87,7 +87,7 @@ def explore(
     whose `actors` the states are divided. None of these changes a count or a counterexample.
 
     With `partial_order`, steps that no shortest run to a finding needs are skipped. If a claim
-    forbids that or it would not pay, all are taken and `CheckResult.unskipped` says why. The search
+    forbids that or it would not pay, all are taken and the result says why. The search
     finishes the level on which it finds something, and reports all that is violated there, each
     with a shortest counterexample that the reference semantics has confirmed.
 

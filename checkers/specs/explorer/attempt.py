@@ -195,7 +195,9 @@ class ExplorationAttempt:
             reason = SearchEnd.STORE
             self.search.failure = self.search.failure or str(error)
             self.judge.decide(reason)
-        return replace(self._result(reason), shortest_runs=runs)
+        result = self._result(reason)
+        search = replace(result.search, shortest_runs=runs)
+        return replace(result, search=search)
 
     def _shortest_runs(self) -> tuple[ShortestRun | None, ...]:
         from .queries.shortest_runs import ShortestRunFinder

@@ -263,7 +263,7 @@ def _weight(trial: MutantDetection) -> tuple[bool, ...]:
 
 def _claims_of(one: EditedInstance) -> list[str]:
     rules = machine_of(one.expected.instance).rules.claims
-    decided = (name for name in one.expected.properties if name not in one.result.open_for)
+    decided = (name for name in one.expected.properties if name not in one.result.claims.undecided)
     names = (name for name in decided if name in rules)
     return [name for name in names if rules[name].kind not in _WITNESSES]
 
@@ -338,10 +338,12 @@ def _failures(seen: CheckResult) -> tuple[Violation, ...]:
 
 def _without_violation(one: EditedInstance, seen: CheckResult) -> MutantDetection:
     """The counts that notice a mutant, or else a hint at why it passes."""
-    if seen.open_for and not seen.stopped_by and set(seen.open_for) <= set(one.result.open_for):
-        seen = replace(seen, verdict=Verdict.HOLDS, open_for=())  # The original is no better.
+    undecided = set(seen.claims.undecided)
+    if undecided and not seen.stopped_by and undecided <= set(one.result.claims.undecided):
+        claims = replace(seen.claims, undecided=())
+        seen = replace(seen, verdict=Verdict.HOLDS, claims=claims)  # The original is no better.
     # A claim without a fair run is undecided, which is not the same as violated.
-    trial = detection(one.expected, replace(seen, fair_runs={}))
+    trial = detection(one.expected, replace(seen, claims=replace(seen.claims, fair_runs={})))
     if _is_constrained(seen) and not (_is_constrained(one.result) or trial.is_undecided):
         return trial._replace(hint=f"{trial.hint} (more lie outside the constraint)")
     return trial

@@ -199,7 +199,7 @@ def detection(expected: MutationBaseline, seen: CheckResult) -> MutantDetection:
     broken = dict.fromkeys(v.property for v in seen.violations if v.kind != "sometimes")
     if broken:
         return MutantDetection(tuple(broken))
-    empty = (f"{name} (empty)" for name, fair in seen.fair_runs.items() if not fair)
+    empty = (f"{name} (empty)" for name, fair in seen.claims.fair_runs.items() if not fair)
     noticed = *missing, *empty, *_counts(expected, seen)
     return MutantDetection(noticed, _changed(expected, seen), seen.verdict is Verdict.INCONCLUSIVE)
 

@@ -51,6 +51,7 @@ def violated_claims(
     others = [name for name in claims if result.properties[name] is not PropertyVerdict.VIOLATED]
     violated = frozenset(claims).difference(others)
     if not (violated and others):
-        return violated, frozenset(() if result.cut_short else others).difference(result.open_for)
+        undecided = result.claims.undecided
+        return violated, frozenset(() if result.cut_short else others).difference(undecided)
     later, kept = violated_claims(mutant, others, limits, symmetry=symmetry)
     return violated | later, kept

@@ -266,7 +266,8 @@ def _summary(result: CheckResult, claims: Sequence[str], wanted_steps: int) -> _
             labels = [*trace.labels, *([trace.meta.trap.label] if trace.meta.trap else [])]
             run = tuple(map(step_text, labels))
             return _Sample(violated=violation.property, run=run, has_errors=bool(errors))
-    steps = result.reach.steps if result.reach else result.events or 0
+    reach = result.random_runs.reach
+    steps = reach.steps if reach else result.random_runs.events or 0
     unjudged = omitted(OmissionKind.UNJUDGED_PROPERTY)
     judged = tuple(name for name in claims if all(name != other.subject for other in unjudged))
     notes = [*sentences([*errors[:1], *omitted(OmissionKind.STOPPED)[:1]])]

@@ -199,9 +199,9 @@ class InstanceReviewer:
         idle = {
             name: "its premise is never true"
             for name in holding
-            if name in empty or (name in premises and premises[name] not in result.witnesses)
+            if name in empty or (name in premises and premises[name] not in result.claims.witnesses)
         }
-        unfair = (name for name, fair in result.fair_runs.items() if not fair)
+        unfair = (name for name, fair in result.claims.fair_runs.items() if not fair)
         idle |= dict.fromkeys(unfair, "no run satisfies its assumptions")
         found = [one for one in result.violations if one.kind != "sometimes"]
         failed = {one.property: one.message for one in found if not _is_at_limit(one)}
@@ -209,14 +209,17 @@ class InstanceReviewer:
         is_mutable = instance.compiled or variants is not None
         mutants, cheap = self._mutants()
         made_up = variants.made_up_actions() if variants else frozenset()
+        is_partial = result.cut_short or result.compilation.at_capacity
         self.base = UnmutatedSpecCheck(
             holding=tuple(holding),
             idle=idle,
             failed=failed,
             reason=result.reason or "the check has stopped at a violation",
-            complete=is_mutable and not (result.cut_short or result.at_capacity or found),
+            complete=is_mutable and not (is_partial or found),
             states=result.distinct_states or 0,
-            taken={name: steps for name, steps in result.coverage.items() if name not in made_up},
+            taken={
+                name: steps for name, steps in result.search.coverage.items() if name not in made_up
+            },
             places={one.name: one.span for one in ir.actions},
             mutants=mutants,
             cheap=cheap,
@@ -446,7 +449,7 @@ class InstanceReviewer:
             return NearbyVerdicts(reason=f"it is refused: {str(error).splitlines()[0]}")
         doubtful = [one for one in result.violations if one.trace and one.trace.meta.may_lie_beyond]
         failed = [one for one in result.violations if one.kind != "bounds" and one not in doubtful]
-        if faults and failed and not any(map(result.coverage.get, faults)):
+        if faults and failed and not any(map(result.search.coverage.get, faults)):
             return NearbyVerdicts(reason="a claim fails there without a fault")
         violated = dict.fromkeys((one.property for one in failed), "")
         if result.verdict is Verdict.ERROR and not (failed or faults):
@@ -529,7 +532,7 @@ class InstanceReviewer:
         result = self._checked(instance, (), effort)
         if result.cut_short and (result.distinct_states or 0) < effort.states:
             raise LimitReached(result.reason, Limit.METHOD)
-        return result.levels, result.coverage, result.verdict
+        return result.search.levels, result.search.coverage, result.verdict
 
 
 def _same_states(ours: Instance, theirs: Instance, *, symmetry: bool) -> bool:

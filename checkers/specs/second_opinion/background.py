@@ -108,7 +108,7 @@ class BackgroundComparison:
 
         The depth of the levels is not known yet, so all runs are taken, with twice the time.
         """
-        runs = [run for run in result.shortest_runs if run]
+        runs = [run for run in result.search.shortest_runs if run]
         is_large = (result.distinct_states or 0) > _MANY_STATES * self._seconds
         if runs and is_large and self._background and self._background.is_running:
             seconds = 2 * max(self._seconds, 1)
@@ -137,8 +137,8 @@ class BackgroundComparison:
         return replace(found, failed=more.failed, shortest_runs=followed, branches=len(runs))
 
     def _of_result(self, found: SecondOpinion, result: CheckResult) -> SecondOpinion:
-        if result.shortest_runs and not (found.whole or found.failed or found.obstacle):
-            found = self._with_runs(found, result.shortest_runs)
+        if result.search.shortest_runs and not (found.whole or found.failed or found.obstacle):
+            found = self._with_runs(found, result.search.shortest_runs)
             if found.difference:
                 return found
         exact = result.engine == "explore" and result.verdict is Verdict.HOLDS

@@ -92,7 +92,8 @@ class DirectCall:
         is_same = own.verdict is result.verdict and own.properties == result.properties
         if is_same and not self.instance.difference:
             return result
-        return replace(own, second_opinion=SecondOpinion(store=store))
+        compilation = replace(own.compilation, second_opinion=SecondOpinion(store=store))
+        return replace(own, compilation=compilation)
 
     def _doubted(self, result: CheckResult, doubts: Sequence[Omission]) -> CheckResult:
         """Add doubts. They cannot turn a counterexample that the reference has confirmed."""

@@ -54,7 +54,8 @@ def search_under_cpython(
             ends_early=ends_early,
         )
     violations = tuple(_explained(one, instance) for one in result.violations)
-    return replace(result, violations=violations, not_compiled=instance.not_compiled)
+    compilation = replace(result.compilation, refusal=instance.not_compiled)
+    return replace(result, violations=violations, compilation=compilation)
 
 
 def _explained(violation: Violation, instance: Instance) -> Violation:

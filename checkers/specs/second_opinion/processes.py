@@ -54,7 +54,7 @@ class BackgroundCoroutineCheck:
         if self._search is None:
             return result
         opinion = self._opinion_on(result)
-        result = replace(result, coroutines=opinion)
+        result = replace(result, compilation=replace(result.compilation, coroutines=opinion))
         if opinion.obstacle:
             return result.omitting(OmissionKind.UNCONFIRMED.of(opinion.summary))
         if not opinion.difference:

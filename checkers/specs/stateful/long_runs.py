@@ -121,5 +121,7 @@ class _LongRandomWalks(RandomSearch):
         result = super()._result(stop)
         depth = sum(len(one.trace) for one in self.violations if one.trace is not None)
         seconds = self._found_after or result.seconds
-        result = replace(result, reach=None, walked=result.reach)
-        return replace(result, events=self.coverage.steps, depth=depth, seconds=seconds)
+        random_runs = replace(result.random_runs, reach=None, long_walks=result.random_runs.reach)
+        result = replace(result, random_runs=random_runs)
+        random_runs = replace(result.random_runs, events=self.coverage.steps)
+        return replace(result, depth=depth, seconds=seconds, random_runs=random_runs)

@@ -69,6 +69,7 @@ def _require_no_violation(result: CheckResult) -> None:
     for violation in result.violations:
         if violation.trace is not None:
             steps = map(step_text, violation.trace.labels)
-            why = result.second_opinion.summary if result.second_opinion else result.not_compiled
+            opinion = result.compilation.second_opinion
+            why = opinion.summary if opinion else result.compilation.refusal
             advice = "`quorate.api.check` gives the trace"
             raise PropertyViolated("\n".join([violation.message, "", *steps, "", why, advice]))

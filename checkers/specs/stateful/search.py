@@ -22,8 +22,11 @@ from ...result import (
     NO_START,
     WITNESSES_REACHED,
     CheckResult,
+    ClaimDetails,
     PropertyVerdict,
+    RandomRunDetails,
     RandomSearchCoverage,
+    SearchDetails,
     Verdict,
     Violation,
     conclusion,
@@ -218,22 +221,28 @@ class RandomSearch:
             verdict=verdict,
             reason=reason,
             stopped_by=stop if verdict is Verdict.INCONCLUSIVE else "",
-            open_for=tuple(unmet) if verdict is Verdict.INCONCLUSIVE else (),
             depth=self.longest,
             seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
             properties=answers,
             violations=tuple(self.violations),
-            coverage={name: self.coverage.taken[number] for number, name in enumerate(names)},
             omissions=tuple(self._omissions()),
-            witnesses={finding.name: length for finding, length in self.witnesses.items()},
             covered=WITNESSES_REACHED
             if verdict is Verdict.HOLDS
             else counted(self.coverage.steps, "step was judged", "steps were judged"),
-            reach=replace(reach, warnings=()) if self.violations else reach,
             assumptions=remark_lines(remarks),
-            remarks=remarks,
-            fair_runs={v.property: True for v in self.violations if v.property in self.claims},
+            claims=ClaimDetails(
+                undecided=tuple(unmet) if verdict is Verdict.INCONCLUSIVE else (),
+                witnesses={finding.name: length for finding, length in self.witnesses.items()},
+                remarks=remarks,
+                fair_runs={v.property: True for v in self.violations if v.property in self.claims},
+            ),
+            search=SearchDetails(
+                coverage={name: self.coverage.taken[number] for number, name in enumerate(names)}
+            ),
+            random_runs=RandomRunDetails(
+                reach=replace(reach, warnings=()) if self.violations else reach
+            ),
         )
 
     def _reach(self) -> RandomSearchCoverage:

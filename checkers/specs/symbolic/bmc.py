@@ -33,6 +33,8 @@ from ...result import (
     NOT_EXPANDED,
     NOTHING_CLAIMED,
     CheckResult,
+    ClaimDetails,
+    ProofDetails,
     PropertyVerdict,
     SolverQuery,
     Verdict,
@@ -395,17 +397,19 @@ class _BoundedModelChecker:
             verdict=verdict,
             reason=why,
             stopped_by=reason if why else "",
-            open_for=tuple(undecided) if self.covered and not self.violations else (),
             depth=max(self.depth, self.looped),
             seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
             properties=answers,
             violations=tuple(self.violations),
             omissions=(*self.selection.omissions(), *untried_strings(self.instance)),
-            witnesses=self.lengths,
             covered=covered if answers else f"{NOTHING_CLAIMED}: {covered}",
-            queries=tuple(self.queries),
-            fair_runs={v.property: True for v in self.violations if v.property in self.claims},
+            claims=ClaimDetails(
+                undecided=tuple(undecided) if self.covered and not self.violations else (),
+                witnesses=self.lengths,
+                fair_runs={v.property: True for v in self.violations if v.property in self.claims},
+            ),
+            proof=ProofDetails(queries=tuple(self.queries)),
         )
 
     def _decide(self) -> None:

@@ -44,7 +44,8 @@ def explore_within(
     if isinstance(instance, TranslatedInstance):
         machine = instance.machine
         idle = (name for name in found.never_taken() if name in machine.rules.actions)
-        found = replace(found, switched_off=tuple(filter(machine.is_switched_off, idle)))
+        search = replace(found.search, switched_off=tuple(filter(machine.is_switched_off, idle)))
+        found = replace(found, search=search)
     return found.ended()
 
 
@@ -81,7 +82,7 @@ def cross_checked(instance: Instance, result: CheckResult, deadline: Deadline) -
             properties={**result.properties, **broken},
             violations=(*result.violations, *runs),
         )
-    if wrong := [*(one.property for one in runs), *found.witnesses]:
+    if wrong := [*(one.property for one in runs), *found.claims.witnesses]:
         raise InternalDisagreement(
             f"{result.engine} finds no run that decides {', '.join(wrong)} of {instance.name}, and"
             " the explorer does: do not trust the solver (without --engine, the run is shown)"

@@ -27,6 +27,7 @@ from quorate.traces.formatting import show
 from ...result import (
     INTERRUPTED,
     CheckResult,
+    ProofDetails,
     ProofObligation,
     PropertyVerdict,
     SolverQuery,
@@ -155,7 +156,7 @@ class _InductionProof:
             time_limit=self.deadline.check(),
             cross_check=False,
         )
-        self.queries += found.queries
+        self.queries += found.proof.queries
         self.depth = found.depth
         self.violations += found.violations
         whole = found.verdict is Verdict.HOLDS or found.depth == self.k
@@ -248,9 +249,11 @@ class _InductionProof:
             omissions=tuple(self._omissions()),
             covered=f"{counted(parts, 'conjunct')}, true at the start and kept by "
             f"{counted(actions, 'action')}{several}",
-            queries=tuple(self.queries),
-            obligations=tuple(self.obligations),
-            unproved=tuple(self.unproved),
+            proof=ProofDetails(
+                queries=tuple(self.queries),
+                obligations=tuple(self.obligations),
+                counterexamples=tuple(self.unproved),
+            ),
         )
 
     def _why_not(self, failed: Sequence[ProofObligation]) -> str:

@@ -73,8 +73,10 @@ def refuted_at_start(
     own = search_under_cpython(only, properties=[name], search=search).ended()
     if not own.violations:
         return left_open(result, [name], "a value in its initial condition outgrows the types")
-    result = replace(result, open_for=(), unproved=(), would_help=(), assumptions=())
-    return _with_violations_of(own, replace(result, obligations=()))
+    claims = replace(result.claims, undecided=())
+    proof = replace(result.proof, counterexamples=(), obligations=())
+    result = replace(result, would_help=(), assumptions=(), claims=claims, proof=proof)
+    return _with_violations_of(own, result)
 
 
 def confirmed(result: CheckResult, original: Instance, compiled: TranslatedInstance) -> CheckResult:
@@ -178,11 +180,14 @@ def with_progress(safety: CheckResult, progress: CheckResult, names: Sequence[st
         properties={**safety.properties, **progress.properties},
         violations=progress.violations,
         assumptions=progress.assumptions,
-        remarks=progress.remarks,
-        open_for=progress.open_for,
-        fair_runs=progress.fair_runs,
-        unrefuted=progress.unrefuted,
-        unconfirmed=progress.unconfirmed,
+        claims=replace(
+            safety.claims,
+            remarks=progress.claims.remarks,
+            undecided=progress.claims.undecided,
+            fair_runs=progress.claims.fair_runs,
+            passed_by_tlc=progress.claims.passed_by_tlc,
+            possible_violations=progress.claims.possible_violations,
+        ),
     )
 
 
@@ -204,10 +209,16 @@ def with_formulas(compiled: CheckResult, plain: CheckResult, names: Sequence[str
         peak_memory_bytes=plain.peak_memory_bytes,
         properties={**compiled.properties, **verdicts},
         violations=plain.violations,
-        open_for=() if plain.violations else (*compiled.open_for, *undecided),
-        fair_runs={**compiled.fair_runs, **plain.fair_runs},
-        unrefuted=(*compiled.unrefuted, *plain.unrefuted),
-        unconfirmed=(*compiled.unconfirmed, *plain.unconfirmed),
+        claims=replace(
+            compiled.claims,
+            undecided=() if plain.violations else (*compiled.claims.undecided, *undecided),
+            fair_runs={**compiled.claims.fair_runs, **plain.claims.fair_runs},
+            passed_by_tlc=(*compiled.claims.passed_by_tlc, *plain.claims.passed_by_tlc),
+            possible_violations=(
+                *compiled.claims.possible_violations,
+                *plain.claims.possible_violations,
+            ),
+        ),
     )
 
 
@@ -220,7 +231,8 @@ def left_open(result: CheckResult, names: Sequence[str], why: str) -> CheckResul
     if result.verdict is not Verdict.HOLDS:
         return replace(result, reason=result.reason.removesuffix(f"; {NOTHING_CLAIMED}"))
     verdict, reason = conclusion((), *remark_lines((name, why) for name in names))
-    return replace(result, verdict=verdict, reason=reason, open_for=tuple(names))
+    claims = replace(result.claims, undecided=tuple(names))
+    return replace(result, verdict=verdict, reason=reason, claims=claims)
 
 
 def _follows_search(trace: Trace | None) -> bool:
@@ -244,17 +256,22 @@ def completed(result: CheckResult, machine: Machine, asked: Sequence[str] | None
         outdated.append(OmissionKind.LIVENESS)
     every = dict.fromkeys([*claims, *(claim.name for claim in machine.unchecked)])
     unasked = [name for name in every if asked is not None and name not in asked]
-    coverage = result.coverage and {n: result.coverage.get(n, 0) for n in machine.rules.actions}
+    taken = result.search.coverage
+    coverage = taken and {n: taken.get(n, 0) for n in machine.rules.actions}
+    switched_off = tuple(n for n in coverage if not coverage[n] and machine.is_switched_off(n))
     result = replace(
         result,
         properties={n: verdicts[n] for n in (*claims, ASSERTIONS, _DEADLOCK) if n in verdicts},
-        coverage=coverage,
-        switched_off=tuple(n for n in coverage if not coverage[n] and machine.is_switched_off(n)),
         omissions=(
             *OmissionKind.UNASKED_PROPERTY.each(unasked),
             *(omission for omission in result.omissions if omission.kind not in outdated),
             *machine.omissions(),
         ),
-        shortest_runs=(),
+        search=replace(
+            result.search,
+            coverage=coverage,
+            switched_off=switched_off,
+            shortest_runs=(),
+        ),
     )
     return with_unchecked(with_parts(result, claims.values()), machine.unchecked, asked, at_end)

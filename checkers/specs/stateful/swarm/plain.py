@@ -67,10 +67,10 @@ def swarm_under_cpython(
         stopped_by="" if holds else result.stopped_by,
         distinct_states=None,
         generated_states=None,
-        events=runs.steps,
         depth=runs.longest,
         covered=WITNESSES_REACHED if holds else judged,
         cut_short=False,
+        random_runs=replace(result.random_runs, events=runs.steps),
     )
 
 

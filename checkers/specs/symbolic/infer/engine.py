@@ -112,7 +112,7 @@ class _InvariantSearch:
                 break  # The last choice is enough for the instance at hand.
             choice = other
             answer = self._answer(choice)
-            failed = {o.property for o in answer.result.obligations if o.answer != "proved"}
+            failed = {o.property for o in answer.result.proof.obligations if o.answer != "proved"}
             named = zip(choice.clauses, answer.found.names, strict=True)
             wrong = {clause for clause, name in named if name in failed}
             if choice.open or not wrong or answer.result.interrupted:
@@ -233,8 +233,9 @@ class _InvariantSearch:
                     time_limit=self.deadline.check(),
                     progress=self.progress,
                 )
-        queries = (*self.queries, *result.queries)
-        result = replace(result, seconds=self.deadline.elapsed, queries=queries)
+        queries = (*self.queries, *result.proof.queries)
+        proof = replace(result.proof, queries=queries)
+        result = replace(result, seconds=self.deadline.elapsed, proof=proof)
         return InferenceResult(found, result, instance, self._learnt(len(choice.clauses)))
 
     def _proof(

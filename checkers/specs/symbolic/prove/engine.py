@@ -23,7 +23,9 @@ from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import (
     INTERRUPTED,
     CheckResult,
+    ClaimDetails,
     OtherSizeCheck,
+    ProofDetails,
     ProofObligation,
     PropertyVerdict,
     Verdict,
@@ -449,7 +451,6 @@ class _ProofForAllSizes:
             verdict=verdict,
             reason=reason,
             stopped_by=stop,
-            remarks=self.ranked.remarks(),
             depth=self.evidence.depth,
             seconds=self.deadline.elapsed,
             peak_memory_bytes=peak_memory(),
@@ -461,16 +462,21 @@ class _ProofForAllSizes:
             | assertions.answers(self.instance.ir, violations, complete=proved),
             violations=violations,
             omissions=tuple(self._omissions()),
-            witnesses=self.evidence.witnesses,
             covered=self._covered(),
-            queries=tuple(self.asked.queries),
-            obligations=(*obligations, *self.ranked.obligations),
-            fair_runs=self.ranked.fair_runs,
-            unproved=unproved,
             assumptions=tuple(self._assumptions()),
-            any_value=self._any_value,
-            other_sizes=self.others or (),
             would_help=tuple(self._would_help(stop)) if verdict is Verdict.INCONCLUSIVE else (),
+            claims=ClaimDetails(
+                remarks=self.ranked.remarks(),
+                witnesses=self.evidence.witnesses,
+                fair_runs=self.ranked.fair_runs,
+            ),
+            proof=ProofDetails(
+                queries=tuple(self.asked.queries),
+                obligations=(*obligations, *self.ranked.obligations),
+                counterexamples=unproved,
+                any_value=self._any_value,
+                other_sizes=self.others or (),
+            ),
         )
 
     def _would_help(self, stop: str) -> Iterator[str]:

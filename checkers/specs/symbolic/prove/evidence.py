@@ -55,10 +55,10 @@ def evidence(
     broken = tuple(v for v in result.violations if v.kind != "sometimes")
     shown = ", ".join(f"{name}={value}" for name, value in instance.parameters.items())
     off = {one.name for one in instance.ir.actions if Require(Const(BOOL, False)) in one.body}
-    idle = [name for name, times in result.coverage.items() if not times and name not in off]
+    idle = [name for name, times in result.search.coverage.items() if not times and name not in off]
     states = counted(result.distinct_states or 0, "state")
     lines = [f"the axioms are true of {shown or 'this instance'}, of which the search saw {states}"]
-    for name, length in result.witnesses.items():
+    for name, length in result.claims.witnesses.items():
         lines.append(f"{name} is reached there in {counted(length - 1, 'step')}")
     empty = []
     if idle and not broken:
@@ -73,5 +73,5 @@ def evidence(
         else:
             empty.append(f"with {shown}, there is never a {names}: the proof may be vacuous")
     complete = result.covered == EVERY_STATE
-    witnesses = dict(result.witnesses)
+    witnesses = dict(result.claims.witnesses)
     return VacuityCheck(result.depth, broken, witnesses, tuple(lines), tuple(empty), complete)

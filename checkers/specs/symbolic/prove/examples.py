@@ -153,7 +153,7 @@ class SmallCounterexampleFinder:
             time_limit=deadline.check(),
             cross_check=False,
         ).ended()
-        queries += result.queries
+        queries += result.proof.queries
         self.found |= {v.property: v for v in result.violations if v.property in names}
         self.shown |= {one for one in claims if one.item.item.name in self.found}
 

@@ -77,7 +77,7 @@ class LivenessProver:
             return
         result = explored(self._instance, list(self._rankings), deadline.check())
         self.violations = result.violations
-        self.fair_runs = result.fair_runs
+        self.fair_runs = result.claims.fair_runs
         for name, ranking in self._rankings.items():
             own = list(ranking.obligations())
             self.obligations += own

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from quorate.checkers.result import (
     INTERRUPTED,
     CheckResult,
+    ProofDetails,
     ProofObligation,
     PropertyVerdict,
     SolverQuery,
@@ -160,7 +161,7 @@ class TranslatedProof:
             time_limit=seconds,
             cross_check=False,
         )
-        self._queries += found.queries
+        self._queries += found.proof.queries
         return found
 
     # A step that is proved
@@ -196,9 +197,9 @@ class TranslatedProof:
         return replace(
             result,
             properties={**result.properties, **dict.fromkeys(self._names, PropertyVerdict.HOLDS)},
-            open_for=(DEADLOCK,),
-            unproved=(stuck.unproved,) if stuck else (),
             would_help=(f"{advice}--no-deadlock",),
+            claims=replace(result.claims, undecided=(DEADLOCK,)),
+            proof=replace(result.proof, counterexamples=(stuck.unproved,) if stuck else ()),
         )
 
     def _coverage(self, steps: TranslatedSteps) -> str:
@@ -272,7 +273,9 @@ class TranslatedProof:
             obstacle = reach.obstacle(self.instance)
             reason = f"a proof is out of reach: {obstacle}, and {reason}" if obstacle else reason
             advice = ("an invariant or a CONSTRAINT that bounds what grows", *reach.INSTEAD)
-        return replace(self._result(reason), unproved=tuple(shown.values()), would_help=advice)
+        result = self._result(reason)
+        proof = replace(result.proof, counterexamples=tuple(shown.values()))
+        return replace(result, would_help=advice, proof=proof)
 
     def _search(self) -> CheckResult | None:
         """A short search for a violation, if one can run on these types."""
@@ -299,8 +302,8 @@ class TranslatedProof:
         return replace(
             refusal,
             seconds=self._deadline.elapsed,
-            queries=tuple(self._queries),
             would_help=(*refusal.would_help, *longer),
+            proof=replace(refusal.proof, queries=tuple(self._queries)),
         )
 
     def _stopped(self, cause: str) -> CheckResult:
@@ -327,6 +330,5 @@ class TranslatedProof:
             omissions=tuple(it for it in self._selection.omissions() if it.kind is not outdated),
             covered=self._covered,
             assumptions=tuple(self._evidence),
-            queries=tuple(self._queries),
-            obligations=tuple(self._obligations),
+            proof=ProofDetails(queries=tuple(self._queries), obligations=tuple(self._obligations)),
         )

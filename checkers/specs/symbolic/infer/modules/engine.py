@@ -291,7 +291,7 @@ class _ModuleInference:
         purpose = f"Invariants with which every step keeps {goals}."
         if result.verdict is Verdict.HOLDS:
             result = self._confirmed(result, proved, self._written(proved, formulas, purpose))
-        if result.unproved and choice.open and choice.open.after is not None:
+        if result.proof.counterexamples and choice.open and choice.open.after is not None:
             result = replace(result, would_help=self._would_help())
             purpose = f"Kept as long as {goals} is, but not enough to prove it."
         elif result.verdict is not Verdict.HOLDS:
@@ -387,8 +387,9 @@ class _ModuleInference:
         return InferenceResult(found, self._whole(result), instance, learnt)
 
     def _whole(self, result: CheckResult) -> CheckResult:
-        queries = (*self.queries, *result.queries)
-        return replace(result, seconds=self._deadline.elapsed, queries=queries)
+        queries = (*self.queries, *result.proof.queries)
+        proof = replace(result.proof, queries=queries)
+        return replace(result, seconds=self._deadline.elapsed, proof=proof)
 
     def _left(self) -> float | None:
         return self._deadline.check()
