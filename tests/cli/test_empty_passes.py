@@ -171,9 +171,14 @@ def test_a_marked_test_says_that_it_had_fewer_runs_than_it_asked_for(pytester):
         """
         import asyncio
         import pytest
+        from quorate.support import limits
+        from quorate.tests.clock import ManualClock
 
-        @pytest.mark.interleave(schedules=10**9, time_limit=3, workers=1)
+        limits.time = ManualClock()
+
+        @pytest.mark.interleave(schedules=10**9, time_limit=60, workers=1)
         async def test_sleepers():
+            limits.time.advance(5)
             await asyncio.gather(asyncio.sleep(1), asyncio.sleep(1))
         """
     )

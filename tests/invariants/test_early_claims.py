@@ -32,6 +32,14 @@ SPECS = {
     "three-phase-commit-system": COMMIT,
     "three-phase-commit-quorum": {"sites": 3},
 }
+# The claims that these runs cannot judge, with the variables that only nodes would report.
+UNJUDGED = {
+    "raft-membership": {
+        "UsesLatestConfiguration": {"configuration_in_use"},
+        "SnapshotHasConfiguration": {"snapshot_configurations"},
+        "elected-while-joint": set(),  # It applies only to joint consensus.
+    },
+}
 WEIGHTS = {"DELIVER": 30, "INTERNAL": 10, "REQUEST": 10}  # With more faults, runs get nowhere.
 
 
@@ -63,7 +71,8 @@ def test_they_hold_on_random_runs_of_the_spec(name):
         tracker.begin()
         for label, state in walk(semantics, Random(seed)):
             assert not tracker.observe(dict(zip(semantics.variables, state, strict=True)), label)
-    assert tracker.judged == early or name == "raft-membership"  # It adds variables to report.
+    unjudged = {claim: tracker.needs(claim) for claim in early ^ tracker.judged}
+    assert unjudged == UNJUDGED.get(name, {})
     assert not tracker.undefined
 
 

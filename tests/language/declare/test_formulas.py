@@ -7,6 +7,7 @@ from quorate.api.catalog.registry import find
 from quorate.api.catalog.settings import resolve_settings
 from quorate.api.functions.export import module_of
 from quorate.api.running.instances import build
+from quorate.checkers.result import PropertyVerdict
 from quorate.checkers.specs.review.proofs import follows_from_types
 from quorate.language import SpecErrors, UsageError
 from quorate.language.formulas import temporal
@@ -174,7 +175,7 @@ def test_a_missing_import_is_named(tmp_path):
 @pytest.mark.usefixtures("unhurried_start")
 def test_other_engines_name_the_formula(check, engine):
     result = check("~self.starves(client)", engine=engine, max_depth=3, time_limit=1)
-    assert result.evidence.result.properties.get("claim") != "holds"
+    assert result.evidence.result.properties.get("claim") in (None, PropertyVerdict.INCONCLUSIVE)
     assert any("claim" in str(omission) for omission in result.omissions)
 
 

@@ -1,10 +1,10 @@
 """A node belongs to one cluster: the rules in every order of events, and on real nodes."""
 
 import shutil
-import time
 from contextlib import ExitStack
 from random import Random
 
+import grpc
 import psutil
 import pytest
 
@@ -12,7 +12,7 @@ from quorate.runtime.contract.identity import ClusterIdentity, NodeIdentity
 from quorate.runtime.node import greetings
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.tests.depth import by_depth, when_deep
-from quorate.tests.runtime.node.nodes import answer, eventually, health
+from quorate.tests.runtime.node.nodes import PATIENCE, answer, eventually, health
 
 
 def founders(mark, names, **more):
@@ -182,6 +182,16 @@ def test_a_shard_that_reaches_no_whole_arc_is_not_healthy(tmp_path):
         assert n1.request("GET", "/health")[0] == 503
 
 
+def greet_with_empty_folder(node, sender, names):
+    """Dial a node of `counters` as a peer does that has lost its folder, and await the answer."""
+    empty = NodeIdentity(sender, "new", ClusterIdentity(names, {sender: "new"}), may_lose_data=True)
+    said = [*greetings.metadata(empty, node.name), ("group-bin", b"counters ")]
+    options = [("grpc.enable_http_proxy", 0)]
+    with grpc.insecure_channel(f"127.0.0.1:{node.peer_port}", options) as channel:
+        method = channel.stream_stream("/quorate.v1.Peer/Exchange")
+        next(method(iter(()), metadata=said, timeout=PATIENCE))
+
+
 def test_nodes_that_lost_their_folders_together_return_to_their_cluster(tmp_path):
     """The node with the data is slow to answer, so the empty ones hear of each other first."""
     names = dict.fromkeys(("n1", "n2", "n3"))
@@ -199,7 +209,9 @@ def test_nodes_that_lost_their_folders_together_return_to_their_cluster(tmp_path
             for node in lost:
                 node.start()
             eventually(lambda: all(map(health, lost)))
-            time.sleep(0.3)
+            for node, other in zip(lost, reversed(lost), strict=True):
+                with pytest.raises(grpc.RpcError, match="it is still asking its other peers"):
+                    greet_with_empty_folder(node, other.name, tuple(names))
         for node in lost:
             eventually(lambda node=node: health(node)["refusals"] or health(node)["peers"]["n1"])
             assert health(node)["cluster"] == health(kept)["cluster"]
