@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import chain
 
 from quorate.language.cpython.declared_types import DeclaredMap
 from quorate.language.instance import Instance
 from quorate.language.outline import class_machine_of
-from quorate.language.roles.words import RECEIVERS
 from quorate.language.spellings.declared import is_of_nodes
 from quorate.language.values.core import Node, Value
 from quorate.language.values.labels import Trap
@@ -20,6 +19,7 @@ from quorate.traces.formatting import record_fields
 from quorate.traces.plain_values import as_mapping, plain
 from quorate.traces.trace import TraceError
 
+from .receivers import Receivers
 from .untyped import keys_named
 
 
@@ -36,6 +36,7 @@ class Actor:
     where: str
     plain_nodes: frozenset[Value]
     possible_nodes: frozenset[Value]
+    receivers: Receivers = field(compare=False, repr=False)
 
     def takes(self, arguments: Iterable[tuple[str, Value, bool]]) -> bool:
         """True if the first peer among a step's arguments is this node. Raises TraceError.
@@ -46,7 +47,7 @@ class Actor:
         arguments = list(arguments)
         has_node_parameter = any(nodes_of(parameter) for parameter, _, _ in arguments)
         for position, (parameter, argument, is_logged) in enumerate(arguments):
-            node = _receiver(argument)
+            node = self._receiver(argument)
             known = nodes_of(parameter) if node is argument else self.plain_nodes
             if isinstance(node, int) and node not in known and (position or has_node_parameter):
                 continue
@@ -58,7 +59,18 @@ class Actor:
                 name = str(plain(node))
                 hint = suggestion(self.name, {name, *map(str, known)}) or f"the step has {name}"
                 raise TraceError(f"{self.where}: no node {self.name!r}; {hint}")
+        for _, argument, _ in arguments:
+            peers = {x: value for x, value in _fields(argument).items() if self._is_peer(value)}
+            if not all(_names(self.name, [peer]) for peer in peers.values()):
+                self.receivers.passed_over.update(map(str, peers))
         return True
+
+    def _is_peer(self, value: Value) -> bool:
+        return value in self.peers and (value in self.plain_nodes or not isinstance(value, int))
+
+    def _receiver(self, argument: Value) -> Value:
+        fields = _fields(argument)
+        return fields.get(self.receivers.among(fields), argument)
 
     def readdressed(
         self, arguments: tuple[Value, ...], *, is_delivery: bool
@@ -68,7 +80,7 @@ class Actor:
         None without such a message, or if the step can only be its receiver's. That goes for a
         delivery in a module, and for one without another node.
         """
-        nodes = list(map(_receiver, arguments))
+        nodes = list(map(self._receiver, arguments))
         at = next(index for index, node in enumerate(nodes) if node in self.peers)
         message = arguments[at]
         others = (*nodes[:at], *nodes[at + 1 :])
@@ -76,7 +88,7 @@ class Actor:
         if message is nodes[at] or (is_delivery and is_alone):
             return None
         fields = _fields(message)
-        address = next(name for name in RECEIVERS if name in fields)
+        address = self.receivers.among(fields)
         fields[address] = next(iter(keys_named(self.peers, self.name)))
         kind = type(message)
         own = kind(fields) if isinstance(message, Mapping) else assembled(kind, fields.values())
@@ -107,12 +119,12 @@ class NodeDomains:
         self._possible = frozenset(value for value in members if isinstance(value, TlaString))
         self._peers: dict[str, frozenset[Value]] = {}
 
-    def actor(self, name: str, where: str) -> Actor:
+    def actor(self, name: str, where: str, receivers: Receivers) -> Actor:
         """The node with a name."""
         if name not in self._peers:
             domains = (*self._declared, *self._of_variable.values())
             self._peers[name] = frozenset().union(*(x for x in domains if _names(name, x)))
-        return Actor(name, self._peers[name], where, self._plain_nodes, self._possible)
+        return Actor(name, self._peers[name], where, self._plain_nodes, self._possible, receivers)
 
     def has_entry(self, variable: str, name: str) -> bool:
         """True if a variable has a value for a node from the start."""
@@ -139,8 +151,3 @@ def _names(name: str, nodes: Iterable[Value]) -> bool:
 
 def _fields(message: Value) -> dict[Value, Value]:
     return dict(message if isinstance(message, Mapping) else record_fields(message))
-
-
-def _receiver(argument: Value) -> Value:
-    fields = _fields(argument)
-    return next((fields[name] for name in RECEIVERS if name in fields), argument)

@@ -55,10 +55,10 @@ from .patterns import (
     Pattern,
     PatternParser,
     SubsetPattern,
-    addressed,
     counted_from_zero,
     hides_adds,
 )
+from .receivers import Receivers
 from .untyped import JsonPattern, OwnEntry, PatternMatcher, has_adds, needs_adds
 
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
@@ -159,6 +159,7 @@ class LogEvent:
     run: str = ""
     ambiguities: Ambiguities | None = field(default=None, compare=False, repr=False)
     """The guesses about the spellings of the whole log. Matching a `JsonPattern` adds to them."""
+    receivers: Receivers | None = field(default=None, compare=False, repr=False)
 
     def admits(self, state: tuple[Value, ...]) -> bool:
         """True if a state matches the values logged after the event."""
@@ -283,6 +284,7 @@ class _EventReader:
         self._variables = {one.name: (n, one.type) for n, one in enumerate(instance.ir.variables)}
         self._map = log_map
         self._values = PatternParser(instance.universe)
+        self._receivers = Receivers(instance)
         self._instance = instance
         for event, actions in (*log_map.events.items(), *log_map.before.items()):
             for action in (actions,) if isinstance(actions, str) else actions:
@@ -322,7 +324,18 @@ class _EventReader:
         run = repr(item.get(self._map.runs)) if self._map.runs else ""
         guesses = self._values.ambiguities
         yield LogEvent(
-            place[1], name, node, candidates, before, told, clock, time, unmodelled, run, guesses
+            place[1],
+            name,
+            node,
+            candidates,
+            before,
+            told,
+            clock,
+            time,
+            unmodelled,
+            run,
+            guesses,
+            self._receivers,
         )
 
     def _numbered(self, number: int, where: str) -> str:
@@ -369,7 +382,7 @@ class _EventReader:
         """Fill in the parameter that `node` implies, unless it is already logged."""
         asked: list[str] = []
         kinds = [
-            one.type if isinstance(one.type, NodeType) else self._values.receiver(one.type)
+            one.type if isinstance(one.type, NodeType) else self._receivers.node_type(one.type)
             for one in action.parameters
         ]
         arrives = action.kind is Kind.DELIVER and sum(kind is not None for kind in kinds) == 1
@@ -380,8 +393,8 @@ class _EventReader:
             if node in names:
                 value = ExactPattern(names[node])
                 if kind is not one.type:
-                    message = self._values.received(one.type, value, told[number])
-                    told[number] = addressed(message, value) if arrives else message
+                    message = self._receivers.received(one.type, value, told[number])
+                    told[number] = self._receivers.addressed(message, value) if arrives else message
                 elif told[number] is None:
                     told[number] = value
                 return
@@ -390,6 +403,8 @@ class _EventReader:
         if asked and not self._is_node(node):
             hint = f"; {near}" if (near := suggestion(node, asked)) else f" ({_few(asked)})"
             raise TraceError(f"{where}: no node {node!r}{counted_from_zero(node, asked) or hint}")
+        for parameter, pattern in zip(action.parameters, told, strict=True):
+            self._receivers.pass_over(parameter.type, node, pattern)
 
     def _is_node(self, name: str) -> bool:
         sorts = self._instance.universe.nodes.values()
@@ -459,10 +474,11 @@ class _UntypedEventReader(_EventReader):
             for name, part in given.items()
         }
         message = self._pattern(item.get("message"), (action.name, None), f"{where}, message")
+        node = item.get("node")
         return CandidateAction(
             action,
             tuple(told.get(parameter.name) for parameter in action.parameters),
-            actor=self._domains.actor(item["node"], where) if item.get("node") else None,
+            actor=self._domains.actor(node, where, self._receivers) if node else None,
             message=message if "message" in item else None,
             may_deliver=self._instance.universe.of_tla and action.kind is Kind.INTERNAL,
         )

@@ -166,18 +166,6 @@ def hides_adds(told: Pattern) -> bool:
     )
 
 
-def addressed(message: Pattern, node: ExactPattern) -> Pattern:
-    """Restrict a message pattern to those whose `to` can be this node."""
-    match message:
-        case ExactPattern(value) if value.to == node.value:
-            return message
-        case FieldsPattern(parts, kind) if dict(parts)["to"].admits(node.value):
-            return FieldsPattern(tuple((dict(parts) | {"to": node}).items()), kind)
-        case OneOfPattern(patterns):
-            return OneOfPattern(tuple(addressed(one, node) for one in patterns))
-    return OneOfPattern(())
-
-
 def counted_from_zero(item: Json, names: Collection[str]) -> str:
     """Advice for a name such as `node0` where the first node is `node1`; else nothing."""
     stem = item.removesuffix("0") if isinstance(item, str) else item
@@ -240,32 +228,6 @@ class PatternParser(TypedReader):
     def names(self, kind: types.NodeType) -> dict[str, Node]:
         """The nodes of a sort, by name."""
         return self._nodes[kind.sort.name]
-
-    def receiver(self, kind: types.Type) -> types.NodeType | None:
-        """The type of the node that a message goes `to`: all kinds of it, if there are several."""
-        match kind:
-            case types.RecordType(fields=fields):
-                to = dict(fields).get("to")
-                return to if isinstance(to, types.NodeType) else None
-            case types.UnionType(variants):
-                found = {self.receiver(one) for one in variants}
-                return found.pop() if len(found) == 1 else None
-        return None
-
-    def received(self, kind: types.Type, node: ExactPattern, told: Pattern | None) -> Pattern:
-        """The pattern of a received message. Its destination defaults to the node."""
-        match told, kind:
-            case FieldsPattern(parts, record), _ if record is not None:
-                names = [name for name, _ in parts]
-                return told if "to" in names else FieldsPattern((*parts, ("to", node)), record)
-            case None, types.UnionType(variants):
-                return OneOfPattern(tuple(self.received(one, node, None) for one in variants))
-            case None, types.RecordType(name):
-                return FieldsPattern((("to", node),), self.universe.records[name])
-            case OneOfPattern(patterns), _:
-                return OneOfPattern(tuple(self.received(kind, node, one) for one in patterns))
-        assert told is not None
-        return told
 
     def _member(self, item: Json, kind: types.EnumType, where: str) -> Value:
         """A string is data, in which case counts. The IR does not tell `str` from a `Literal`."""

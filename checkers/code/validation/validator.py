@@ -75,6 +75,7 @@ class Validation:
     """The events that may not have added what they are logged to have added."""
     ambiguous: tuple[str, ...] = ()
     """The guesses about values that have two readings."""
+    guessed_roles: tuple[Omission, ...] = ()
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
@@ -89,6 +90,7 @@ class Validation:
         return (
             *orders,
             *guesses,
+            *self.guessed_roles,
             *(as_limits(hidden) if self.verdict is Verdict.INVALID else hidden),
         )
 
@@ -129,6 +131,9 @@ def validate(
     logs = dict.fromkeys(event.ambiguities for event in events)
     ambiguous = tuple(note for log in logs if log for note in log.notes.values())
     found = replace(found, unverified=tuple(sorted(unverified)), ambiguous=ambiguous)
+    if events and events[0].receivers:
+        guesses = events[0].receivers.guesses(is_refused=found.verdict is Verdict.INVALID)
+        found = replace(found, guessed_roles=tuple(guesses))
     return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
 
 

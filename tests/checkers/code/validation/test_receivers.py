@@ -1,5 +1,7 @@
 """An event's `node` and its message's receiver mean the same with and without the compiler."""
 
+import re
+from contextlib import chdir
 from pathlib import Path
 
 import pytest
@@ -90,3 +92,33 @@ def test_a_module_needs_a_kind_for_a_sending_and_is_told_so(quorate, kind, statu
     ran = quorate("validate", "log.jsonl", "--model", "pings")
     assert ran.status == status, ran
     assert ("is taken for a delivery" in " ".join(ran.out.split())) is (kind == "internal")
+
+
+def delivery_for_node1(folder, field, guard, roles="", node="node2"):
+    source = re.sub(r"\bto\b", field, SPEC.replace("GUARD", guard))
+    (folder / "pings.py").write_text(source)
+    manifest = 'model = { name = "pings", title = "Pings", spec = "pings:Pings" }\n'
+    manifest += 'instances = [{ name = "two", parameters = {} }]\n'
+    (folder / "manifest.toml").write_text(manifest + roles)
+    (folder / "pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
+    log = [{"event": "receive", "node": node, "message": {field: "node1"}}]
+    with chdir(folder):
+        result = api.validate(log, "pings")
+    return result.status, [x for x in result.omissions if x.kind.name == "GUESSED_ROLE"]
+
+
+@pytest.mark.parametrize("guard", ["True", "eval('True')"], ids=["compiled", "not compiled"])
+def test_a_receiver_of_another_name_is_doubted_until_it_is_declared(guard, tmp_path):
+    status, (doubt,) = delivery_for_node1(tmp_path, "whom", guard)
+    assert status is api.Status.HOLDS
+    assert doubt.is_doubt
+    assert delivery_for_node1(tmp_path, "whom", guard, node="node1") == (api.Status.HOLDS, [])
+    named, nobody = re.findall("`(.*?)`", doubt.remedy)
+    for line, status in (named, api.Status.VIOLATED), (nobody, api.Status.HOLDS):
+        assert delivery_for_node1(tmp_path, "whom", guard, f"[roles]\n{line}") == (status, [])
+
+
+def test_a_log_that_is_refused_for_a_guessed_receiver_is_told_so(tmp_path):
+    status, (guess,) = delivery_for_node1(tmp_path, "target", "eval('True')")
+    assert status is api.Status.VIOLATED
+    assert guess.subject == "`target` is taken to be the receiver of a message"
