@@ -15,6 +15,7 @@ from quorate.language.ir.nodes import Action, Apply, Change, Mutate, Op, Require
 from quorate.language.ir.types import BagType, SeqType
 from quorate.language.ir.walk import find, state_read, state_written
 from quorate.language.reference import ReferenceSemantics
+from quorate.language.roles.table import Role
 from quorate.language.values.core import FrozenBag, Node, State, Value
 from quorate.language.values.labels import Label, Trapped
 from quorate.support.errors import abridged
@@ -78,7 +79,10 @@ class MessageCopies:
         self._names = [one.name for one in ir.variables]
         self._like_bags = {name for one in moving for name in _used_as_bags(one)}
         taken = (one for one in find(tuple(moving), Mutate) if one.change in _TAKING)
-        self._networks = {"network", *self._like_bags, *(one.place.var for one in taken)}
+        declared = instance.roles.declared.get(Role.NETWORK)
+        named = ("network",) if declared is None else declared  # as in the library
+        self._networks = {*named, *self._like_bags, *(one.place.var for one in taken)}
+        self._lacks_network = declared is None and self._networks.isdisjoint(self._names)
         self.unclear: set[tuple[str, str]] = set()
         if self._compiled:
             bags = (v for v in ir.variables if any(isinstance(t, BagType) for t in parts(v.type)))
@@ -124,6 +128,8 @@ class MessageCopies:
             found = found or [key for key in named if not change[key] and key[0] in self._networks]
         if len({(key[-1], old[key]) for key in found}) == 1:
             return old[found[0]]
+        if self._lacks_network:  # Any variable that holds the step's message may be one.
+            found = found or named
         new = self._possible(after)
         for key, count in self._possible(before).items():
             is_message = label.kind in _OF_MESSAGES or key[0] in self._networks

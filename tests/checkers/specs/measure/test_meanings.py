@@ -258,6 +258,14 @@ def test_equal_messages_each_have_their_rate(measure, holder, extra, share, doub
     assert (found["share"], kinds(found)) == (pytest.approx(share), doubts)
 
 
+@pytest.mark.parametrize(("name", "doubts"), [("network", []), ("flight", ["uncounted_copies"])])
+def test_copies_that_a_delivery_only_reads_are_counted_or_named(measure, name, doubts):
+    reading = pings("bag", "seen: bool = False", "self.seen = not self.seen")
+    reading = reading.replace("self.flight.remove(message)", "pass").replace("flight", name)
+    reading = reading.replace(f"self.{name}.count(True) == 0", "self.seen")
+    assert kinds(measure(reading, PINGS, "--reach=quiet").json) == ["guessed_budget", *doubts]
+
+
 def test_copies_count_before_an_open_choice_and_in_a_simulation(measure, short_runs):
     choosing = pings("bag", "side: bool = False", "self.side = choose({True, False})")
     assert measure(choosing, PINGS, "--share=quiet").json["share"] == pytest.approx(3 / 8)
