@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 import sys
 from collections.abc import Iterable, Iterator, Sequence
@@ -24,6 +23,7 @@ from quorate.checkers.specs.review.inputs import (
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.evaluation.traps import ASSERTIONS
 from quorate.language.instance import Instance
+from quorate.language.roles.words import FAULT_SWITCH
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.support.installation import ROOT
@@ -48,9 +48,6 @@ from ..running.second_opinion import decided
 
 if TYPE_CHECKING:  # It brings LLVM along.
     from quorate.checkers.specs.review.violations import CheckBudget
-
-_FAULT = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
-"""The parameters with which Quorate's environment allows a fault, also those of a named part."""
 
 
 def subject_of(
@@ -280,7 +277,7 @@ def _options(
             choices = tuple(member.name for member in parameter.type)
         bases = declaring(name, inherited)
         assumed = bool(declaring(name, environment))
-        is_fault = _FAULT.fullmatch(name) is not None and parameter.kind in ("bool", "int")
+        is_fault = FAULT_SWITCH.fullmatch(name) is not None and parameter.kind in ("bool", "int")
         steps = frozenset(step for step, names in faults.items() if name in names)
         yield ReviewedParameter(
             name=name,

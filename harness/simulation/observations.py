@@ -6,12 +6,14 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
+from quorate.language.ir.capacity import parts
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import (
     BagType,
     MapType,
     NodeType,
     RecordType,
+    SeqType,
     SetType,
     Type,
     UnionType,
@@ -89,5 +91,5 @@ def _holds_messages(kind: Type) -> bool:
         case SetType(inner) | BagType(inner):
             return isinstance(inner, RecordType | UnionType)
         case MapType(NodeType(), MapType(NodeType())):
-            return "seq" in str(kind).lower()  # channels
+            return any(isinstance(part, SeqType) for part in parts(kind))  # channels
     return False

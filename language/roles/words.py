@@ -36,6 +36,13 @@ WEAK_SENDERS = "origin", "from_", "frm"
 """Those that do not by themselves make a record look like a message."""
 RECEIVERS = "to", "receiver", "destination", "recipient", "dest", "dst", "target", "mdest"
 
+LOSS_SWITCH = re.compile(r"(\w+_)?lossy")
+FAULT_SWITCH = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
+"""The parameters with which the library allows a fault, also those of a named part.
+
+They only add runs, whose results name the setting.
+"""
+
 KIND_BY_WORD = {
     "crash": Kind.CRASH,
     "restart": Kind.RESTART,

@@ -9,6 +9,7 @@ from typing import Any, Self
 
 from quorate.harness.adapter import CancellableAdapter, loses_answers
 from quorate.language.ir.nodes import Kind
+from quorate.language.roles.words import LOSS_SWITCH
 from quorate.support.omissions import BaseKind, Omission, OmissionKind
 
 from ...stages import CampaignStage
@@ -134,6 +135,6 @@ def _limits(work: CampaignWork, every: Sequence[CrashCoverage]) -> Iterator[Omis
     if instance.spec is None and not can_crash:
         yield OmissionKind.NO_CRASH_KIND.of()
     settings = (pair for small in work.small for pair in small.instance.parameters.items())
-    losses = [value for name, value in settings if name.endswith("lossy")]
+    losses = [value for name, value in settings if LOSS_SWITCH.fullmatch(name)]
     if any(found.can_leave_unsent for found in every) and losses and not any(losses):
         yield OmissionKind.UNSENT_MESSAGE.of()

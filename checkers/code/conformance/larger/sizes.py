@@ -12,6 +12,7 @@ from quorate.language.bound_parameters import lists_combinations
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import Instance
 from quorate.language.roles.bounds import InstanceBounds
+from quorate.language.roles.words import LOSS_SWITCH
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting, stored
 
@@ -130,7 +131,7 @@ class InstanceSizes:
         self.numbers = [] if self._declared else sorted(numbers - {*self.node_sets, *self._bounds})
         """The numbers that belong to the protocol, such as a quorum or a balance."""
         self.ceilings: dict[str, int] = {}
-        switches = (name for name in self._small[0] if spec and name.endswith("lossy"))
+        switches = (name for name in self._small[0] if spec and LOSS_SWITCH.fullmatch(name))
         self.losses = [name for name in switches if all(x[name] is False for x in self._small)]
         """The switches of the library's networks that no small instance has on."""
 
