@@ -152,6 +152,8 @@ class Hosts:
             self._stop_threads(host)
         if host.is_called:
             pools.kill_jobs(loop.threads, host, may_begin=jobs_run)
+        else:
+            pools.unwind_jobs(loop.threads, host)
 
     def lose_power(self, host: TaskGroup, way: int) -> int:
         """Let a dead host lose what it has not synced: see `Resource.lose_power`."""

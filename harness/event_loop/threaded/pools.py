@@ -10,7 +10,7 @@ from traceback import walk_tb
 from typing import Any
 
 from ..frames import program_lines, responsible_line
-from ..scheduler import Scheduler, TaskGroup
+from ..scheduler import HostDied, Scheduler, TaskGroup
 from .threads import PoolJob, ThreadScheduler, actor, current_group, local
 
 _submit = ThreadPoolExecutor.submit
@@ -45,6 +45,8 @@ def submit(
         try:
             if threads.stepwise is None:  # else the operations on its future are points
                 thread.pause("runs")
+            if state.is_unwound:
+                raise HostDied  # A thread of its host may not yet have stopped, and ask.
             if not state.may_begin:
                 return None
             thread.job = state
@@ -52,6 +54,8 @@ def submit(
             return function(*args, **options)
         finally:
             thread.job = None
+            if state.is_unwound:
+                threads.trace_lines()  # Python drops a trace function that has raised.
             threads.on_work()
             if not threads.ended and threads.stepwise is None:
                 thread.pause("is reported done", acts=False)
@@ -72,6 +76,8 @@ def submit(
     threads.jobs = dict(entry for entry in threads.jobs.items() if not entry[0].done())
     threads.jobs[future] = state
     threads.unheeded[future] = name, side
+    if side is not None and side.dead and not side.is_called:
+        unwind_jobs(threads, side)
     return future
 
 
@@ -89,3 +95,28 @@ def kill_jobs(threads: ThreadScheduler, host: TaskGroup, *, may_begin: bool) -> 
             job.is_killed = True
             job.may_begin = may_begin
             vars(future)["_done_callbacks"].clear()
+
+
+def unwind_jobs(threads: ThreadScheduler, host: TaskGroup) -> None:
+    """End a host's jobs at once, since its next life may need their workers and their locks.
+
+    A job that is preempted may be about to release a lock. So it wins the race with the crash, up
+    to its next wait or change of a file.
+    """
+    scheduler = threads.scheduler
+    if scheduler.rules <= 3:
+        return
+    for future, job in threads.jobs.items():
+        if job.host is host and not job.is_unwound:
+            job.is_killed = job.is_unwound = job.must_wake = True
+            callbacks = vars(future)["_done_callbacks"]
+            callbacks[:] = filter(_tells_a_loop, callbacks)  # The end of the run may wait for it.
+    stopped = [x.resume for x in threads.alive.values() if x.job and x.job.host is host]
+    for event in scheduler.pending:
+        if event.action in stopped:
+            event.due = scheduler.wake_at = scheduler.now
+            event.turns = 0
+
+
+def _tells_a_loop(callback: object) -> bool:
+    return getattr(callback, "__module__", "") == "asyncio.futures"

@@ -104,6 +104,10 @@ class PoolJob:
         self.may_begin = True
         self.is_killed = False
         """True once its host has crashed. It is unwound where it would go on from a wait."""
+        self.is_unwound = False
+        """True if it is killed, and then is preempted no more."""
+        self.must_wake = False
+        """True if its present or next wait is to end at once."""
 
 
 def _take_no_time() -> None:
@@ -194,6 +198,10 @@ class ThreadScheduler:
             if self.streak > _LAST_POINTS:
                 self.streak = 0
                 raise RunAborted if thread is None else SystemExit
+        elif thread is not None and thread.job is not None and thread.job.is_unwound:
+            if self.streak > _SLICE:  # It spins, and so never comes to a wait.
+                self.streak = 0
+                raise HostDied
         elif self.tracer and self.alive and not self.is_importing:
             self.preempted += 1
             try:
@@ -470,7 +478,9 @@ class ScheduledThread(Contender):
             timer = threads.service.loop.call_at(deadline, int)
 
         def poll() -> float:
-            if scheduler.now < deadline and not (self._done or self.is_held or until()):
+            if self.job is not None and self.job.must_wake:
+                self.job.must_wake = False
+            elif scheduler.now < deadline and not (self._done or self.is_held or until()):
                 return deadline if timer is None or threads.is_main_waiting else math.inf
             if timer is not None:
                 timer.cancel()
