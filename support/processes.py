@@ -19,6 +19,7 @@ import signal
 import sys
 import tempfile
 import threading
+import time
 import traceback
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -38,6 +39,7 @@ _POLL = 0.1  # seconds
 _AHEAD = 256  # tasks that may overtake a slow one when results are ordered
 _GRACE = 1.5  # seconds in which an interrupted task has to answer, or to `announce_finding`
 _GRACE_WITH_FINDING = 30.0  # seconds
+_FINDING = 500  # bytes of its text
 
 
 class ProcessDied(Exception):
@@ -66,11 +68,15 @@ class FinishedTask(Generic[Task, Result]):
 
 
 class PoolInterrupted(KeyboardInterrupt):
-    """An interrupt, with the `values` that the interruptible tasks have returned after it."""
+    """An interrupt, with the `values` that the interruptible tasks have returned after it.
 
-    def __init__(self, values: Sequence[Any]) -> None:
+    `unanswered` are the other tasks that have announced a finding, each with its text.
+    """
+
+    def __init__(self) -> None:
         super().__init__()
-        self.values = values
+        self.values: list[Any] = []
+        self.unanswered: list[tuple[Any, str]] = []
 
 
 def _nothing() -> None:
@@ -129,9 +135,39 @@ class ProcessPool:
                     done.update((ended.number, ended) for ended in self._collect(workers))
                 else:
                     return
+        except KeyboardInterrupt:
+            self._hear_out(workers)
+            raise
         finally:
             for worker in workers:
                 worker.kill()
+
+    def _hear_out(self, workers: Sequence[Any]) -> None:
+        """Pass an interrupt on to the tasks that heed it, if any, and raise PoolInterrupted.
+
+        That has what they return in time, or before a second interrupt.
+        """
+        heeding = [x for x in workers if x.busy and self.is_interruptible(x.task)]
+        if not heeding:
+            return
+        interrupt = PoolInterrupted()
+        left = list(heeding)
+        clock = Deadline()
+        while left:
+            try:
+                for worker in list(left):
+                    worker.interrupt()
+                    if (answer := worker.poll()) is not None or clock.elapsed > _grace(worker):
+                        left.remove(worker)
+                    if answer is not None and answer[1] is None:
+                        interrupt.values.append(answer[0])
+                        heeding.remove(worker)
+                time.sleep(_POLL if left else 0)
+            except KeyboardInterrupt:
+                if clock.elapsed > _POLL:  # `timeout` signals first its child, and then the group.
+                    break
+        interrupt.unanswered = [(x.task, x.finding) for x in heeding if x.finding]
+        raise interrupt from None
 
     def _assign(
         self, workers: list[_WorkerProcess], work: Callable[[Any], Any], number: int, task: Any
@@ -157,8 +193,6 @@ class ProcessPool:
             self.on_wait()
             wait([worker.pipe for worker in busy], _POLL)
         except KeyboardInterrupt:
-            if heeding := [worker for worker in busy if worker.handler is not None]:
-                raise PoolInterrupted(_last_values(heeding)) from None
             if self.on_interrupt is None:
                 raise
             self.on_interrupt()
@@ -172,23 +206,9 @@ class ProcessPool:
                 yield FinishedTask(worker.number, worker.task, value, error)
 
 
-def _last_values(workers: list[_WorkerProcess]) -> list[Any]:
-    """Interrupt the workers, and collect what they return in time, up to a second interrupt."""
-    values = []
-    clock = Deadline()
-    while workers:
-        try:
-            for worker in list(workers):
-                worker.interrupt()
-                if (answer := worker.poll()) is not None or clock.elapsed > worker.grace:
-                    workers.remove(worker)
-                if answer is not None and answer[1] is None:
-                    values.append(answer[0])
-            wait([worker.pipe for worker in workers], _POLL)
-        except KeyboardInterrupt:
-            if clock.elapsed > _POLL:  # `timeout` signals first its child, and then the group.
-                break
-    return values
+def _grace(worker: _WorkerProcess) -> float:
+    """The seconds that a task gets after an interrupt."""
+    return _GRACE_WITH_FINDING if worker.finding else _GRACE
 
 
 class _InterruptOnce:
@@ -197,7 +217,7 @@ class _InterruptOnce:
     current: ClassVar[_InterruptOnce | None] = None
 
     def __init__(self) -> None:
-        self.has_finding = mmap.mmap(-1, 1)  # shared with the parent
+        self.finding = mmap.mmap(-1, _FINDING)  # shared with the parent
         self.has_raised = False
         self._worker = 0
 
@@ -216,10 +236,14 @@ class _InterruptOnce:
             raise KeyboardInterrupt
 
 
-def announce_finding() -> None:
-    """In an interruptible task, tell the pool that its answer is worth waiting for."""
+def announce_finding(text: str) -> None:
+    """In an interruptible task or its forks, tell the pool of a failure as soon as it is seen.
+
+    After an interrupt, the pool then waits for the task's answer, or else has the latest text.
+    """
     if _InterruptOnce.current is not None:
-        _InterruptOnce.current.has_finding[0] = True
+        encoded = text.encode(errors="replace")[:_FINDING]
+        _InterruptOnce.current.finding[:] = encoded.ljust(_FINDING)
 
 
 def was_task_interrupted() -> bool:
@@ -235,17 +259,24 @@ class ForkedWorker:
         self._work = work
         self._workers: list[_WorkerProcess] = []
 
-    def do(self, task: Any, seconds: float) -> FinishedTask[Any, Any]:
-        """Run a task within a time limit."""
-        pool = replace(self._pool, time_limit=lambda _: seconds)
+    def do(self, task: Any, seconds: float, **settings: Any) -> FinishedTask[Any, Any]:
+        """Run a task within a time limit, and with other `settings` of the pool."""
+        pool = replace(self._pool, time_limit=lambda _: seconds, **settings)
         try:
             pool._assign(self._workers, self._work, 0, task)
             while not (ended := list(pool._collect(self._workers))):
                 pass
-        except BaseException:
-            self.close()
+        except BaseException as error:
+            with contextlib.closing(self):
+                if isinstance(error, KeyboardInterrupt):
+                    pool._hear_out(self._workers)
             raise
         return ended[0]
+
+    @property
+    def finding(self) -> str:
+        """The text that the running task has announced, if any."""
+        return "".join(worker.finding for worker in self._workers)
 
     def close(self) -> None:
         """End the process."""
@@ -340,9 +371,9 @@ class _WorkerProcess:
             self._is_interrupted = True
 
     @property
-    def grace(self) -> float:
-        """The seconds that it gets after an interrupt."""
-        return _GRACE_WITH_FINDING if self.handler and self.handler.has_finding[0] else _GRACE
+    def finding(self) -> str:
+        text = self.handler.finding[:] if self.handler else b""
+        return text.decode(errors="ignore").rstrip("\0 ")
 
     def kill(self) -> None:
         self._process.kill()

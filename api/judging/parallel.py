@@ -29,6 +29,7 @@ from ..catalog.imports import start_afresh
 from ..catalog.loading import is_file, split
 from ..catalog.registry import spec_place
 from ..folders import DEFAULT_TRACE_DIR
+from ..observer import notify
 from ..running.engines import CheckLimits
 from .implementations import ConformanceJob, judge_code, recalled_code
 from .specs import SpecCheckJob, judge, recalled
@@ -72,8 +73,8 @@ def judge_all(
     """Judge the cases, `workers` at a time or on a cluster, and yield each result when it is ready.
 
     With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
-    raised, and it stops all workers. Without a cluster, `on_wait` is called while they run, and
-    the failures that interrupted campaigns have found are yielded first.
+    raised, and it stops all workers. Without a cluster, `on_wait` is called while they run.
+    The failures that interrupted campaigns have found are yielded first.
     """
     waiting = list(cases)
     pool = cluster or ProcessPool(workers, on_wait=on_wait)
@@ -95,8 +96,11 @@ def judge_all(
             for case, judged in zip_longest(group.task, group.value or ()):
                 yield judged or run.without_answer(case, group.error)
     except PoolInterrupted as interrupt:
-        for answers, _ in interrupt.values:
-            yield from (replace(last, reason=INTERRUPTED) for last in answers if last.surprises)
+        for answers, texts in interrupt.values:
+            failed = (saved_here(last, texts) for last in answers if last.surprises)
+            yield from (replace(last, reason=INTERRUPTED) for last in failed)
+        for batch, text in interrupt.unanswered:
+            notify(f"{batch.cases[0].name}: a run has failed, and was not yet confirmed: {text}")
         raise
 
 

@@ -25,6 +25,7 @@ from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.plurals import counted
+from quorate.support.processes import announce_finding
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Setting, stored
 
@@ -225,6 +226,7 @@ class Runner:
                     self._finish(session, last, waits=waits)
             except ReplayStopped as stopped:
                 stop = RunStop(phase, stopped)
+                announce_finding(stopped.reason)
             before_close(stop)
         finally:
             at_close = self._close(session)
@@ -418,6 +420,8 @@ class Runner:
     def _close(self, session: SessionRun) -> RunStop | None:
         had_raised = session.has_raised
         problem = self.close_problem = session.close()
+        if problem:
+            announce_finding(problem)
         if session.has_raised and not had_raised:
             return RunStop(RunPhase.PENDING, ReplayStopped(Outcome.RAISED, problem))
         if problem and not self.given_up:

@@ -4,7 +4,8 @@ A Ray worker forks a process for the work, as a local pool does. So time limits,
 isolation of users' modules are the same, and Ray's workers never load a user's code.
 
 A run is wanted while its name is in Ray's key-value store, and its tasks end themselves when the
-name is gone. `ray.cancel` does not fit: it can miss a task, and abort the driver.
+name is gone. `ray.cancel` does not fit: it can miss a task, and abort the driver. The store
+also carries an interrupt to the tasks, and the findings that they announce to the driver.
 """
 
 from __future__ import annotations
@@ -17,14 +18,22 @@ import signal
 import sys
 import uuid
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from .. import lifeline
 from ..errors import UsageError
 from ..limits import Deadline, LimitReached
-from ..processes import FinishedTask, ForkedWorker, ProcessDied, ProcessPool, Result, Task
+from ..processes import (
+    FinishedTask,
+    ForkedWorker,
+    PoolInterrupted,
+    ProcessDied,
+    ProcessPool,
+    Result,
+    Task,
+)
 from . import local
 from .connection import RayConnection, gist, version
 from .file_transfer import RayDriverFolders, RayWorkerFolders, packed, received, sent
@@ -36,6 +45,7 @@ _QUEUED = 8  # tasks submitted for each core, so that none waits for the driver
 _POLL = 0.1  # seconds
 _ASKING = 0.5  # between a task's questions whether it is still wanted
 _TIDYING = 5.0
+_INTERRUPTED = b"interrupted"
 _KILLED = (-signal.SIGKILL, -signal.SIGTERM)
 _OWN_SETTINGS = ("QUORATE_CACHE", local.HOME)
 
@@ -118,9 +128,33 @@ class _SubmittedTask:
     """A task that Ray has. It takes the place of a worker in `ProcessPool.run`."""
 
     reference: Any
+    run: str
+    key: str
     number: int
     task: Any
     busy: bool = True
+
+    def poll(self) -> tuple[Any, Exception | None] | None:
+        """Return the task's value and error, or None while it runs."""
+        import ray
+
+        if not ray.wait([self.reference], timeout=0)[0]:
+            return None
+        try:
+            answer, mirror = ray.get(self.reference)
+            value, error = mirror.outward(answer) if mirror else received(answer)
+        except ray.exceptions.RayError as lost:
+            return None, ProcessDied(f"on the cluster: {gist(lost)}")
+        return value, error
+
+    def interrupt(self) -> None:
+        """Interrupt all tasks of the run."""
+        _store()._internal_kv_put(self.run, _INTERRUPTED)
+
+    @property
+    def finding(self) -> str:
+        """The text that it has announced, if any."""
+        return (_store()._internal_kv_get(self.key) or b"").decode()
 
     def kill(self) -> None:
         """Do nothing: the task ends with its run."""
@@ -135,27 +169,29 @@ class _RayPool(ProcessPool):
     def run(
         self, work: Callable[[Task], Result], tasks: Iterable[Task]
     ) -> Generator[FinishedTask[Task, Result]]:
-        from ray.experimental import internal_kv
-
         there = ProcessPool(reuse=self.reuse, capture=True, prepare=self.prepare)
         job = _SharedTaskInput(self.site, sent(work), there)
         attempt = _remote(
             _attempt, num_cpus=1, max_retries=RETRIES, retry_exceptions=(_WorkerKilled,)
         )
-        internal_kv._internal_kv_put(job.name, b"")
+
+        def submit(task: Task) -> Any:
+            key = f"{job.name}/{uuid.uuid4().hex}" if self.is_interruptible(task) else ""
+            return attempt.remote(job, sent(task), self.time_limit(task), key), job.name, key
+
+        _store()._internal_kv_put(job.name, b"")
         try:
-            yield from super().run(
-                lambda task: attempt.remote(job, sent(task), self.time_limit(task)), tasks
-            )
+            yield from super().run(submit, tasks)
         finally:
-            if internal_kv._internal_kv_initialized():
-                internal_kv._internal_kv_del(job.name)
+            if _store()._internal_kv_initialized():
+                _store()._internal_kv_del(job.name, del_by_prefix=True)
 
     def _assign(
         self, workers: list[Any], work: Callable[[Any], Any], number: int, task: Any
     ) -> None:
         with lifeline.blocked(lifeline.INTERRUPTS):
-            workers.append(_SubmittedTask(work(task), number, task))
+            reference, run, key = work(task)
+            workers.append(_SubmittedTask(reference, run, key, number, task))
 
     def _collect(self, workers: list[Any]) -> Iterator[FinishedTask[Any, Any]]:
         import ray
@@ -167,16 +203,14 @@ class _RayPool(ProcessPool):
         late = self.deadline.is_over
         for one in [one for one in workers if late or one.reference in ready]:
             workers.remove(one)
-            if one.reference not in ready:
-                yield FinishedTask(one.number, one.task, error=LimitReached())
-                continue
-            try:
-                answer, mirror = ray.get(one.reference)
-                value, error = mirror.outward(answer) if mirror else received(answer)
-            except ray.exceptions.RayError as lost:
-                value = None
-                error = ProcessDied(f"on the cluster: {gist(lost)}")
+            value, error = one.poll() or (None, LimitReached())
             yield FinishedTask(one.number, one.task, value, error)
+
+
+def _store() -> Any:
+    from ray.experimental import internal_kv
+
+    return internal_kv
 
 
 @functools.cache
@@ -198,14 +232,19 @@ class _Demand:
     """The driver's demand for the tasks of a run, which lasts while it waits for them."""
 
     name: str
+    key: str
+    """The key for the finding of the present task, if that is interruptible."""
     known: Deadline = field(init=False)
 
     def ask(self) -> None:
-        """Raise LimitReached if the run is over."""
-        from ray.experimental import internal_kv
-
-        if not internal_kv._internal_kv_exists(self.name):
+        """Pass on a finding. Raise LimitReached if the run is over, or KeyboardInterrupt."""
+        state = _store()._internal_kv_get(self.name)
+        if state is None:
             raise LimitReached
+        if self.name in _assistant and (finding := _assistant[self.name].finding):
+            _store()._internal_kv_put(self.key, finding.encode())
+        if state == _INTERRUPTED:
+            raise KeyboardInterrupt
         self.known = Deadline(_ASKING)
 
     def ask_if_due(self) -> None:
@@ -218,7 +257,7 @@ _assistant: dict[str, ForkedWorker] = {}
 
 
 def _attempt(
-    job: _SharedTaskInput, task: bytes, seconds: float
+    job: _SharedTaskInput, task: bytes, seconds: float, key: str
 ) -> tuple[bytes, RayWorkerFolders | None]:
     """Run a task. Return its pickled value and error, and the mirror that its paths are in."""
     import ray
@@ -226,7 +265,7 @@ def _attempt(
     if version() != job.site.version:  # The machine has joined after the driver asked them all.
         problem = f"a new machine has {version()}; install {job.site.version} on every machine"
         return sent((None, ProcessDied(problem))), None
-    demand = _Demand(job.name)
+    demand = _Demand(job.name, key)
     mirror = job.site.mirror()
     try:
         demand.ask()
@@ -234,11 +273,14 @@ def _attempt(
             _dismiss()
             if mirror is not None:
                 mirror.unpack(lambda: ray.get(job.site.files))
-            pool = replace(job.pool, on_wait=demand.ask_if_due)
-            _assistant[job.name] = ForkedWorker(pool, _ForkedTask(job, mirror))
-        ended = _assistant[job.name].do(task, seconds)
-    except LimitReached as unwanted:  # Ray would print an error that nobody fetches
-        return sent((None, unwanted)), mirror
+            _assistant[job.name] = ForkedWorker(job.pool, _ForkedTask(job, mirror))
+        ended = _assistant[job.name].do(
+            task, seconds, on_wait=demand.ask_if_due, is_interruptible=lambda _: bool(key)
+        )
+    except PoolInterrupted as interrupt:
+        return next(iter(interrupt.values), sent((None, LimitReached()))), mirror
+    except (LimitReached, KeyboardInterrupt):  # Ray would print an error that nobody fetches
+        return sent((None, LimitReached())), mirror
     if isinstance(ended.error, ProcessDied) and ended.error.exit_code in _KILLED:
         raise _WorkerKilled(str(ended.error))
     answer = ended.value or sent((None, ended.error))

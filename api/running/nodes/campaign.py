@@ -16,7 +16,6 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
-from quorate.support.processes import announce_finding
 from quorate.traces.trace import Trace
 
 from ...folders import DEFAULT_TRACE_DIR
@@ -107,8 +106,6 @@ def run(
             if not testers:
                 return unstarted(plan, _command(plan, asked))
             total.was_interrupted = True
-        if total.failures:
-            announce_finding()
         total.evidence = lines.evidence
         total.switched_off = tuple(node_switches(testers[0].options))
         report = reported(

@@ -180,11 +180,6 @@ class Search(ABC):
         """The share of its work that is done, roughly."""
         return min(self.tested / self.amount, 1)
 
-    @property
-    def has_finding(self) -> bool:
-        """True if it has a failure to report."""
-        return self.finding is not None
-
     def rules_out(self, stage: CampaignStage) -> bool:
         """True if it has a failure after which a stage need not run."""
         return self.finding is not None

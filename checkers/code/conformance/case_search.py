@@ -9,7 +9,6 @@ from typing import Any, Generic, TypeVar
 
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.event_loop.sessions import SessionDriver
-from quorate.support.processes import announce_finding
 from quorate.traces.spec_run import SpecRun
 
 from .campaign_work import Search, Turn
@@ -52,7 +51,6 @@ class CaseSearch(Search, Generic[Tester]):
             self.search(states, self.work.seconds_of(turn), **options)
         except KeyboardInterrupt:
             if tester.has_failed_run and self.finding is None:
-                announce_finding()
                 tester.was_interrupted = True
                 self.search(states, self.work.seconds_of(turn), **options)
             raise

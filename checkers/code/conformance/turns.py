@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
 
 from quorate.support.limits import Deadline, Limit
-from quorate.support.processes import ProcessDied, announce_finding
+from quorate.support.processes import ProcessDied
 
 from ..stages import CampaignStage, progress_line
 from .campaign_plan import TRANSITIONS, Part, Work
@@ -180,9 +180,6 @@ class Turns:
         except Limit.TIME.reached():
             work.reasons.append(f"stage {stage.value}: the code ran past the time limit")
             task.is_broken_off = True
-        finally:
-            if any(search.has_finding for search in self.searches):
-                announce_finding()
         work.revise_plan()
         if stage is CampaignStage.TRANSITIONS:  # Its steps may be the first to use a server.
             self._follow_plan()

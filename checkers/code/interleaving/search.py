@@ -42,7 +42,7 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
 from quorate.support.plurals import counted
-from quorate.support.processes import ForkedWorker, ProcessDied, ProcessPool
+from quorate.support.processes import ForkedWorker, ProcessDied, ProcessPool, announce_finding
 from quorate.support.stalls import OVERTIME, WorkerStalled
 from quorate.support.system import usable_cores
 
@@ -304,6 +304,7 @@ class _ScheduleSearch:
             tally.omissions[OmissionKind.REFUSED_CONNECTION.of(text)] = 0
         if self._fails(found):
             tally.failed = found
+            announce_finding(_text(found))
         elif self._gave_up(found):
             text = "ended at a time-out of the program, after a second or more of delays"
             if found.is_overdue:

@@ -16,6 +16,7 @@ from quorate.harness.simulation.session import LINEARIZABLE, SETTLES
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, Limit
 from quorate.support.memory import collecting_seldom
+from quorate.support.processes import announce_finding
 from quorate.traces.trace import Trace
 
 from .novelty import RareStates, StateAbstraction
@@ -240,6 +241,7 @@ class NodeSearch:
     def add(self, failure: NodeFailure | None) -> None:
         """Keep the first failure of a name. Its cluster must have closed without an error."""
         if failure is not None and failure.name not in self.found:
+            announce_finding(failure.name)
             self.found.add(failure.name)
             self._tester.monitor.muted.add(failure.name)
             self.result.failures.append(replace(failure, found_in_run=self.result.runs))

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.code.conformance.turns import Turns
+from quorate.harness.lockstep.runner import Runner
 from quorate.support import processes
 from quorate.support.processes import PoolInterrupted, ProcessPool, announce_finding
 
@@ -45,7 +46,7 @@ def test_a_pass_is_neither_reported_nor_cached(quorate, monkeypatch):
 def test_the_wait_ends_without_a_finding_or_at_a_second_interrupt(monkeypatch, has_finding):
     def work(_):
         if has_finding:
-            announce_finding()
+            announce_finding("it differs")
         with suppress(KeyboardInterrupt):
             interrupt_parent()
         if has_finding:
@@ -58,3 +59,41 @@ def test_the_wait_ends_without_a_finding_or_at_a_second_interrupt(monkeypatch, h
     with pytest.raises(PoolInterrupted) as raised:
         list(ProcessPool(is_interruptible=lambda _: True).run(work, [0]))
     assert not raised.value.values
+    assert raised.value.unanswered == ([(0, "it differs")] if has_finding else [])
+
+
+@pytest.fixture
+def interrupted_as_it_fails(monkeypatch):
+    """The interrupt comes while the first session that has failed is being closed."""
+    failures = []
+
+    def close(runner, session, real=Runner._close):
+        if session.project()["used"] and not failures:
+            failures.append(session)
+            os.kill(os.getppid(), signal.SIGINT)
+            while not runner.given_up:
+                time.sleep(0.01)
+        return real(runner, session)
+
+    write({"redeem": "self.till.redeem(); self.disk['paid'] = 0"})
+    manifest = Path("manifest.toml")  # Without the flaw, nothing is replayed.
+    manifest.write_text(manifest.read_text().rpartition("[[instances]]")[0])
+    monkeypatch.setattr(Runner, "_close", close)
+    monkeypatch.setattr(processes, "_GRACE", 0)
+
+
+@pytest.mark.parametrize("stage", ["transitions", "larger"])
+def test_a_failure_is_kept_before_its_turn_has_ended(
+    quorate, interrupted_as_it_fails, monkeypatch, stage
+):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=20")
+    ran = quorate("ci", "--stages", stage)
+    assert (ran.status, "interrupted after a failure" in ran.err) == (1, True), ran
+
+
+def test_a_failure_is_named_if_its_campaign_does_not_answer(
+    quorate, interrupted_as_it_fails, monkeypatch
+):
+    monkeypatch.setattr(processes, "_GRACE_WITH_FINDING", 0)
+    ran = quorate("ci")
+    assert (ran.status, "the states differ in paid" in " ".join(ran.err.split())) == (3, True), ran

@@ -5,6 +5,8 @@ import signal
 import time
 from pathlib import Path
 
+from quorate.support.processes import announce_finding
+
 
 def until(condition):
     """Wait for a condition. `isolated.PATIENCE` ends the test if it never holds."""
@@ -33,6 +35,14 @@ def wait_in(task):
 def hang_in(task):
     Path(os.fsdecode(task), str(os.getpid())).touch()
     signal.pause()
+
+
+def fail_and_hang_in(task):
+    announce_finding("it differs")
+    try:
+        hang_in(task)
+    except KeyboardInterrupt:
+        return "its trace"
 
 
 def lose(task):

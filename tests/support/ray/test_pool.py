@@ -13,7 +13,7 @@ import pytest
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
-from quorate.support.processes import ProcessDied, ProcessPool
+from quorate.support.processes import PoolInterrupted, ProcessDied, ProcessPool
 from quorate.support.ray.connection import connect
 from quorate.support.ray.pool import RETRIES, pool_on
 from quorate.tests.depth import when_deep
@@ -24,7 +24,15 @@ from quorate.tests.support.ray.isolated import (
     on_two_nodes,
     private_folder,
 )
-from quorate.tests.support.ray.tasks import act, hang_in, listed, lose, until, wait_in
+from quorate.tests.support.ray.tasks import (
+    act,
+    fail_and_hang_in,
+    hang_in,
+    listed,
+    lose,
+    until,
+    wait_in,
+)
 
 
 @on_two_nodes
@@ -73,6 +81,21 @@ def test_tasks_end_with_their_run_and_those_in_the_queue_never_begin(tmp_path):
         until(lambda: not any(psutil.pid_exists(int(one.name)) for one in tmp_path.iterdir()))
         assert [one.result() for one in pool.run(act, ["later"] * 9)] == ["later"] * 9
     assert len(list(tmp_path.iterdir())) == 3
+
+
+@on_two_nodes
+def test_an_interrupt_waits_for_a_task_with_a_finding(tmp_path):
+    from ray.experimental.internal_kv import _internal_kv_list
+
+    def give_up():
+        if any(tmp_path.iterdir()) and any(b"/" in key for key in _internal_kv_list("quorate-")):
+            raise KeyboardInterrupt
+
+    with connect("local") as cluster, pool_on(cluster, []) as pool:
+        pool = replace(pool, on_wait=give_up, is_interruptible=lambda _: True)
+        with pytest.raises(PoolInterrupted) as raised:
+            next(pool.run(fail_and_hang_in, [bytes(tmp_path)]))
+        assert (raised.value.values, _internal_kv_list("quorate-")) == (["its trace"], [])
 
 
 @on_two_nodes

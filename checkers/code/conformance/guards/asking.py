@@ -13,6 +13,7 @@ from quorate.harness.lockstep.derived import ShownStep, truth_by_history
 from quorate.harness.lockstep.runner import REFUSALS, Runner
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.support.errors import UsageError
+from quorate.support.processes import announce_finding
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import visible_variables
 from quorate.traces.formatting import step_text
@@ -105,6 +106,7 @@ class GuardDriver:
         if why := self._record.objection(run):
             self._record.leave_undecided(run, why)
             return
+        announce_finding(f"{run[-1].violation} is broken after {step_text(run[-1].label)}")
         attempts = count()
 
         def tried(steps: tuple[Edge, ...]) -> tuple[Edge, ...] | None:

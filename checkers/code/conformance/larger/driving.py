@@ -74,6 +74,10 @@ class RunCounts:
         self.compared.add(other.compared)
 
 
+class InterruptedAfter(KeyboardInterrupt):
+    """An interrupt that came as a run was failing. Its argument is the failure."""
+
+
 class RunProposer(ABC, Generic[W, F]):
     """Proposes runs of some kind to its runner, up to the first `failure`."""
 
@@ -106,7 +110,7 @@ class RunProposer(ABC, Generic[W, F]):
         ended = runner.watch(propose_all, deadline, tell)
         self.done.add(RunCounts(steps=runner.steps, tears=runner.tears, compared=runner.compared))
         if ended is StopReason.INTERRUPTED:
-            raise KeyboardInterrupt
+            raise KeyboardInterrupt if self.failure is None else InterruptedAfter(self.failure)
         if self.failure is None and ended is StopReason.LATE:
             raise LimitReached
         if ended is StopReason.STUCK:

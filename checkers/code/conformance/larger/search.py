@@ -33,7 +33,7 @@ from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import DivergenceGroup, campaign_trace
 from ..runner.workers import WorkerChannel, together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
-from .driving import CodeUnderTest, RunCounts, RunFailure
+from .driving import CodeUnderTest, InterruptedAfter, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
 from .keys.search import FEW_KEYS, KeyTester
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
@@ -360,7 +360,8 @@ class _Search:
         has_failure = any(result.failure for result in self._ahead.values())
         stopped = {at: result.stopped for at, result in self._ahead.items() if result.stopped}
         for at in stopped:
-            self._note(at, sizes[at], self._ahead.pop(at))
+            if not self._ahead[at].failure:
+                self._note(at, sizes[at], self._ahead.pop(at))
         for at in sorted(self._ahead) if stopped else list(self._left):
             if at not in self._ahead and has_failure:  # Another worker's failure must not wait.
                 self._pause = NO_DEADLINE
@@ -448,6 +449,9 @@ class _Search:
                 result.capacities = instance.capacities
         except (SpecErrors, CapacityLimitReached) as error:
             result.too_large = str(error).partition("\n")[0]
+        except InterruptedAfter as interrupt:
+            (result.failure,) = interrupt.args
+            result.stopped = KeyboardInterrupt
         except (LimitReached, KeyboardInterrupt) as error:
             result.stopped = type(error)
         return result

@@ -51,7 +51,7 @@ from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION
 from quorate.support.plurals import counted
-from quorate.support.processes import ProcessPool
+from quorate.support.processes import ProcessPool, announce_finding
 from quorate.support.shrinking import shrink
 from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import IGNORE, Named
@@ -229,6 +229,8 @@ class CaseRunner(ABC):
             return self.run_case(case, work, looks=False)
         if ending is not None:
             self._failed[0] = True
+            if ending.kind is not AbortKind.ESCAPED:
+                announce_finding(self._worded(ending))
             self._cut[0] |= ending.kind is AbortKind.OUT_OF_TIME and self._deadline.is_over
         _raise_if_ours(ending)
         return next(iter(found), None), ending

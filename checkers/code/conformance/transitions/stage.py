@@ -95,17 +95,9 @@ class TransitionSearch(Search):
             wrap_all_locks_once.cache_clear()
             wrap_all_locks_once()
 
-    @property
-    def has_finding(self) -> bool:
-        """See `Search`."""
-        return bool(self.failed) or self._has_wrong_result()
-
-    def _has_wrong_result(self) -> bool:
-        return bool(self.work.options.strict and self.work.compared.results.wrong())
-
     def rules_out(self, stage: CampaignStage) -> bool:
         """See `Search`."""
-        if self._has_wrong_result():
+        if self.work.options.strict and self.work.compared.results.wrong():
             return True
         return self.testers[-1].is_halted or self.has_failed_before(stage)
 

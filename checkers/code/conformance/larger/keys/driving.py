@@ -16,6 +16,7 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
+from quorate.support.processes import announce_finding
 from quorate.traces.partial_states import Named
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import KeyedSteps, Outcome
@@ -77,6 +78,7 @@ class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
             is_judged = False
         except KeyMismatch as mismatch:
             self.failure = self._mismatched(mismatch)
+            announce_finding(self.failure.divergence.reason)
         self.done.runs += is_judged and not runner.given_up
         self.finished += not runner.given_up
 
