@@ -108,6 +108,8 @@ class TimelineRecorder:
             threading.settrace(before[1])
 
     def _entered(self, frame: FrameType, *_: Any) -> Any:
+        if self._loop.threads.is_peeking:  # A look at the state is no part of the run.
+            return None
         return self._line if self.open and self._loop.threads.libraries.has_points(frame) else None
 
     def _line(self, frame: FrameType, event: str, arg: Any) -> Any:
