@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.processes import announce_finding
 from quorate.traces.differences import FieldDiff
 from quorate.traces.formatting import show, step_text
 from quorate.traces.trace import KeyedSteps, Setting
@@ -85,6 +86,7 @@ class ResultRecord:
         known = self._missing if result is None else self._wrong
         if differences and (action not in known or length < known[action].length):
             known[action] = WrongResult(run(), length, show(result), differences)
+            announce_finding(wrong_result_reason(show(result)))  # A strict project may fail.
 
     def add(self, other: ResultRecord) -> None:
         """Merge another record into this one."""

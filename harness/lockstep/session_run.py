@@ -17,7 +17,6 @@ from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.plurals import counted
-from quorate.support.processes import announce_finding
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
@@ -204,8 +203,6 @@ class SessionRun:
         shown = self._compare(after, self.effects)
         if self.trail is not None:
             self.trail = self.trail.after(label, after, self.result, self.compared.results)
-            if self.trail.differences and self.result is not None:  # A strict project fails.
-                announce_finding(wrong_result_reason(show(self.result)))
             if self.trail.results.are_binding:
                 self.require_result()
         self.compared.note_step(label, before, after, shown)
