@@ -23,13 +23,14 @@ from quorate.harness.history import Answer, Call, CallerVariables, Fault, Histor
 from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.servers.protocols import is_database_library
-from quorate.harness.user_errors import error_line, raised_by_code
+from quorate.harness.user_errors import error_line, outcome_of, raised_by_code
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome
 
 from ...judge import Judgement
 from ..probes.power_loss import InferredHost
@@ -449,7 +450,7 @@ class CrashInStep(FaultTrial):
         except Exception as error:  # The adapter may not expect the step after half of one.
             if self._is_cut_off(error):
                 raise NondeterministicStep(f"{label.action}: {error_line(error)}") from None
-            if raised_by_code(error, self.subjects.adapter) and not isinstance(error, StepRefused):
+            if outcome_of(error, self.subjects.adapter) is Outcome.RAISED:
                 raise
             await self.driver.look(step)
         else:

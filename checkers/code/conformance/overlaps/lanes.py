@@ -27,7 +27,7 @@ from quorate.harness.history import (
 )
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, is_passive
 from quorate.harness.outside import note_omission
-from quorate.harness.user_errors import raised_by_code
+from quorate.harness.user_errors import outcome_of
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import State
@@ -36,6 +36,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
+from quorate.traces.trace import Outcome
 
 from ...judge import Judgement
 from ..probes.probes import projected
@@ -112,8 +113,7 @@ class LaneRun:
         except StepRefused:
             pass
         except Exception as error:
-            is_codes = raised_by_code(error, self.subjects.adapter)
-            if is_codes or isinstance(error, NondeterministicStep):
+            if outcome_of(error, self.subjects.adapter) is not Outcome.ADAPTER_ERROR:
                 raise
             self._errors[number] = error
         self.history.add(Refusal(number))
