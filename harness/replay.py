@@ -279,6 +279,7 @@ def replay_on_code(
     if result.outcome in _FOLLOWED:
         early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
         result = omitting(result, [*pending_work(result.compared.pending), *early])
+        result = omitting(result, list(result.compared.readings.doubts()))
         if not trace.meta.flaws:  # Otherwise right code may well return other results.
             result = omitting(result, list(result.compared.results.doubts()))
     if trace.meta.property or result.outcome is not Outcome.REPRODUCED:

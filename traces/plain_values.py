@@ -7,13 +7,13 @@ enumerations and dataclasses.
 
 from __future__ import annotations
 
-import re
 from collections import deque
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Any
 
+from quorate.language.roles.no_value import is_no_value
 from quorate.language.spellings import table
 from quorate.language.spellings.table import folded, tagged
 from quorate.language.values.core import Node, Value
@@ -25,6 +25,7 @@ from quorate.language.values.tla import (
     TlaSet,
     TlaString,
     TlaValue,
+    entry_name,
     tla_function,
 )
 
@@ -32,9 +33,6 @@ from .formatting import is_record, record_fields
 from .partial_states import IGNORE, AnyOf
 
 Pairs = list[tuple[Any, Any]]
-
-_ABSENT = re.compile(r"(?i:nil|none|null|nothing)|defaultInitValue|No[A-Z]\w*")
-"""The names for which None stands. Other model values, such as `Leader`, must be told apart."""
 
 
 class ForeignValue:
@@ -85,6 +83,27 @@ def _pair_up(pairs: Pairs, ours: Mapping[Value, Value], fits: Callable[[Any, Val
     return len(pairs) == len(ours) and cover_each_other(pairs, ours, is_entry)
 
 
+def names_in(item: Any, value: Value, place: str) -> Iterator[tuple[str, Any, str | Node]]:
+    """Yield each string and model value, after its place and the part that `stands_for` it."""
+    if item is IGNORE or isinstance(item, AnyOf | TlaValue) or isinstance(value, int):
+        return
+    if isinstance(value, str | Node):
+        yield place, item, value
+    elif isinstance(value, TlaSet):
+        members = list(value)
+        for element in elements_of(item) or ():
+            if (own := next((x for x in members if stands_for(element, x)), None)) is not None:
+                members.remove(own)
+                yield from names_in(element, own, f"{place}{{}}")
+    else:
+        ours = as_mapping(value)
+        for key, part in entries_of(item, value) or ():
+            if (own := key_in(ours, key)) is not None:
+                if not isinstance(value, TlaRecord):
+                    yield from names_in(key, own, f"DOMAIN {place}")
+                yield from names_in(part, ours[own], entry_name(place, value, own))
+
+
 def is_literal(item: Any, value: Value) -> bool:
     """True if an item that `stands_for` a value has no null, no repeats and no list from 0."""
     if isinstance(value, int | str | Node):
@@ -112,7 +131,7 @@ def _is_scalar(item: Any, value: int | str | Node) -> bool:
     if isinstance(item, Enum):
         return _is_scalar(item.value, value) or folded(item.name or "") == folded(name)
     if item is None:
-        return _ABSENT.fullmatch(name) is not None
+        return is_no_value(value)
     return table.is_model_value(item, name) if isinstance(value, Node) else item == name
 
 

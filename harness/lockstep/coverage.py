@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from quorate.language.base.kinds import Kind
+from quorate.language.roles.no_value import NameReadings
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaVariable
@@ -21,6 +22,7 @@ from quorate.traces.differences import (
 )
 from quorate.traces.formatting import record_fields, show
 from quorate.traces.partial_states import IGNORE, AnyOf, Named
+from quorate.traces.plain_values import names_in
 
 from ..coroutines.background import by_function
 from .result_record import ResultRecord
@@ -54,6 +56,9 @@ class ComparedVariableCounts:
     """True if a session reports the crashes between its effects."""
     results: ResultRecord = field(default_factory=ResultRecord)
     """The results of steps, unless a wrong one ends the run."""
+    readings: NameReadings = field(default_factory=NameReadings)
+    """The values of a module for which those of the code have stood."""
+    _agreed: dict[str, tuple[Value, str]] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def idle(self) -> bool:
@@ -96,9 +101,18 @@ class ComparedVariableCounts:
                 self.hidden[name] = _NOTHING
                 continue
             found += (tla_differences if untyped else differences)(value, theirs, name)
+            if untyped and not found:
+                self._note_names(name, value, theirs)
             if shows_anything(theirs):
                 self._note(name, theirs)
         return tuple(found)
+
+    def _note_names(self, name: str, value: Value, shown: Value) -> None:
+        pair = value, repr(shown)
+        if self._agreed.get(name) != pair:  # A step leaves most variables as they were.
+            self._agreed[name] = pair
+            for reading in names_in(shown, value, str(name)):
+                self.readings.note(*reading)
 
     def _note(self, name: str, shown: Value) -> None:
         self.times[name] = self.times.get(name, 0) + 1
@@ -119,6 +133,7 @@ class ComparedVariableCounts:
         self.pending |= other.pending
         self.early |= other.early
         self.results.add(other.results)
+        self.readings.add(other.readings)
         for name, times in other.times.items():
             self.times[name] = self.times.get(name, 0) + times
             self.hidden[name] = self.hidden.get(name, other.hidden[name]) & other.hidden[name]

@@ -20,7 +20,7 @@ from quorate.language.values.enums import name_of
 from quorate.language.values.reported import Unknown, has_unknown
 from quorate.language.values.tuples import has_fields, is_row, rebuilt
 from quorate.traces.partial_states import IGNORE
-from quorate.traces.plain_values import plain, stands_for
+from quorate.traces.plain_values import plain
 
 from ..lockstep.external import ExternalResult
 from ..outside import note_omission
@@ -141,7 +141,7 @@ class UntypedJsonValues(JsonValues):
 
     def read(self, variable: str, item: Any, expected: Value) -> Value:
         """The JSON of a variable, with IGNORE for its hidden parts."""
-        return expected if stands_for(item, expected) else _with_hidden_parts(item)
+        return _with_hidden_parts(item)
 
 
 def _with_hidden_parts(item: Any) -> Any:

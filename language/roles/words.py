@@ -66,4 +66,9 @@ RAISED_BOUNDS = re.compile(r"max_.*")
 POSSIBLE_BOUNDS = re.compile(rf"(mc_?)?{BOUNDS.pattern}|.*(limit|bound)", re.IGNORECASE)
 """Those for free nodes, which no guard keeps within a bound."""
 TYPE_INVARIANTS = re.compile(r"type_?(ok|inv(ariant)?|correct)?", re.IGNORECASE)
-NO_VALUE = re.compile(r"(?i:nil|none|null|nothing)|defaultInitValue|No[A-Z]\w*")
+NONE = re.compile(r"(?i:nil|none|null|nothing)|defaultInitValue")
+"""The words of other languages for None, and PlusCal's. They are spellings, and no guesses."""
+NO_VALUE = re.compile(rf"{NONE.pattern}|No[A-Z]\w*")
+NONE_SYNONYMS = "noone", "nobody", "noval", "novalue", "undefined"
+NEGATIONS = "no", "not", "bottom", "default"
+"""Further names, and first words of names, for readers that know a place to allow nothing else."""

@@ -11,6 +11,7 @@ from typing import Any, Generic, TypeVar
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.suggestions import brief
 
+from ..roles.no_value import NameReadings
 from ..values.core import FrozenBag, Node, Value
 from ..values.enums import name_of
 from ..values.tuples import field_names, has_fields, is_row
@@ -112,6 +113,8 @@ class Ambiguities:
         """A sentence for each spelling, with the place where it first occurred."""
         self.guesses = 0
         """The number of guesses. A cache must not keep a value that has raised it."""
+        self.readings = NameReadings()
+        """The names of a module for which null has stood."""
         self._error = error
         self._bindings = [self.notes, *bindings]
         self._outermost: list[Any] = []  # the item, during a choice
@@ -120,7 +123,7 @@ class Ambiguities:
 
     def omissions(self) -> list[Omission]:
         """A doubt for each note."""
-        return OmissionKind.AMBIGUOUS_VALUE.each(self.notes.values())
+        return [*OmissionKind.AMBIGUOUS_VALUE.each(self.notes.values()), *self.readings.doubts()]
 
     def note(self, item: Any, reading: str, where: str = "") -> None:
         """Note that an item was read in some way, and could have been read in another."""

@@ -19,6 +19,7 @@ from functools import lru_cache, reduce
 from operator import or_
 from typing import Any
 
+from ..roles.words import NEGATIONS, NONE, NONE_SYNONYMS
 from ..values.core import Node, Value
 from ..values.enums import name_of
 from .tlc_text import parsed
@@ -33,9 +34,6 @@ _SEPARATOR = re.compile(r"(?<=[0-9])[-_ ](?=[0-9])|(?<![^\W_])-(?=[0-9])|([-_ ])
 _LONGEST_NAME = 1000
 _MOST_NUMBERS_IN_KEY = 1000
 _LISTS = list, tuple, deque
-_NONE_NAMES = {"none", "noone", "nobody", "nothing", "noval", "novalue", "nil", "null", "undefined"}
-_NOTHING = {*_NONE_NAMES, "no", "not", "bottom", "default"}
-"""The first words of names that may mean "no value": `None`, `NoVal`, `NO_LEADER`, `NotAnRM`."""
 
 NONE_TAGS = ("None", "Nothing")
 """The tags of the empty option in Quint and Quorate."""
@@ -296,13 +294,15 @@ def means_nothing(item: Any) -> bool:
     if is_variant(item) and without_payload(item.get("value")):
         item = item["tag"]
     words = _WORDS.findall(model_value(item, has_sorts=True) or "")
-    return item == "" or (bool(words) and words[0].lower() in _NOTHING and not words[-1].isdigit())
+    if not words or words[-1].isdigit():
+        return bool(item == "")
+    return words[0].lower() in NEGATIONS or is_name_of_none(words[0])
 
 
 def is_name_of_none(item: Any) -> bool:
     """True for a name that says "no value" and nothing more, as `Nil` does and `NotFound` not."""
     name = model_value(item["tag"] if is_variant(item) else item) or ""
-    return folded(name) in _NONE_NAMES or name == "defaultInitValue"  # as PlusCal has it
+    return folded(name) in NONE_SYNONYMS or any(map(NONE.fullmatch, (name, folded(name))))
 
 
 def contents(item: Any) -> list[Any]:

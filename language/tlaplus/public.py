@@ -26,6 +26,7 @@ from ..values.tla import (
     TlaValues,
     TlaVariable,
     tla_function,
+    with_role,
 )
 from ..values.tuples import Row, field_names, has_fields, is_row
 from ..values.universe import Universe
@@ -67,6 +68,7 @@ class PublicForm:
     ) -> None:
         self._module = specification.module
         self._evaluator = evaluator
+        self.no_value = self._module.roles.declared.get(Role.NO_VALUE)
         self.kinds = kinds or {}
         self.variables = tuple(TlaVariable(variable.name) for variable in self._module.variables)
         self.parameters = marked_parameters(specification, evaluator, self.kinds)
@@ -138,6 +140,7 @@ class PublicForm:
             of_tla=True,
             string_sets=tuple(self._sets_of(str).values()),
             words=self._module.order.names,
+            no_value=self.no_value,
         )
 
     def _converted(self, value: Value) -> Any:
@@ -147,9 +150,9 @@ class PublicForm:
         if kind is Boolean:
             return value is TRUE
         if kind is str:
-            return TlaString(value)
+            return with_role(TlaString(value), self.no_value)
         if kind is ModelValue:
-            return self._members.get(value.name) or ModelNode(value.name)
+            return with_role(self._members.get(value.name) or ModelNode(value.name), self.no_value)
         if kind is frozenset:
             return TlaSet(map(self.value, value))
         if kind is tuple:

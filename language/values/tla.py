@@ -14,7 +14,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from enum import Enum
 from typing import Any, Self
 
@@ -42,14 +42,27 @@ class TlaString(TlaValue, Text):
     __slots__ = ()
 
 
+class DeclaredString(TlaString):
+    """A string of a module whose manifest lists the names for "no value"."""
+
+    is_no_value = False
+
+
 class ModelNode(TlaValue, Node):
     """A model value. Its sort is the constant that is a set with it, if there is one."""
 
-    __slots__ = ("_name",)
+    __slots__ = "_name", "is_no_value"
 
-    def __init__(self, name: str, sort: NodeSort | None = None, index: int = 0) -> None:
+    def __init__(
+        self,
+        name: str,
+        sort: NodeSort | None = None,
+        index: int = 0,
+        is_no_value: bool | None = None,
+    ) -> None:
         super().__init__(sort or NodeSort("", 0), index)
         self._name = name
+        self.is_no_value = is_no_value
 
     @property
     def name(self) -> str:
@@ -74,7 +87,7 @@ class ModelNode(TlaValue, Node):
         return hash(self._name)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return ModelNode, (self._name, self.sort, self.index)
+        return ModelNode, (self._name, self.sort, self.index, self.is_no_value)
 
 
 class PlainMember(ModelNode):
@@ -101,6 +114,17 @@ class PlainMember(ModelNode):
 
     def __reduce__(self) -> tuple[Any, ...]:
         return PlainMember, (self.value, self.sort, self.index)
+
+
+def with_role(value: TlaString | Node, no_value: Collection[str] | None) -> Value:
+    """A name that carries its manifest's `no_value` to every comparison, if there is such a key."""
+    if no_value is None:
+        return value
+    if isinstance(value, Node):
+        return ModelNode(value.name, value.sort, value.index, value.name in no_value)
+    text = DeclaredString(value)
+    text.is_no_value = value in no_value
+    return text
 
 
 class TlaSet(TlaValue, frozenset[Any]):

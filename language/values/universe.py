@@ -31,6 +31,8 @@ class Universe:
     # A module's constants that are sets of strings, and all names and strings in its text.
     string_sets: tuple[frozenset[str], ...] = dataclasses.field(default=(), compare=False)
     words: tuple[str, ...] = dataclasses.field(default=(), compare=False, repr=False)
+    # Those of them that its manifest declares to mean "no value", if it has that key.
+    no_value: tuple[str, ...] | None = dataclasses.field(default=None, compare=False, repr=False)
 
     def maker(self, record: str) -> Callable[..., Value]:
         """The function that makes a record of the values of its fields."""

@@ -18,6 +18,7 @@ from quorate.language.values.tla import (
     TlaSet,
     TlaString,
     tla_function,
+    with_role,
 )
 from quorate.language.values.universe import Universe
 
@@ -34,6 +35,7 @@ class TlaCodec(ValueCodec):
 
     def __init__(self, universe: Universe) -> None:
         super().__init__(universe)
+        self._no_value = universe.no_value
         self._members = {node.name: node for nodes in universe.nodes.values() for node in nodes}
 
     def describe(self, value: Value) -> Json:
@@ -62,9 +64,9 @@ class TlaCodec(ValueCodec):
             case int() | {"#bigint": _}:
                 return integer(item, where)
             case str():
-                return TlaString(item)
+                return with_role(TlaString(item), self._no_value)
             case {"#unserializable": str(name)}:
-                return self._members.get(name) or ModelNode(name)
+                return with_role(self._members.get(name) or ModelNode(name), self._no_value)
             case list(items) | {"#tup": list(items)}:
                 return TlaSequence(self.recognise(element, where) for element in items)
             case {"#set": list(items)}:

@@ -248,7 +248,7 @@ class _Campaign:
             result = _search_class(kind).summed(work, searches, result)
         reasons = [*result.reasons, *work.reasons]
         reasons += (reason for search in self._turns.searches for reason in search.hindrances())
-        uncompared = work.compared.results.uncompared()
+        uncompared = *work.compared.results.uncompared(), *work.compared.readings.doubts()
         omissions = *result.left_out, *uncompared, *late, *self._unrun_stages(result)
         result = replace(
             result,

@@ -55,7 +55,10 @@ class PatternMatcher(Matcher):
 
     def _is_scalar(self, item: Json, value: Value) -> bool:
         if isinstance(value, TlaValue) and isinstance(value, str | Node):
-            return stands_for(item, value)
+            is_match = stands_for(item, value)
+            if is_match and item is None:
+                self.ambiguities.readings.note_none(value)
+            return is_match
         is_written_float = isinstance(value, float) and item in (value, str(float(value)))
         return is_written_float or super()._is_scalar(item, value)
 

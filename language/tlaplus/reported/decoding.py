@@ -47,8 +47,14 @@ class Vocabulary:
     """The model values and the strings of the whole module."""
     payloads: Mapping[str, Sequence[Node]]
     """The sets of payloads, with the members that the configuration gives them."""
+    no_value: Sequence[str] | None = None
+    """The names that the manifest declares to mean "no value"."""
     admitted: dict[tuple[str, Value], None] = field(default_factory=dict)
     """The payloads that this run has reported, each with its set."""
+
+    def is_none(self, name: str) -> bool:
+        """True for a name for which null certainly stands."""
+        return table.is_name_of_none(name) if self.no_value is None else name in self.no_value
 
     @cached_property
     def nodes(self) -> list[tuple[str, Node]]:
@@ -212,8 +218,9 @@ class ShapeDecoder:
 
     @cached_property
     def _names_of_nothing(self) -> tuple[list[str], list[str]]:
-        possible = [name for name in self._names if table.means_nothing(name)]
-        return list(filter(table.is_name_of_none, self._names)), possible
+        vocabulary = self._vocabulary
+        possible = filter(table.means_nothing, self._names) if vocabulary.no_value is None else ()
+        return list(filter(vocabulary.is_none, self._names)), list(possible)
 
     def _payload(self, report: Any, sets: Sequence[str]) -> Value:
         """A new member of some sets of payloads. Data of another kind becomes a model value."""
@@ -234,7 +241,7 @@ class ShapeDecoder:
         """A name that the module's steps never put here. Its claims may still speak of it."""
         known = self._vocabulary.names
         if self._is_open and report is None:
-            name = next(filter(table.is_name_of_none, known), "null")
+            name = next(filter(self._vocabulary.is_none, known), "null")
             self._variable.ambiguities.note(report, f"as {name}, but may be another value")
             return known.get(name, ModelNode(name))
         if not isinstance(report, str) or not (self._is_open or self._own_names):
@@ -264,7 +271,7 @@ class ShapeDecoder:
         if self._nodes and not self.shape.has_numbers:
             return []
         names = {repr(x).strip('"'): None for x in self._values if not isinstance(x, int)}
-        return [name for name in names if not table.is_name_of_none(name)]
+        return [name for name in names if not self._vocabulary.is_none(name)]
 
     def doubt(self) -> str:
         """Names the values that have never occurred, if names of the code's own have."""

@@ -142,7 +142,9 @@ class ReportedModule:
         literals = (part.value for part in parts if isinstance(part, Literal))
         known: dict[str, Value] = {x: TlaString(x) for x in literals if type(x) is str}
         known |= {name: ModelNode(name) for name in sorted(cluster.model_values)}
-        self._vocabulary = Vocabulary(self._style, cluster.form.value, known, self._payloads)
+        self._vocabulary = Vocabulary(
+            self._style, cluster.form.value, known, self._payloads, cluster.form.no_value
+        )
         sets = {cluster.definitions[name]: name for name in self._payloads}
         shapes = variable_shapes(cluster.specification, sets)
         self._readers = {

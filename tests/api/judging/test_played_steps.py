@@ -205,3 +205,14 @@ def test_only_the_code_mends_a_saved_race(quorate, changes, status):
     assert (ran.status, "has played redeem()" in ran.out) == (status, bool(status))
     # Only the second of the overlapping steps is refused, in line 9.
     assert ("6 of 11 lines of the code ran" in ran.out) == (not status), ran.out
+
+
+@pytest.mark.parametrize(("changes", "count"), [({}, 0), (GUARDED, 2)])
+def test_guards_that_are_only_false_together_are_named(quorate, monkeypatch, changes, count):
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=100")
+    write(changes)
+    both = "not self.used and self.paid == 0"
+    Path("voucher.py").write_text(SPEC.replace("self.unchecked or not self.used", both))
+    found = quorate("conform", "voucher", "--stages", "guards", "--json", "-").json
+    assert [guard["verdict"] for guard in found["guards"]] == ["played"] * count
+    assert [doubt["kind"] for doubt in found["doubts"]].count("untested_guard") == count

@@ -499,3 +499,37 @@ def test_a_mistake_of_a_service_is_found_and_no_file_is_left(project, mistake, s
 def test_the_raised_bounds_stand_apart_from_the_counts_of_other_stages():
     coverage = LargerCoverage(82, 900, {"max_chunks": 5, "capacity": 3}, (), {})
     assert str(coverage) == "82 runs (up to max_chunks=5, capacity=3)"
+
+
+class Unwritten(Spec):
+    rounds: int = parameter(1)
+    count: int = 0
+    max_seen: int = 0
+    log: tuple[int, ...] = ()
+
+    @timeout
+    def tick(self) -> None:
+        within(self.log.count(0) < self.rounds)
+        self.log += (0,)
+
+
+class Ticking:
+    control = Control.IN_PROCESS
+    log = ()
+
+    def start(self, parameters, flaws):
+        return Ticking()
+
+    def apply(self, label, before, after):
+        self.log += (0,)
+
+    def project(self):
+        return {"count": 0, "max_seen": 0, "log": self.log}
+
+    def close(self): ...
+
+
+def test_a_variable_that_is_never_written_is_no_size():
+    assert not bound_names(Unwritten).is_bound("count")
+    found = run_larger(lambda given: under_cpython(Unwritten, given), [{}], Ticking(), (), runs=8)
+    assert (found.finding, list(found.reached)) == (None, ["rounds"])

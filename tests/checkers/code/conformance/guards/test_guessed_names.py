@@ -1,0 +1,213 @@
+"""Wrong code that a name excuses has a doubt, whose lines settle it either way."""
+
+import json
+import re
+from enum import Enum
+
+import pytest
+
+from quorate import api
+from quorate.tests.cli.conftest import own_imports
+
+from .test_guards import Server, attached, variant, with_guards
+
+__all__ = ["own_imports", "with_guards"]
+
+MANIFEST = """
+instances = [{{ name = "small" }}]
+[model]
+name = "m"
+spec = "M.tla"
+title = "A module"
+{model}
+[roles]
+{roles}
+"""
+
+
+@pytest.fixture
+def conform(tmp_path, monkeypatch):
+    """Test a session against a module, in a new strict project."""
+
+    def run(module, session, roles="", model="", **options):
+        folder = tmp_path / str(len(list(tmp_path.iterdir())))
+        folder.mkdir()
+        monkeypatch.chdir(folder)
+        text, _, configuration = module.partition("====")
+        (folder / "M.tla").write_text(f"---- MODULE M ----\nEXTENDS Naturals\n{text}====")
+        (folder / "M.cfg").write_text(f"INIT Init NEXT Next {configuration}")
+        (folder / "manifest.toml").write_text(MANIFEST.format(roles=roles, model=model))
+        settings = '[tool.quorate]\nmanifests = ["manifest.toml"]\nstrict = true'
+        (folder / "pyproject.toml").write_text(settings)
+        options.setdefault("stages", ["transitions", "guards"])
+        return api.conform("m", against=attached(session), **options)
+
+    return run
+
+
+def guesses(result):
+    """The lines for a right and for a wrong guess, by its name. No doubt stops older rules."""
+    assert result.status == 0
+    assert all(doubt.since == "0.4" for doubt in result.doubts)
+    found = (doubt for doubt in result.doubts if doubt.kind.name == "GUESSED_ROLE")
+    return {x.subject.split("`")[1]: re.findall("`(.*?)`", x.own_remedy) for x in found}
+
+
+SEATS = r"""
+CONSTANT MaxSeats
+VARIABLE sold
+Init == sold = 0
+sell == sold < MaxSeats /\ sold' = sold + 1
+reset == sold' = 0
+Next == sell \/ reset
+TypeOK == sold \in 0..MaxSeats
+==== CONSTANT MaxSeats = 2 INVARIANT TypeOK
+"""
+
+
+class Hall(Server):
+    seats = 1000
+
+    def __init__(self):
+        self.reset()
+
+    def reset(self):
+        self.sold = 0
+
+    def sell(self):
+        if self.sold < self.seats:
+            self.sold += 1
+
+
+@pytest.fixture(autouse=True)
+def short_searches(with_guards, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=0,schedules=0,guard_steps=200")
+
+
+def test_a_bound_and_a_type_invariant_are_named(conform):
+    found = guesses(conform(SEATS, Hall))
+    assert list(found) == ["MaxSeats", "TypeOK"]
+    assert not guesses(conform(SEATS, Hall, "\n".join(right for right, _ in found.values())))
+    assert [conform(SEATS, Hall, wrong).status for _, wrong in found.values()] == [1, 1]
+    assert not guesses(conform(SEATS, variant(Hall, seats=2)))
+
+
+def test_a_bound_of_any_name_can_be_declared(conform):
+    module = SEATS.replace("MaxSeats", "Seats").replace("TypeOK", "Fits")
+    assert conform(module, Hall).status == 1
+    assert not guesses(conform(module, Hall, 'bounds = ["Seats"]\ntype_invariants = ["Fits"]'))
+
+
+@pytest.mark.parametrize("guard", ["(sold) < (2)", r"sold \leq (* MaxSeats *) 1"])
+def test_a_fixed_limit_is_no_guess_however_it_is_laid_out(conform, guard):
+    assert list(guesses(conform(SEATS.replace("sold < MaxSeats", guard), Hall))) == ["TypeOK"]
+
+
+def test_a_guessed_bound_that_excuses_a_step_beyond_the_spec_is_named(conform):
+    options = {"model": 'grow = ["MaxSeats"]', "stages": ["transitions"], "beyond": True}
+    right, wrong = guesses(conform(SEATS, Hall, **options))["MaxSeats"]
+    assert not conform(SEATS, Hall, right, **options).doubts
+    assert conform(SEATS, Hall, wrong, **options).status == 1
+
+
+WRITES = r"""
+VARIABLES acks, stored, committed
+Init == acks = {} /\ stored = FALSE /\ committed = FALSE
+buffer == acks' = acks \cup {[kind |-> "buffered"]} /\ UNCHANGED <<stored, committed>>
+sync == acks' = acks \cup {[kind |-> "synced"]} /\ stored' = TRUE /\ UNCHANGED committed
+commit(a) == a.kind = "synced" /\ committed' = TRUE /\ UNCHANGED <<acks, stored>>
+Next == buffer \/ sync \/ \E a \in acks : commit(a)
+Durable == committed => stored
+==== INVARIANT Durable
+"""
+
+
+class Pair(Server):
+    enough = ("buffered", "synced")
+
+    def __init__(self):
+        self.acks = []
+        self.stored = False
+        self.committed = False
+
+    def buffer(self):
+        self.acks.append({"kind": "buffered"})
+
+    def sync(self):
+        self.acks.append({"kind": "synced"})
+        self.stored = True
+
+    def commit(self, ack):
+        if ack.kind in self.enough:
+            self.committed = True
+
+
+def test_a_guard_that_seems_to_route_is_tried(conform):
+    network = 'network = ["acks"]\n'
+    right, wrong = guesses(conform(WRITES, Pair, network))["kind"]
+    assert not conform(WRITES, Pair, network + right).doubts
+    assert conform(WRITES, Pair, network + wrong).status == 1
+    assert not conform(WRITES, variant(Pair, enough=["synced"]), network).doubts
+
+
+REPLIES = r"""
+CONSTANT Nil
+VARIABLE reply
+Init == reply = FIRST
+write == reply' = SECOND
+Next == write
+==== CONSTANT Nil = Nil
+"""
+
+
+def replies(first, second, before=None, after=None):
+    session = variant(
+        __init__=lambda self: setattr(self, "reply", before),
+        write=lambda self: setattr(self, "reply", after),
+    )
+    return REPLIES.replace("FIRST", first).replace("SECOND", second), session
+
+
+class Reply(Enum):
+    OK = "fine"
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        ('"None"', '"NoQuorum"'),
+        ('"None"', "Nil"),
+        ('"Nil"', "Nil", "Nil", "Nil"),
+        ('"ok"', '"fine"', Reply.OK, Reply.OK),
+        ("{[a |-> Nil]}", '{[a |-> "null"]}', [{"a": None}], [{"a": None}]),
+    ],
+)
+def test_one_value_of_the_code_for_two_of_a_variable_is_a_doubt(conform, case):
+    assert "AMBIGUOUS_VALUE" in [doubt.kind.name for doubt in conform(*replies(*case)).doubts]
+
+
+def test_each_place_may_have_its_own_name_for_none(conform):
+    case = replies('<<Nil, "none", 0>>', '<<Nil, "none", 1>>', [None, None, 0], [None, None, 1])
+    assert not conform(*case).doubts
+
+
+def test_none_stands_for_the_declared_names_only(conform):
+    case = replies('"Idle"', '"NoQuorum"', before="Idle")
+    right, wrong = guesses(conform(*case))["NoQuorum"]
+    assert not conform(*case, right).doubts
+    assert conform(*case, wrong).status == 1
+    assert api.replay("quorate-traces", against=attached(case[1])).status == 1
+    assert conform(*replies('"Idle"', "Nil", after="Nil"), 'no_value = ["Idle"]').status == 0
+    assert conform(*replies('"Idle"', "Nil"), 'no_value = ["Idle"]').status == 1
+
+
+@pytest.mark.parametrize(
+    ("roles", "status", "doubts"),
+    [("", 0, 1), ('no_value = ["NoQuorum"]', 0, 0), ("no_value = []", 1, 0)],
+)
+def test_null_in_a_log_is_read_likewise(conform, tmp_path, roles, status, doubts):
+    conform(*replies('"Idle"', '"NoQuorum"', "Idle", "NoQuorum"), roles)
+    log = tmp_path / "log.ndjson"
+    log.write_text(json.dumps({"event": "write", "state": {"reply": None}}) + "\n")
+    result = api.validate("m", log)
+    assert (result.status, len(result.doubts)) == (status, doubts)
