@@ -40,8 +40,9 @@ class InstanceBounds:
         for name in self._roles.guesses(Role.TYPE_INVARIANTS, excused):
             yield self._roles.doubt(Role.TYPE_INVARIANTS, name, effect, self.type_invariants)
 
-    def doubts_if_raised(self, effect: str) -> Iterator[Omission]:
-        """The guesses by which tests raise a parameter."""
+    def doubts_if_raised(self, guards: Iterable[str]) -> Iterator[Omission]:
+        """The guesses by which parameters were raised to excuse steps without some guards."""
+        effect = f"the code lacks `{'`, `'.join(sorted(guards))}`"
         names = self.sizes.names
         return self._doubts((names.named & self._every) - names.in_guards, effect)
 

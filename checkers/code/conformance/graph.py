@@ -93,6 +93,10 @@ class SpecGraph:
         false = network.trials.false(values, label)
         return false is not None and not any(network.waits(x, values, label) for x in false)
 
+    def false_guards(self, state: int, label: Label) -> list[str]:
+        """The names of the guards that forbid a step. A `within` or a constraint is none."""
+        return [guard.name for guard in self._network.trials.false(self.values(state), label) or ()]
+
     def unasked_guards(self) -> Iterator[Omission]:
         """A doubt for each guard that `may_ask` spares, although it may be up to the code."""
         asked = {label.action: label.kind for label in self.others}

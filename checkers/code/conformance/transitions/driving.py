@@ -86,6 +86,7 @@ class WalkResults:
     torn_steps: int = 0
     refused: Counter[str] = field(default_factory=Counter)
     excused: Counter[str] = field(default_factory=Counter)
+    unguarded: set[str] = field(default_factory=set)  # the false guards of the excused steps
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
 
     @classmethod
@@ -111,6 +112,7 @@ class WalkResults:
         self.torn_steps += other.torn_steps
         self.refused += other.refused
         self.excused += other.excused
+        self.unguarded |= other.unguarded
         self.compared.add(other.compared)
 
 
@@ -257,5 +259,6 @@ class CodeWalkDriver:
             return True
         if is_among(self.spec.beyond_bounds(state, label)):
             self.done.excused[step_text(label)] += 1
+            self.done.unguarded.update(self.spec.false_guards(state, label))
             return True
         return False

@@ -8,6 +8,7 @@ from quorate.harness import outside
 from quorate.harness.adapter import is_threaded
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.timeouts import StopReason
+from quorate.language.roles.bounds import InstanceBounds
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome
 
@@ -122,6 +123,8 @@ class TransitionSearch(Search):
             reasons.insert(0, "the instance has no step that could be tried")
         omissions = [doubt for tester in self.testers for doubt in tester.spec.unasked_guards()]
         omissions += self._omissions
+        for tester in (tester for tester in self.testers if tester.done.unguarded):
+            omissions += InstanceBounds(tester.instance).doubts_if_raised(tester.done.unguarded)
         for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
             if self.is_needed and tester is self._needed and not tester.fits:
                 reasons += tester.late()

@@ -48,7 +48,7 @@ def conform(tmp_path, monkeypatch):
 def guesses(result):
     """The lines for a right and for a wrong guess, by its name. No doubt stops older rules."""
     assert result.status == 0
-    assert all(doubt.since == "0.4" for doubt in result.doubts)
+    assert [str(doubt) for doubt in result.doubts if not doubt.since] == []
     found = (doubt for doubt in result.doubts if doubt.kind.name == "GUESSED_ROLE")
     return {x.subject.split("`")[1]: re.findall("`(.*?)`", x.own_remedy) for x in found}
 
@@ -209,5 +209,5 @@ def test_null_in_a_log_is_read_likewise(conform, tmp_path, roles, status, doubts
     conform(*replies('"Idle"', '"NoQuorum"', "Idle", "NoQuorum"), roles)
     log = tmp_path / "log.ndjson"
     log.write_text(json.dumps({"event": "write", "state": {"reply": None}}) + "\n")
-    result = api.validate("m", log)
+    result = api.validate(log, "m")
     assert (result.status, len(result.doubts)) == (status, doubts)
