@@ -147,7 +147,7 @@ class ParameterTrials:
                 yield from ({**changes, name: value} for value in self._others(name, values))
             return
         for name, parameter in self._model.parameters.items():
-            naming = (guard for guard in guards if name in _words(guard.text))
+            naming = (guard for guard in guards if name in guard.names)
             if parameter.kind == "int" and any(g.beyond or values[name] == 0 for g in naming):
                 yield from ({**changes, name: value} for value in self._others(name, values))
 

@@ -61,6 +61,16 @@ class FalseGuard:
         """File and line, empty where they are not known."""
         return "" if self.span is None else f"{self.span.file}:{self.span.line}"
 
+    @property
+    def names(self) -> set[str]:
+        """The names and attributes in a guard that is written in Python."""
+        try:
+            nodes = ast.walk(ast.parse(self.text, mode="eval"))
+        except SyntaxError:
+            return set()
+        named = (node for node in nodes if isinstance(node, ast.Name | ast.Attribute))
+        return {node.id if isinstance(node, ast.Name) else node.attr for node in named}
+
     def __str__(self) -> str:
         values = ", ".join(f"{name} = {value}" for name, value in self.values)
         place = f"{from_here(self.place)}: " if self.span else ""

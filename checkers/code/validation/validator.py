@@ -131,9 +131,10 @@ def validate(
     logs = dict.fromkeys(event.ambiguities for event in events)
     ambiguous = tuple(note for log in logs if log for note in log.notes.values())
     found = replace(found, unverified=tuple(sorted(unverified)), ambiguous=ambiguous)
+    guesses = [doubt for log in logs if log for doubt in log.readings.doubts()]
     if events and events[0].receivers:
-        guesses = events[0].receivers.guesses(is_refused=found.verdict is Verdict.INVALID)
-        found = replace(found, guessed_roles=tuple(guesses))
+        guesses += events[0].receivers.guesses(is_refused=found.verdict is Verdict.INVALID)
+    found = replace(found, guessed_roles=tuple(guesses))
     return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
 
 

@@ -216,3 +216,12 @@ def test_guards_that_are_only_false_together_are_named(quorate, monkeypatch, cha
     found = quorate("conform", "voucher", "--stages", "guards", "--json", "-").json
     assert [guard["verdict"] for guard in found["guards"]] == ["played"] * count
     assert [doubt["kind"] for doubt in found["doubts"]].count("untested_guard") == count
+
+
+def test_they_are_also_named_if_that_is_only_after_a_crash(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=100")
+    write(GUARDED)
+    spec = SPEC.replace("self.unchecked or not self.used", "not self.used and self.paid == 0")
+    Path("voucher.py").write_text(spec.replace("@request", "@crash", 1))
+    said = " ".join(quorate("conform", "voucher", "--stages", "guards", "-v").out.split())
+    assert "the guard `redeem: self.paid == 0` after a fault" in said

@@ -12,10 +12,10 @@ from quorate.support.plurals import counted
 from quorate.traces.differences import state_differences
 from quorate.traces.trace import Outcome, Trace
 
+from ...roles.guards import GuardRule
 from ..result import Divergence, DivergenceGroup, MissingGuard, campaign_meta
 from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph, guards_of
-from .rule import GuardRule
 
 
 def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:

@@ -20,8 +20,8 @@ from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.traces.partial_states import Named
 
 from ...judge.reactions import ASSERTION, Reaction, StepJudgement
+from ...roles.guards import GuardRule
 from .forms import InstanceForms
-from .rule import GuardRule
 
 _KNOWN_LABELS = 64  # of an action, that are tried where a guard supplies its arguments
 

@@ -138,15 +138,18 @@ class GuardRecord:
         """The false guards of a step that the code has never kept alone, or else all of them."""
         return [x for x in edge.dropped if not self._refusals[frozenset([x])]] or edge.dropped
 
-    def _harmful_unasked(self, guard: Guard) -> int:
-        """The number of steps that the adapter has refused for this guard, if they matter."""
+    def _harmful(self, guard: Guard, spared: set[Edge]) -> int:
+        """The number of steps that the code was `spared` for this guard, if they matter."""
         graph = self.graph
-        edges = [x for x in graph.forbidden if x in self._unasked and guard in self._blamed(x)]
+        edges = [x for x in graph.forbidden if x in spared and guard in self._blamed(x)]
         graph.tick = lambda: None
-        found, is_complete = graph.search(
-            edges, self._unasked.__contains__, LEAST_STATES, of_code=False
-        )
+        found, is_complete = graph.search(edges, spared.__contains__, LEAST_STATES, of_code=False)
         return len(edges) if found or not is_complete else 0
+
+    def _jointly_needed(self, spared: set[Edge]) -> set[Guard]:
+        """The guards that matter in steps where several are false. None need be needed alone."""
+        joint = set(guards_of(edge for edge in spared if len(edge.dropped) > 1))
+        return {guard for guard in joint if self._harmful(guard, spared)}
 
     def note_failure(self, run: Sequence[Edge], why: str) -> None:
         """Note that the code could not be asked for a run."""
@@ -216,8 +219,7 @@ class GuardRecord:
         """The verdict on each guard that is needed, or that the code may lack to its harm."""
         graph = self.graph
         every = {*self.needs.needed, *self.needs.withheld, *self.missing, *self.undecided}
-        joint = set(guards_of(edge for edge in self._unasked if len(edge.dropped) > 1))
-        every.update(self._unfollowed(), self._unsteady, filter(self._harmful_unasked, joint))
+        every.update(self._unfollowed(), self._unsteady, self._jointly_needed(self._unasked))
         guards = [self._tested(guard) for guard in sorted(every, key=in_order)]
         waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=in_order)
         return GuardCoverage(
@@ -307,17 +309,17 @@ class GuardRecord:
             refusals=refusals,
             because=because,
             since=since,
-            played=self._harmful_unasked(guard) if guard in self._played else 0,
+            played=self._harmful(guard, self._unasked) if guard in self._played else 0,
         )
 
     def _partly_assumed(self, guards: list[TestedGuard]) -> Iterator[Omission]:
         """The guards that seem tested, although the adapter has kept them in some states."""
         names = {guard.name for edge in self._unweighed for guard in self._blamed(edge)}
-        for guard in guards:
-            if guard.name in names and not any(guard.omissions()):
-                where = "after a fault or a forbidden step, where the adapter refuses by itself"
-                limit = OmissionKind.OTHER_GUARDS.of(f"the guard `{guard.name}` {where}")
-                yield replace(limit, own_remedy="let the code refuse the step")
+        names &= {x.name for x in guards} | {x.name for x in self._jointly_needed(self._unweighed)}
+        for name in sorted(names - {guard.name for guard in guards if any(guard.omissions())}):
+            where = "after a fault or a forbidden step, where the adapter refuses by itself"
+            limit = OmissionKind.OTHER_GUARDS.of(f"the guard `{name}` {where}")
+            yield replace(limit, own_remedy="let the code refuse the step")
 
     def _limits(self) -> Iterator[Omission]:
         rule = self.graph.rule

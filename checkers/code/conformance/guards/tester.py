@@ -16,6 +16,7 @@ from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 
+from ...roles.guards import GuardRule
 from ..inputs import ConformanceOptions
 from ..runner.lockstep import judged_runner
 from .asking import GuardDriver
@@ -23,7 +24,6 @@ from .graph import Edge, UnguardedGraph
 from .needed import LEAST_STATES, GuardNeeds
 from .proposals import GuardProposer, Runs
 from .record import GuardCoverage, GuardRecord
-from .rule import GuardRule
 
 _STEPS_PER_STATE = 8  # of the budget, which pay for one state of a search outside the design
 _HANGS = 2  # calls that do not return, after which the stage ends

@@ -15,9 +15,9 @@ from quorate.language.roles.table import Role
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap
 
-from ...roles.downtime import Downtime
-from ...roles.network import Network
-from ...roles.sample import labels_by_action, sampled_steps
+from .downtime import Downtime
+from .network import Network
+from .sample import labels_by_action, sampled_steps
 
 
 class GuardRule:
