@@ -135,7 +135,7 @@ class _Campaign:
         with strict_awaiting(work.adapter):
             found = self._result(late)
         claims = None if work.family is None else work.family.properties
-        result = with_broken_claims(found.conformance, record, claims)
+        result = with_broken_claims(found.conformance, record, claims, found.instance.roles)
         return replace(found, conformance=with_contacts(result, record))
 
     def _run(self) -> None:

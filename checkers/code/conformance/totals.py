@@ -11,6 +11,7 @@ from quorate.harness.adapter import Control
 from quorate.harness.outside import Contact, OutsideRecord
 from quorate.language.ir.bounds import highest_bounds
 from quorate.language.ir.nodes import SpecIR
+from quorate.language.roles.table import Role, SpecRoles
 
 from ..judge.claims import broken_claim_doubt
 from ..result_parts import (
@@ -111,10 +112,12 @@ def with_contacts(result: Conformance, record: OutsideRecord) -> Conformance:
 
 
 def with_broken_claims(
-    result: Conformance, record: OutsideRecord, claims: Collection[str] | None
+    result: Conformance, record: OutsideRecord, claims: Collection[str] | None, roles: SpecRoles
 ) -> Conformance:
     """Add what runs have excused: some claims, or all, that were false, and unjudged steps."""
     found = {group.guard.claim for group in result.tolerated if group.guard}
+    if result.forbidden.bounded:
+        found.update(roles.declared.get(Role.TYPE_INVARIANTS, ()))
     doubts = [
         broken_claim_doubt(claim, f"after {actions or 'a step'}, in a run that was excused")
         for claim, actions in record.broken_claims().items()

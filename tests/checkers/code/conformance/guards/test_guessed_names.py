@@ -106,6 +106,7 @@ def test_a_fixed_limit_is_no_guess_however_it_is_laid_out(conform, guard):
 def test_a_guessed_bound_that_excuses_a_step_beyond_the_spec_is_named(conform):
     options = {"model": 'grow = ["MaxSeats"]', "stages": ["transitions"], "beyond": True}
     right, wrong = guesses(conform(SEATS, Hall, **options))["MaxSeats"]
+    right += '\ntype_invariants = ["TypeOK"]'
     assert not any(doubt.since for doubt in conform(SEATS, Hall, right, **options).doubts)
     assert conform(SEATS, Hall, wrong, **options).status == 1
 
