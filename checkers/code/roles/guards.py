@@ -10,7 +10,7 @@ from quorate.harness.in_flight import taken_out
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard, Relation, UnguardedStep
-from quorate.language.roles.bounds import InstanceBounds
+from quorate.language.instance_bounds import InstanceBounds
 from quorate.language.roles.table import Role
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap

@@ -11,7 +11,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.bound_parameters import lists_combinations
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import Instance
-from quorate.language.roles.bounds import InstanceBounds
+from quorate.language.instance_bounds import InstanceBounds
 from quorate.language.roles.words import LOSS_SWITCH
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting, stored

@@ -8,7 +8,7 @@ from quorate.harness import outside
 from quorate.harness.adapter import is_threaded
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.timeouts import StopReason
-from quorate.language.roles.bounds import InstanceBounds
+from quorate.language.instance_bounds import InstanceBounds
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome
 

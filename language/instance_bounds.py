@@ -11,10 +11,10 @@ from collections.abc import Iterable, Iterator
 
 from quorate.support.omissions import Omission
 
-from ..bound_parameters import size_attributes
-from ..guards import Guard
-from ..instance import Instance
-from .table import Role
+from .bound_parameters import size_attributes
+from .guards import Guard
+from .instance import Instance
+from .roles.table import Role
 
 
 class InstanceBounds:
