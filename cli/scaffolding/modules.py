@@ -138,7 +138,8 @@ def _playing(role: Role, instance: ModuleInstance) -> list[str]:
             among = [claim.name for claim in instance.ir.properties]
         case _:
             # A module's words include those of its claims, such as `NoDebt`.
-            others = {part.name for part in (*instance.ir.properties, *instance.ir.actions)}
+            others = {claim.name for claim in instance.ir.properties}
+            others.update(action.name for action in instance.ir.actions)
             among = [name for name in names_in_use(instance, role) if name not in others]
     return [*instance.roles.derived.get(role, ()), *instance.roles.names(role, among)]
 

@@ -10,9 +10,9 @@ import json
 from quorate.language.values.core import FrozenMap, State, Value
 from quorate.support.escaping import plain
 
-from ..display.events import Participants, events, message_of
-from ..display.numbered import with_named_nodes
 from ..formatting import is_record, record_fields, step_text
+from ..participants.events import Participants, events, message_of
+from ..participants.numbered import with_named_nodes
 from ..trace import Trace
 
 Clock = dict[str, int]

@@ -93,6 +93,7 @@ WHOLE = {
     "flaws": {"a": "a paper"},
     "kinds": {},
     "actors": {},
+    "roles": {"network": ["msgs"], "bounds": []},
     "no_code": {"a": "a reason"},
     "properties": [{"name": "p", "target": "m:p"}],
     "instances": [{"name": "i", "parameters": {"n": 1}, "empty": {"p": "a reason"}}],

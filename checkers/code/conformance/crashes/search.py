@@ -49,7 +49,7 @@ from ..sampling.priorities import (
     related_first,
     step_rank,
 )
-from ..sampling.sampler import OverlapSampler
+from ..sampling.sampler import GuessedNodeSampler, OverlapSampler
 from ..sampling.states import SampledStates, sampled
 from .declared import HostProber
 from .trials import CrashInStep, FaultTrial
@@ -139,7 +139,8 @@ class CrashTester(CaseRunner):
             found = self.in_workers(strike, cases, workers, Deadline(seconds), _is_decisive)
             self._tried = list(zip(cases, found, strict=False))
             untried = 0 if any(map(_is_decisive, found)) else len(cases) - len(found)
-        results = _without_wrong_guesses([x for x in self._tried if not x[0].is_forced])
+        counting = [(case, x) for case, x in self._tried if not (case.is_forced or case.guess)]
+        results = _without_wrong_guesses(counting)
         runs = [(run.placed(case), run) for case, struck in results for run in struck.runs]
         decisive = [(run.placed(case), run) for case, x in self._tried for run in x.decisive]
         harmful = {case.actions for case, _ in decisive}
@@ -149,6 +150,7 @@ class CrashTester(CaseRunner):
         omissions = [*_doubts(results, runs), *_unstruck(results, runs, self.instance)]
         omissions += (doubt for case, x in self._tried if case.is_forced for doubt in x.doubts)
         omissions += OmissionKind.HALF_STEP.each(harmless)
+        omissions += self._excusing_guesses(harmless)
         if harmless and weighing.is_over:
             omissions.append(OmissionKind.STOPPED.of("what follows half a step, for lack of time"))
         if untried:
@@ -180,10 +182,20 @@ class CrashTester(CaseRunner):
         )
         return coverage, group
 
+    def _excusing_guesses(self, harmless: Container[str]) -> Iterator[Omission]:
+        """The doubts about failures that cannot happen if their steps are really of one node."""
+        effect = "the code fails if it crashes while steps of one node overlap"
+        for case, struck in self._tried:
+            if case.guess and any(_has_failed(case, run, harmless) for run in struck.runs):
+                yield node_doubt(self.instance, case.guess, effect)
+
     def _sample(self, states: SampledStates, most: int, seed: int) -> list[OverlapCase]:
         steps = -(-most // 3)
         sampler = OverlapSampler(states, seed, self._trusted, concurrent=self._concurrent)
         cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
+        if sampler.guesses:
+            guessing = GuessedNodeSampler(states, seed, self._trusted)
+            cases += guessing.crashes_in_overlaps(steps // 16 + 1)
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             cases += sampler.cancellations(steps)
         return [*cases, *filter(self._can_force, sampler.forced_crashes())]

@@ -157,7 +157,7 @@ class OverlapTester(CaseRunner):
         """
         search = _OverlapSearch(main.deadline, main.options)
         seed = search.options["seed"]
-        sampler = GuessedNodeSampler(states, seed, self._trusted, concurrent=True)
+        sampler = GuessedNodeSampler(states, seed, self._trusted)
         pairs = list(islice(sampler.pairs(), most))
         probed = zip(pairs, self._all(search, self._meetings, pairs), strict=False)
         meetings = ((awaits, x.at(pair)) for pair, some in probed for awaits, x in some or ())

@@ -276,18 +276,24 @@ class OverlapSampler:
 
     def _can_meet(self, first: SampledStep, second: SampledStep, *, is_later: bool) -> bool:
         """True if the second step can begin within the first."""
-        is_shared = first.node == second.node != SYSTEM
         if second.label.kind in BY_ENVIRONMENT:
             return False
-        if not self._concurrent and (guess := self._joined_by(first, second)):
-            self.guesses[guess] = None
+        is_free = self._are_free(first, second)
         if first.label.kind in _STARTS:
             is_there = _may_share_node(first, second)
-            return is_later and is_there and (self._concurrent or not is_shared)
+            return is_later and is_there and is_free
         if first.label.kind in BY_ENVIRONMENT:
             return False
         # A request may go on after its answer, and the node is free for the next one then.
-        return self._concurrent or not is_shared or first.label.kind is Kind.REQUEST
+        return is_free or first.label.kind is Kind.REQUEST
+
+    def _are_free(self, first: SampledStep, second: SampledStep) -> bool:
+        """True unless two steps are of one node, which takes them in turn. Notes the `guesses`."""
+        if self._concurrent or not first.node == second.node != SYSTEM:
+            return True
+        if guess := self._joined_by(first, second):
+            self.guesses[guess] = None
+        return False
 
     def _joined_by(self, first: SampledStep, second: SampledStep) -> Guess | None:
         """The guess, if any, by which two steps are of one node."""
@@ -415,7 +421,7 @@ class OverlapSampler:
                 lasting = [x for x in ways if self._lasting(state, first.target, x)]
                 for second in self._some(self._working(first.target)) if lasting else ():
                     early = states.step(state, second.label)
-                    is_free = self._concurrent or not first.node == second.node != SYSTEM
+                    is_free = self._are_free(first, second)
                     is_free &= bool(early) or second.label.kind is not Kind.DELIVER  # It is sent.
                     is_free &= self._is_admitted(_Choice(state, ((second.label,),)))
                     first_kind = self._kind(state, first)
@@ -482,8 +488,10 @@ class GuessedNodeSampler(OverlapSampler):
     """Samples the pairs whose steps are only guessed to be of one node."""
 
     def _can_meet(self, first: SampledStep, second: SampledStep, *, is_later: bool) -> bool:
-        is_joined = self._joined_by(first, second) is not None
-        return is_joined and super()._can_meet(first, second, is_later=is_later)
+        return self._are_free(first, second) and super()._can_meet(first, second, is_later=is_later)
+
+    def _are_free(self, first: SampledStep, second: SampledStep) -> bool:
+        return self._joined_by(first, second) is not None
 
     def _case(self, choice: _Choice, fault: str = "") -> OverlapCase:
         case = super()._case(choice, fault)

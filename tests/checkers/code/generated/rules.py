@@ -28,6 +28,7 @@ from unittest.mock import patch
 from quorate import api
 from quorate.api import Status
 from quorate.harness import plain
+from quorate.language.roles.table import Role
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.tests.imports import forgetting
 
@@ -277,6 +278,8 @@ def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
     doubts = [doubt for doubt in outcome.doubts if doubt.since]
     if case.restart is Restart.IN_PLACE and case.adapter is not AdapterStyle.SOCKET:
         doubts = [doubt for doubt in doubts if _OUTLIVED not in doubt.detail]
+    if not case.names_network:
+        doubts = [doubt for doubt in doubts if not doubt.subject.endswith(Role.NETWORK.noun)]
     for kind in sorted({doubt.kind.name for doubt in doubts}):
         yield Breach(6, command, f"faultless code has the new doubt {kind}", outcome.said)
 
@@ -337,7 +340,7 @@ def _names_the_adapter(case: Case, result: api.Result) -> bool:
 
 
 def _names_a_culprit(case: Case, result: api.Result) -> bool:
-    general = [*_ABOUT_TIME]
+    general = [*_ABOUT_TIME, OmissionKind.GUESSED_ROLE]
     if not case.changes_hidden_state:  # That doubt names steps for another reason.
         general.append(OmissionKind.HIDDEN_STATE)
     if not any(mutation.mistake in _OF_RESULTS for mutation in case.mutations):

@@ -56,6 +56,27 @@ class Service:
             await asyncio.sleep(0.01)
             self.credit[who] -= 1
 """
+BUSY_BANK = """
+import asyncio
+
+class Service:
+    def __init__(self, disk=None):
+        self.credit = disk or {1: 1, 2: 1}
+        self.begun = set()
+    async def charge(self, who):
+        if who in self.begun:
+            self.credit[who] = -1
+        else:
+            self.begun.add(who)
+            await asyncio.sleep(0.01)
+            self.credit[who] = 0
+            self.begun.remove(who)
+"""
+REBOOT = """
+        if label.action == "Reboot":
+            self.service = Service(self.service.credit)
+            return
+"""
 ARCHIVE = r"""
 VARIABLES live, archivedMessages
 Mails == [id : {1, 2}]
@@ -150,6 +171,21 @@ def test_a_guess_that_hides_a_bug_gives_the_lines_that_settle_it(body, code, sta
 def test_code_that_needs_no_guess_of_its_nodes_has_no_doubt():
     write(CREDITS, BANK.replace("-= 1", "= 0"))
     assert campaign("overlaps") == (0, [])
+
+
+def test_a_crash_is_tried_while_steps_of_a_guessed_node_overlap(monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=60")
+    write(CREDITS, BUSY_BANK)
+    change("Design.tla", "Next == ", "Reboot == UNCHANGED credit\nNext == Reboot \\/ ")
+    change("roles_adapter.py", "vars(self.service)", "dict(credit=self.service.credit)")
+    change("roles_adapter.py", "        await getattr", REBOOT + "        await getattr")
+    kinds = '[kinds]\nReboot = "crash"\nCharge = "request"'
+    declare(kinds)
+    status, (doubt,) = campaign("crashes")
+    assert status == 0
+    assert "`Clients`" in doubt.subject
+    declare(f"nodes = []\n{kinds}")
+    assert campaign("crashes") == (1, [])
 
 
 def test_the_network_of_a_delivery_is_derived():
