@@ -117,11 +117,20 @@ class DamagedByPause(Session):
 
 
 class HangsAfterPause(DamagedByPause):
+    """The rival of a paused step never ends."""
+
+    busy = 0
+    has_paused = False
+
     async def apply(self, label, before, after):
-        try:
-            return await super().apply(label, before, after)
-        except psycopg.Error:
+        if self.has_paused:
+            self.is_damaged = True
             await asyncio.Event().wait()
+        self.busy += label.action != "run_out"
+        result = await Session.apply(self, label, before, after)
+        self.busy -= label.action != "run_out"
+        self.has_paused |= label.action == "run_out" and self.busy > 0
+        return result
 
 
 class DamagedOnTheWay(DamagedByPause):
