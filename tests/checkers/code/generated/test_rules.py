@@ -12,7 +12,7 @@ import pytest
 from quorate import api
 from quorate.tests.checkers.code.generated import rules, sampling
 from quorate.tests.checkers.code.generated.cases import ATTACHMENTS
-from quorate.tests.checkers.code.generated.designs import Memory, Mistake
+from quorate.tests.checkers.code.generated.designs import Memory, Mistake, Mutation
 from quorate.tests.checkers.code.generated.rules import Ending, project_in
 from quorate.tests.depth import by_depth, when_deep
 
@@ -23,7 +23,6 @@ VARIED = [
     (5103, 5110, 5120),
     (5150, *when_deep(5155)),
     (6421,),  # Right code whose work begins with a sleep is not accused of a flaw.
-    (6822,),  # A crash leaves a whole step, after which the design allows none.
     (5770,),  # A refused step is taken when it is retried.
     (5836, *when_deep(5826, 5833)),  # A guard yields after a loop away from the shortest run.
     *when_deep((5076, 5079, 5086), (5801,), (6256,), (6884,), (7047,), (7105,)),
@@ -106,3 +105,19 @@ def test_a_task_that_sends_while_its_pool_job_writes_fails(tmp_path, monkeypatch
         project.attach(case)
         found = api.conform(project.name, stages=["crashes"], workers=1).evidence.result
     assert "a job of a thread pool is unfinished" in found.divergences[0].reason
+
+
+@pytest.mark.parametrize("is_module", [True, *when_deep(False)])
+def test_a_step_that_uses_up_the_last_crash_is_struck_all_the_same(tmp_path, is_module):
+    """Only an unsent message is no half step. One that is sent before the writes is."""
+    drawn = case_of(6822)
+    subject = replace(drawn.subject, is_module=is_module, lists_flaw=True)
+    send = subject.design.step("enrol").effects[-1]
+    late = Mutation(Mistake.SPLIT_BY_CRASH, "enrol", pause=3)
+    early = replace(late, old=send, pause=1)
+    style = replace(drawn.style, background=None)
+    plain = replace(drawn, subject=subject, style=style, names_network=True)
+    with project_in(tmp_path / "project", subject) as project:
+        findings = [project.judge(replace(plain, mutations=(x,)), fast=True) for x in (late, early)]
+    assert [finding.ending for finding in findings] == [Ending.PASSED, Ending.DOUBTED]
+    assert not any(finding.breaches for finding in findings)

@@ -141,6 +141,16 @@ def test_a_claim_about_steps_is_judged_in_an_excused_step(stage):
     assert broken(result) == [("grows", "0.4")]
 
 
+def test_an_action_property_is_named_where_time_may_have_added_a_step():
+    def trim(self, segment):
+        self.local.discard(segment)
+        self.written &= self.shipped
+
+    adapter = attached(variant(trim=trim), Control.SCHEDULED)
+    result = conform(instantiate(GrowingJournal, {"segments": 1}), adapter, stages=["guards"])
+    assert [x.subject for x in result.left_out if x.kind.name == "MERGED_STEPS"] == ["grows"]
+
+
 class NaturalCounter(keys.Counter):
     @invariant
     def natural(self) -> bool:
