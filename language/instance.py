@@ -43,7 +43,7 @@ from .ir.walk import find
 from .mistakes import require_no_mistakes, with_causes
 from .outline import SLOWER, SpecOutline, semantics_of
 from .reference import ReferenceSemantics
-from .roles.table import SpecRoles
+from .roles.table import Role, SpecRoles
 from .schema.shape import SpecSchema, flaws_of, shape_of
 from .semantics import ObservableSemantics, Semantics
 from .spec import Spec, inferred_hint, sizes
@@ -112,6 +112,10 @@ class Instance:
     def declaring(self, roles: SpecRoles) -> Instance:
         """A class's instance with the roles that its manifest, or another instance, declares."""
         return replace(self, roles=replace(self.roles, declared=roles.declared))
+
+    def candidates(self, role: Role) -> list[str]:
+        """The names of a module that can be declared to play a role; none for a class."""
+        return []
 
     def reference(self) -> Semantics:
         """The semantics of the IR, held against CPython on the author's class: see `difference`."""

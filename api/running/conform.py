@@ -12,6 +12,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
+from quorate.checkers.code.roles.absent import unrecognised_none
 from quorate.checkers.code.stages import CampaignStage
 from quorate.checkers.code.switches import campaign_switches
 from quorate.checkers.result import SecondOpinion
@@ -180,7 +181,8 @@ class ConformanceReport:
         for small in self.chosen:
             own += tuple(untried_in(small.explored.graph.instance))
         if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
-            own = as_limits(own)
+            differences = [x for group in self.result.groups for x in group.first.differences]
+            own = (*as_limits(own), *unrecognised_none(self.instance, differences))
         elif self.result.reasons:  # the limit explains what was not reached
             own = tuple(
                 replace(omission, is_doubt=False) if omission.kind in _UNREACHED else omission

@@ -137,6 +137,16 @@ class SpecRoles:
         doubt = OmissionKind.GUESSED_ROLE.of(f"`{name}` is taken to be {role.noun}", effect)
         return replace(doubt, since="0.4", own_remedy=remedy)
 
+    def unrecognised(self, role: Role, name: str, effect: str, among: Iterable[str]) -> Omission:
+        """The same for a name that might play a role, but is none of the usual ones."""
+        others = self.names(role, among)
+        remedy = (
+            f"under [roles] in the manifest, write `{role.line([*others, name])}` if it is, "
+            f"and `{role.line(others)}` if not"
+        )
+        doubt = OmissionKind.GUESSED_ROLE.of(f"`{name}` is not taken to be {role.noun}", effect)
+        return replace(doubt, since="0.4", own_remedy=remedy)
+
 
 UNDECLARED = SpecRoles()
 """The roles where nothing is known of the spec."""

@@ -9,7 +9,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.types import NodeType, RecordType, Type, UnionType
 from quorate.language.roles.table import Role
 from quorate.language.values.core import Node
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission
 
 from .patterns import ExactPattern, FieldsPattern, OneOfPattern, Pattern
 
@@ -103,13 +103,8 @@ class Receivers:
                 yield replace(self._roles.doubt(Role.RECEIVERS, name, effect, used), is_doubt=False)
             return
         for name in sorted(self.passed_over.difference(self._roles.declared.get(Role.SENDERS, ()))):
-            subject = f"`{name}` is not taken to be {Role.RECEIVERS.noun}"
-            doubt = OmissionKind.GUESSED_ROLE.of(subject, "no event's node was compared with it")
-            remedy = (
-                f"under [roles] in the manifest, write `{Role.RECEIVERS.line([*used, name])}` if "
-                f"it is, and `{Role.RECEIVERS.line(used)}` if no further field is"
-            )
-            yield replace(doubt, since="0.4", own_remedy=remedy)
+            effect = "no event's node was compared with it"
+            yield self._roles.unrecognised(Role.RECEIVERS, name, effect, used)
 
 
 def _is_logged_as(message: Pattern | None, field: str, node: Node) -> bool:
