@@ -27,8 +27,10 @@ from quorate.tests.tiers.rounds import Round, digest
 
 JOURNALS = ROOT / "out" / "deep"
 LONGEST_JOB = 600
-GENERATED_CASES = 8_000
+GENERATED_CASES = 9_100
 BLOCK = 100  # of those cases
+RENAMED_BLOCK = 1_300  # seeds, of which every 26th is also renamed
+RENAMED_EVERY = 26
 
 # Guesses for units whose deep run is not recorded.
 TIMES_SHALLOW = 8
@@ -70,12 +72,17 @@ def jobs_of_projects():
 
 def jobs_of_generated_code():
     recorded = durations.read(durations.DEEP)
-    jobs = []
-    for first in range(0, GENERATED_CASES, BLOCK):
-        unit = f"tests/checkers/code/generated/seeds/{first:04}"
+
+    def job(kind, first, count, *options):
+        unit = f"tests/checkers/code/generated/{kind}/{first:04}"
         program = "quorate.tests.checkers.code.generated"
-        command = (sys.executable, "-m", program, str(first), str(BLOCK), "--verbose")
-        jobs.append(Job(unit, command, (unit,), recorded.get(unit, BLOCK_SECONDS)))
+        command = (sys.executable, "-m", program, str(first), str(count), "--verbose", *options)
+        return Job(unit, command, (unit,), recorded.get(unit, BLOCK_SECONDS))
+
+    jobs = [job("seeds", first, BLOCK) for first in range(0, GENERATED_CASES, BLOCK)]
+    options = f"--every={RENAMED_EVERY}", "--rename", "--fast"
+    firsts = range(0, GENERATED_CASES, RENAMED_BLOCK)
+    jobs += (job("renamed", first, RENAMED_BLOCK // RENAMED_EVERY, *options) for first in firsts)
     return jobs
 
 

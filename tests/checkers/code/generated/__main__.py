@@ -9,6 +9,7 @@ import os
 import sys
 import time
 from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
 from contextlib import nullcontext
 from dataclasses import replace
 from itertools import groupby, takewhile
@@ -19,7 +20,7 @@ from quorate.harness.event_loop.intercepting import intercepting
 from quorate.support.limits import Deadline
 
 from .cases import ATTACHMENTS, Case
-from .rules import Ending, Finding, project_in
+from .rules import Ending, Finding, judge_renamed, project_in
 from .sampling import case_of
 
 _NEEDED_IN_FORKS = "multiprocessing.sharedctypes", "numpy.ma", "quorate.harness.programs.session"
@@ -40,6 +41,7 @@ def _options() -> argparse.Namespace:
     parser.add_argument("--also", type=int, nargs="+", default=[], help="further seeds")
     parser.add_argument("--old-rules", action="store_true", help="name no version in `strict`")
     parser.add_argument("--fast", action="store_true", help="intercept once, and begin with less")
+    parser.add_argument("--rename", action="store_true", help="compare with renamed copies instead")
     return parser.parse_args()
 
 
@@ -66,20 +68,31 @@ def main() -> int:
         importlib.import_module(name)
     gc.set_threshold(20_000)
     findings = []
-    with TemporaryDirectory() as folder, intercepting() if options.fast else nullcontext():
-        for subject, cases in groupby(chosen, key=lambda case: case.subject):
-            gc.unfreeze()
-            gc.collect()
-            with project_in(Path(folder, str(len(findings))), subject) as project:
-                for case in cases:
-                    gc.freeze()  # A collection in a fork would copy every page.
-                    findings.append(project.judge(case, fast=options.fast))
-                    _show(findings[-1], verbose=options.verbose)
+    judged = _renamed(chosen) if options.rename else _judged(chosen, fast=options.fast)
+    with intercepting() if options.fast else nullcontext():
+        for finding in judged:
+            findings.append(finding)
+            _show(finding, verbose=options.verbose)
     if not findings:
         sys.exit("no case is left to run")
     _count(findings)
     _summarise(findings)
     return int(any(finding.breaches for finding in findings))
+
+
+def _judged(chosen: Iterable[Case], *, fast: bool) -> Iterator[Finding]:
+    for subject, cases in groupby(chosen, key=lambda case: case.subject):
+        gc.unfreeze()
+        gc.collect()
+        with TemporaryDirectory() as folder, project_in(Path(folder, "case"), subject) as project:
+            for case in cases:
+                gc.freeze()  # A collection in a fork would copy every page.
+                yield project.judge(case, fast=fast)
+
+
+def _renamed(chosen: Iterable[Case]) -> Iterator[Finding]:
+    gc.freeze()
+    yield from map(judge_renamed, chosen)
 
 
 def _write(case: Case, folder: Path) -> None:

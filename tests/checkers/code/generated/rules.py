@@ -10,6 +10,7 @@
    that resets itself does outlive its crash, though, and may be named for that.
 7. A pass reports a line as run if the code has logged it, and otherwise as not run. If the code
    is elsewhere, or its adapter says so, the pass may say instead that it saw no lines.
+8. Renaming the project's words keeps the verdict, or the output names the guess: see `../renamed/`.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from contextlib import chdir, contextmanager
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
 from quorate import api
@@ -30,6 +32,8 @@ from quorate.api import Status
 from quorate.harness import plain
 from quorate.language.roles.table import Role
 from quorate.support.omissions import Omission, OmissionKind
+from quorate.tests.checkers.code.renamed.renamer import read_project
+from quorate.tests.checkers.code.renamed.rule import Verdict, both_styles, comparisons
 from quorate.tests.imports import forgetting
 
 from .adapters import code_file
@@ -61,6 +65,15 @@ class Ending(Enum):
     UNDECIDED = "is undecided"
     FAILED = "fails"
     ERROR = "ends in an error"
+
+
+_ENDINGS = {
+    Verdict.PASSED: Ending.PASSED,
+    Verdict.DOUBTED: Ending.PASSED,
+    Verdict.INCONCLUSIVE: Ending.UNDECIDED,
+    Verdict.FAILED: Ending.FAILED,
+    Verdict.ERROR: Ending.ERROR,
+}
 
 
 @dataclass(frozen=True)
@@ -214,6 +227,20 @@ def project_in(folder: Path, subject: Subject) -> Iterator[Project]:
     folder.mkdir(parents=True)
     with forgetting(folder.resolve()), chdir(folder):
         yield Project(subject)
+
+
+def judge_renamed(case: Case) -> Finding:
+    """Judge by rule 8 alone."""
+    with TemporaryDirectory() as name:
+        folder = Path(name)
+        write_spec(folder, case.subject, case.subject.design)
+        write_code(folder, case)
+        files = read_project(folder)
+    amounts = _SMALL_COUNTS + _FEW_GUARD_STEPS, _DEFAULT_COUNTS
+    renamings = both_styles(files, case.seed)
+    found = list(comparisons(files, renamings, is_right=case.is_faultless, amounts=amounts))
+    breaches = (Breach(8, "ci", str(x), x.details) for x in found if x.is_breach)
+    return Finding(case, _ENDINGS[found[0].before.verdict], tuple(breaches))
 
 
 def _is_settled(case: Case, outcome: Outcome, counts: str) -> bool:
