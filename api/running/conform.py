@@ -181,8 +181,10 @@ class ConformanceReport:
         for small in self.chosen:
             own += tuple(untried_in(small.explored.graph.instance))
         if self.result.agreement.status in (Status.VIOLATED, Status.USAGE):
-            differences = [x for group in self.result.groups for x in group.first.differences]
-            own = (*as_limits(own), *unrecognised_none(self.instance, differences))
+            own = as_limits(own)
+            for first in (group.first for group in self.result.groups):
+                is_start = first.label is None
+                own += tuple(unrecognised_none(self.instance, first.differences, is_start=is_start))
         elif self.result.reasons:  # the limit explains what was not reached
             own = tuple(
                 replace(omission, is_doubt=False) if omission.kind in _UNREACHED else omission

@@ -39,9 +39,8 @@ def verdicts(files, renamings, *, is_right):
 @pytest.mark.parametrize("is_right", [False, True], ids=["wrong", "right"])
 def test_a_suggestive_word_hides_no_mistake(sample, is_right):
     files = sample.files(is_right=is_right)
-    renamings = {NEUTRAL: new_names(files, NEUTRAL)}
-    for seed in when_deep(0, 1, 2):
-        renamings[f"{MISLEADING} ({seed})"] = new_names(files, MISLEADING, seed)
+    styles = [(NEUTRAL, 0), *when_deep((MISLEADING, 0), (MISLEADING, 1), (MISLEADING, 2))]
+    renamings = {f"{style} ({seed})": new_names(files, style, seed) for style, seed in styles}
     assert all(sample.word in names for names in renamings.values())
     found = verdicts(files, renamings, is_right=is_right)
     assert found[0] <= Verdict.DOUBTED if is_right else Verdict.PASSED not in found
