@@ -15,7 +15,7 @@ from quorate.harness.lockstep.collisions import COLLISION, collides
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.runner import Runner, RunPhase
 from quorate.harness.lockstep.session_run import SessionRun
-from quorate.harness.lockstep.steps import AllowedStep, ForbiddenStep, ProposedStep
+from quorate.harness.lockstep.steps import AllowedStep, ForbiddenStep, Step
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.language.values.labels import Label
 from quorate.traces.differences import state_differences
@@ -179,7 +179,7 @@ class CodeWalkDriver:
         for taken in postponed:  # Two sessions at once might need the same port or file.
             self._try_others(walk, taken, None)
 
-    def _steps(self, walk: PlannedWalk, postponed: list[int]) -> Iterator[ProposedStep]:
+    def _steps(self, walk: PlannedWalk, postponed: list[int]) -> Iterator[Step]:
         """Yield the steps of a walk. Its tries are `postponed` if the session has no `fork`."""
         session = self.runner.session
         for taken in range(len(walk.moves) + 1):
@@ -233,7 +233,7 @@ class CodeWalkDriver:
             label = spec.others[number]
             is_allowed = partial(self._is_allowed, state, label)
             last = ForbiddenStep(label, spec.state(state), is_allowed, self.done.refused)
-            steps: list[ProposedStep] = [*map(self._step, way), last]
+            steps: list[Step] = [*map(self._step, way), last]
             left = iter(steps)
             for phase, stopped in self.runner.take(spec.at(walk.start), left, fork_of=session):
                 if phase is RunPhase.STEP and (untaken := len(list(left))):
