@@ -21,10 +21,9 @@ from quorate.api.running.modules.report import (
 )
 from quorate.support.files import write_whole
 from quorate.support.limits import Deadline
-from quorate.support.omissions import OmissionKind, limit_lines
+from quorate.support.omissions import Omission, OmissionKind, doubt_lines, limit_lines
 from quorate.support.system import usable_cores
 
-from ..terminal.observer import say
 from . import files
 from .class_path import ClassPath
 from .failures import OTHER_FAILURE, STATUSES, report_failure, status_of
@@ -103,22 +102,26 @@ class TlcRun:
         report = result.evidence
         if report.has_searched:
             self._tell_initial(report.initial)
-        for doubt in result.doubts:
-            self._warn(f"{doubt} [{doubt.cause}]\n(Remedy: {doubt.remedy})")
-        omitted = {omission.kind: omission for omission in result.omissions}
-        excluded = omitted.get(OmissionKind.EXCLUDED_STATES)
-        if excluded and OmissionKind.CONSTRAINT in omitted:  # TLC judges the states beyond, too.
-            self._warn(f"Quorate has not checked {excluded}")
-        if self._options.warns:
-            # Scripts search stdout for words such as "deadlock".
-            for line in limit_lines(result.omissions):
-                say(line)
+        self._tell_omissions(result.omissions)
         status = self._verdict(report)
         self._write_files(report)
         if report.has_searched:
             self._tell_coverage(report)
             self._tell_totals(report)
         return status
+
+    def _tell_omissions(self, omissions: Sequence[Omission]) -> None:
+        """Print all omissions. Newer doubts are no warnings, since a script may fail on those."""
+        for doubt in omissions:
+            if doubt.is_doubt and not doubt.since:
+                self._warn(f"{doubt} [{doubt.cause}]\n(Remedy: {doubt.remedy})")
+        omitted = {omission.kind: omission for omission in omissions}
+        excluded = omitted.get(OmissionKind.EXCLUDED_STATES)
+        if excluded and OmissionKind.CONSTRAINT in omitted:  # TLC judges the states beyond, too.
+            self._warn(f"Quorate has not checked {excluded}")
+        lines = doubt_lines(doubt for doubt in omissions if doubt.since) + limit_lines(omissions)
+        if lines and self._options.warns:
+            self._console.say(Message.GENERAL, "\n".join(lines))
 
     def _configuration(self) -> Path:
         name = self._options.config or str(self._path.with_suffix(""))

@@ -144,8 +144,7 @@ def test_the_report_marks_the_lines_and_lists_what_is_off(quorate, lamp, monkeyp
 
 
 def test_the_fixture_keeps_its_evidence_for_the_summary(lamp, check_code, request):
-    with pytest.warns(UserWarning, match="is_dark"):
-        check_code(str(Path("manifest.toml").absolute()))
+    check_code(str(Path("manifest.toml").absolute()))
     assert ("quorate evidence", LINES) in request.node.user_properties
     request.node.user_properties.clear()
 

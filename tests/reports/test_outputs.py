@@ -90,7 +90,7 @@ def test_a_finding_says_what_to_do(judged: dict[str, JobResult]) -> None:
 def test_junit_has_a_test_case_for_each_property(judged: dict[str, JobResult]) -> None:
     root = ElementTree.fromstring(junit(list(judged.values())).partition("\n")[2])
     cases = [
-        (case.get("classname"), case.get("name"), [child.tag for child in case])
+        (case.get("classname"), case.get("name"), [x.tag for x in case if x.tag != "system-out"])
         for case in root.iter("testcase")
     ]
     assert cases == [
@@ -115,7 +115,8 @@ def test_junit_is_as_its_readers_want_it(judged: dict[str, JobResult]) -> None:
     allowed = {
         "testsuites": (counts, {"testsuite"}),
         "testsuite": (counts, {"testcase"}),
-        "testcase": ({"classname", "name", "time"}, {"failure", "error", "skipped"}),
+        "testcase": ({"classname", "name", "time"}, {"failure", "error", "skipped", "system-out"}),
+        "system-out": (set(), set()),
         "failure": ({"message", "type"}, set()),
         "error": ({"message", "type"}, set()),
         "skipped": ({"message"}, set()),
@@ -161,7 +162,7 @@ RESULT = {
     "codeFlows?": [FLOW],
 }
 RULE = {"id": str, "name": str, "shortDescription": TEXT, "fullDescription": TEXT, "help": TEXT}
-NOTIFICATION = {"level": str, "message": MESSAGE, "locations": [LOCATION]}
+NOTIFICATION = {"level": str, "message": MESSAGE, "locations?": [LOCATION]}
 RUN = {
     "tool": {"driver": {"name": str, "version": str, "rules": [RULE]}},
     "invocations": [{"executionSuccessful": bool, "toolExecutionNotifications": [NOTIFICATION]}],
@@ -200,7 +201,7 @@ def test_sarif_has_the_shape_of_its_schema(judged: dict[str, JobResult]) -> None
         assert len(result["locations"]) == 1
         assert run["tool"]["driver"]["rules"][result["ruleIndex"]]["id"] == result["ruleId"]
     levels = [one["level"] for one in run["invocations"][0]["toolExecutionNotifications"]]
-    assert levels == ["warning", "error"]
+    assert (levels[:2], set(levels[2:])) == (["warning", "error"], {"note"})
 
 
 def test_sarif_runs_through_the_lines_of_a_counterexample(judged: dict[str, JobResult]) -> None:
@@ -311,7 +312,8 @@ def test_markdown_cannot_be_broken_by_what_it_shows(judged: dict[str, JobResult]
 
 def test_annotations_stand_at_the_lines(judged: dict[str, JobResult]) -> None:
     lines = workflow_commands(judged.values()).splitlines()
-    assert len(lines) == 4
+    assert len(lines) == 5
+    assert lines[4].startswith("::notice title=Not checked::")
     assert lines[0].startswith("::error file=")
     assert ",title=lock/unexpected%3A exclusive::exclusive is violated" in lines[0]
     assert lines[2].startswith("::warning file=")

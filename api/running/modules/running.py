@@ -33,10 +33,11 @@ from quorate.support.omissions import OmissionKind
 from quorate.traces.trace import OF_RUNS
 
 from ...catalog.modules import ModuleModel
-from ...catalog.settings import resolve_settings
+from ...catalog.settings import resolve_settings, stored
 from ...observer import notify, progress_meter
 from ..coroutines import decided_with_coroutines
 from ..engines import EXPLORE, CheckLimits
+from ..results import omissions_of
 from .describing import WITNESSES, Describer
 from .reading import AmendedSource, prints_in
 from .report import FailureKind, ModuleFailure, ModuleReport, ModuleRun
@@ -91,7 +92,14 @@ class ModuleRunner:
         report = self._report(result, search)
         if self._options.graph and search is not None:
             report = replace(report, graph=self._describer.graph(search))
-        return result, report
+        return self._with_all_omissions(result), report
+
+    def _with_all_omissions(self, result: CheckResult) -> CheckResult:
+        """The engine's result with the omissions that `check` would add."""
+        known = {(omission.kind, omission.subject) for omission in result.omissions}
+        every = omissions_of(self._model, self._settings, stored(self._instance.parameters), result)
+        added = (omission for omission in every if (omission.kind, omission.subject) not in known)
+        return result.omitting(*(replace(omission, since="0.4") for omission in added))
 
     def _within_specification(self, result: CheckResult) -> CheckResult:
         """See `within_specification`. A further search would print again."""

@@ -295,7 +295,7 @@ def test_code_that_refuses_the_way_out_still_has_its_known_mistake(quorate: Quor
 
 def test_slow_implementations_are_judged_when_asked_for(quorate: Quorate) -> None:
     put(STEALS, "fast = false")
-    assert quorate("ci").out.endswith("\nlock  2 instances passed\n")
+    assert "\nlock  2 instances passed\n" in quorate("ci").out
     assert quorate("ci", "--slow").status == 1
 
 

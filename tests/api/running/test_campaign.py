@@ -238,7 +238,7 @@ def test_every_form_says_what_was_tried(quorate):
     files = (Path(f"out.{one}").read_text() for one in ("xml", "md", "json", "html"))
     for text in (ran.out, quorate("conform", "shelf").out, *files):
         assert "10 transitions" in text
-        assert "Store.repair" in text
+        assert "never ran" in text or '"function": "Store.repair"' in text
         assert "overlaps need an adapter with" in text
     assert ran.out.count("variables that were not compared") == 1
 

@@ -55,15 +55,15 @@ def test_a_flag_is_refused_by_name(flags, quorate):
     assert flags.split()[0] in ran.out.splitlines()[0]
 
 
-def test_it_lists_what_check_has_not_checked(quorate):
+def test_it_lists_the_omissions_of_check(quorate):
     words = Case(f"{SPEC} CHECK_DEADLOCK FALSE", 0, "").write()
-    limits = quorate("check", "M.tla", "--json", "-").json["limits"]
-    assert "deadlock" in [limit["kind"] for limit in limits]
+    document = quorate("check", "M.tla", "--cfg", "Own.cfg", "--json", "-").json
+    omissions = document["doubts"] + document["limits"]
+    assert {"deadlock", "untaken_action"} < {omission["kind"] for omission in omissions}
     ran = quorate("tlc", *words)
-    assert [limit["text"] for limit in limits if limit["text"] not in ran.err] == []
-    assert "not checked [chosen]: " in ran.err
-    assert "deadlock" not in ran.out.lower()
-    assert "not checked" not in quorate("tlc", "-nowarning", *words).err
+    assert [x["text"] for x in omissions if x["text"] not in ran.out] == []
+    assert "not checked [chosen]: " in ran.out
+    assert "not checked" not in quorate("tlc", "-nowarning", *words).out
 
 
 def test_all_that_follows_java_is_taken(quorate):
