@@ -14,7 +14,6 @@ from .lists import (
     omission_keys,
     omit,
     sentences,
-    stopped,
     within,
 )
 from .omission import BaseKind, Omission
@@ -41,6 +40,5 @@ __all__ = [
     "omission_keys",
     "omit",
     "sentences",
-    "stopped",
     "within",
 ]

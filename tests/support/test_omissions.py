@@ -10,8 +10,8 @@ from quorate.support.omissions import (
     limit_lines,
     merged,
     sentences,
-    stopped,
 )
+from quorate.support.omissions.lists import stopped
 from quorate.support.omissions.table import RECORDS
 
 HIDDEN = OmissionKind.HIDDEN_STATE
