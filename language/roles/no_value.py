@@ -44,12 +44,8 @@ class NameReadings:
         """Note that an item has stood for a value in a place, such as `reply[c1].status`."""
         self.values.setdefault((place, repr(item)), set()).add(tla_text(value))
         if item is None:
-            self.note_none(value)
-
-    def note_none(self, value: str | Node) -> None:
-        """Note that None has stood for a value."""
-        name = _name(value)
-        self.absent[name] = _declaration(value) is None and not NONE.fullmatch(name)
+            name = _name(value)
+            self.absent[name] = _declaration(value) is None and not NONE.fullmatch(name)
 
     def add(self, other: NameReadings) -> None:
         """Merge another record into this one."""

@@ -462,7 +462,9 @@ class _UntypedEventReader(_EventReader):
         return places
 
     def _pattern(self, item: object, name: str | tuple[str, str | None], where: str) -> JsonPattern:
-        return JsonPattern(item, self._matcher, self._places.get(name, NOWHERE), where)
+        variable = name if isinstance(name, str) else ".".join(filter(None, name))
+        place = self._places.get(name, NOWHERE)
+        return JsonPattern(item, self._matcher, place, where, variable=variable)
 
     def _candidate(self, action: Action, item: Line, where: str) -> CandidateAction:
         given = _object(item, "parameters", where)

@@ -38,6 +38,9 @@ class OwnEntry(dict[str, Json]):
 class PatternMatcher(Matcher):
     """Also knows the forms that give a value in part, and the values of TLA+."""
 
+    variable = ""
+    """The variable or the parameter whose value is being matched."""
+
     def _as_pattern(self, item: Json, value: Value, place: Place) -> bool | None:
         if (options := _listed(item, "any_of")) is not None:
             return any(self._matches(option, value, place) for option in options)
@@ -57,7 +60,7 @@ class PatternMatcher(Matcher):
         if isinstance(value, TlaValue) and isinstance(value, str | Node):
             is_match = stands_for(item, value)
             if is_match and item is None:
-                self.ambiguities.readings.note_none(value)
+                self.ambiguities.readings.note(self.variable, item, value)
             return is_match
         is_written_float = isinstance(value, float) and item in (value, str(float(value)))
         return is_written_float or super()._is_scalar(item, value)
@@ -161,6 +164,7 @@ class JsonPattern:
     place: Place = NOWHERE
     where: str = ""
     node: str = ""
+    variable: str = ""
 
     def admits(self, value: Value) -> bool:
         """True if the value matches the pattern."""
@@ -169,6 +173,7 @@ class JsonPattern:
     def reading_for(self, value: Value) -> JsonPattern | None:
         """The pattern without a `node` by which a value matches, if it does."""
         if not self.node:
+            self.matcher.variable = self.variable
             is_match = self.matcher.stands_for(self.item, value, self.place, self.where)
             return self if is_match else None
         whole = replace(self, node="")

@@ -212,3 +212,11 @@ def test_null_in_a_log_is_read_likewise(conform, tmp_path, roles, status, doubts
     log.write_text(json.dumps({"event": "write", "state": {"reply": None}}) + "\n")
     result = api.validate(log, "m")
     assert (result.status, len(result.doubts)) == (status, doubts)
+
+
+@pytest.mark.parametrize(("other", "kinds"), [('"None"', ["AMBIGUOUS_VALUE"]), ("Nil", [])])
+def test_null_in_a_log_for_two_values_of_a_variable_is_a_doubt(conform, tmp_path, other, kinds):
+    conform(*replies('"Idle"', f'IF reply = "Idle" THEN Nil ELSE {other}', "Idle"))
+    log = tmp_path / "log.ndjson"
+    log.write_text(2 * (json.dumps({"event": "write", "state": {"reply": None}}) + "\n"))
+    assert [doubt.kind.name for doubt in api.validate(log, "m").doubts] == kinds
