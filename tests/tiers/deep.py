@@ -36,7 +36,7 @@ RENAMED_EVERY = 26
 TIMES_SHALLOW = 8
 RIGHT_CODE_SECONDS = 100
 MISTAKE_SECONDS = 35
-BLOCK_SECONDS = 100
+BLOCK_SECONDS = {"seeds": 100, "renamed": 320}
 
 
 def seconds_of_files():
@@ -77,7 +77,7 @@ def jobs_of_generated_code():
         unit = f"tests/checkers/code/generated/{kind}/{first:04}"
         program = "quorate.tests.checkers.code.generated"
         command = (sys.executable, "-m", program, str(first), str(count), "--verbose", *options)
-        return Job(unit, command, (unit,), recorded.get(unit, BLOCK_SECONDS))
+        return Job(unit, command, (unit,), recorded.get(unit, BLOCK_SECONDS[kind]))
 
     jobs = [job("seeds", first, BLOCK) for first in range(0, GENERATED_CASES, BLOCK)]
     options = f"--every={RENAMED_EVERY}", "--rename", "--fast"
