@@ -18,7 +18,7 @@ class Relation(Enum):
     """The operator of a comparison.
 
     EQUAL is `=` in TLA+ and `==` in Python. MEMBER tests a membership or an identity. BELOW is `<`
-    or `<=`, and INSTANCE a call of `isinstance`.
+    or `<=`, and INSTANCE a call of `isinstance` or `type`.
     """
 
     EQUAL = "equal"
@@ -34,7 +34,7 @@ class Operand(NamedTuple):
     variable: str = ""
     """The variable of which it is the value, an entry or the size, as in `len(log[node])`."""
     names: frozenset[str] = frozenset()
-    """The fields and the locals that occur in it."""
+    """The fields, the locals and the functions that occur in it."""
     is_field: bool = False
     """True for a field of a record in TLA+, such as `m.term`. A quantifier may have bound `m`."""
     is_number: bool = False

@@ -25,7 +25,7 @@ def comparisons_in(node: ast.AST, variables: Collection[str]) -> Iterator[Compar
             sides = [_operand(side, variables) for side in (first, *others)]
             for operator, left, right in zip(operators, sides, sides[1:], strict=False):
                 yield Comparison(_RELATIONS.get(type(operator), Relation.OTHER), left, right)
-        case ast.Call(ast.Name("isinstance")):
+        case ast.Call(ast.Name("isinstance" | "type")):
             yield Comparison(Relation.INSTANCE)
         case ast.UnaryOp(ast.Not()) | ast.comprehension():
             yield Comparison(Relation.OTHER)
@@ -63,4 +63,8 @@ def _names(operand: ast.expr) -> Iterator[str]:
             case ast.Name(name) | ast.Attribute(_, name):
                 yield name
             case ast.Subscript(_, ast.Constant(str(key))):
+                yield key
+            case ast.Call(ast.Attribute(_, "get"), [ast.Constant(str(key)), *_]):
+                yield key
+            case ast.Call(ast.Name("getattr"), [_, ast.Constant(str(key)), *_]):
                 yield key

@@ -87,3 +87,5 @@ def _names(operand: Term) -> Iterator[str]:
                 yield from dict(fields)
             case Reference(name):
                 yield name.text
+            case Call(definition):
+                yield definition.name.rpartition("!")[2]

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 import pytest
 
+from quorate.checkers.code.conformance import conform
 from quorate.harness import Control
 from quorate.language import (
     Node,
@@ -22,10 +23,11 @@ from quorate.language import (
     request,
     require,
 )
+from quorate.language.cpython_fallback import under_cpython
 from quorate.support.errors import UsageError
 
 from .test_guard_networks import Obedient
-from .test_guards import Server, doubts, run, variant, verdicts, with_guards
+from .test_guards import Server, attached, doubts, run, variant, verdicts, with_guards
 
 __all__ = ["with_guards"]
 
@@ -659,3 +661,56 @@ class Calls(Spec):
 def test_a_second_set_that_has_the_message_is_not_passed_over(names, verdict):
     guards = run(lambda: Follower([]), Calls, {"items": 1}, message_variables=names).guards
     assert {x.name: x.verdict.value for x in guards}["take: parcel in self.wanted"] == verdict
+
+
+@dataclass(frozen=True)
+class Nack:
+    sender: Node
+
+
+class Sorting(Spec):
+    voters: Nodes
+    msgs: set[Ack | Nack] = set()
+    is_committed: bool = False
+
+    @action
+    def vote(self, voter: Node, agrees: bool) -> None:
+        self.msgs.add(Ack(voter) if agrees else Nack(voter))
+
+    @deliver
+    def by_class(self, message: Ack | Nack) -> None:
+        require(message in self.msgs)
+        require(type(message) is Ack)
+        self.is_committed = True
+
+    @deliver
+    def by_key(self, message: Ack | Nack) -> None:
+        require(message in self.msgs)
+        require(self.header(message).get("kind") == "ack")
+        self.is_committed = True
+
+    def header(self, message):
+        return {"kind": "ack" if isinstance(message, Ack) else "nack"}
+
+    @invariant
+    def agreed(self) -> bool:
+        return not self.is_committed or any(isinstance(x, Ack) for x in self.msgs)
+
+
+class Handlers(Coordinator):
+    def vote(self, voter, agrees):
+        self.msgs.add(Ack(voter) if agrees else Nack(voter))
+
+    def by_class(self, message):
+        self.commit()
+
+    by_key = by_class
+
+
+def test_a_class_routes_without_a_guess_and_a_key_like_a_field():
+    adapter = attached(Handlers, message_variables=("msgs",))
+    instance = under_cpython(Sorting, {"voters": 1})
+    result = conform(instance, adapter, stages=["guards"], strict=True)
+    assert not verdicts(result)
+    guesses = [x.subject for x in result.left_out if x.kind.name == "GUESSED_ROLE"]
+    assert guesses == ["`kind` is taken to be the type of a message"]

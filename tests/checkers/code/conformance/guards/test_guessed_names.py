@@ -151,6 +151,12 @@ def test_a_guard_that_seems_to_route_is_tried(conform):
     assert not conform(WRITES, variant(Pair, enough=["synced"]), network).doubts
 
 
+def test_an_operator_is_guessed_to_route_like_a_field(conform):
+    module = WRITES.replace("commit(a) == a.kind", "tag(a) == a.kind\ncommit(a) == tag(a)")
+    assert list(guesses(conform(module, Pair, 'network = ["msgs"]'))) == ["tag"]
+    assert not conform(module, Pair, 'network = ["msgs"]\ntype_fields = ["tag"]').doubts
+
+
 REPLIES = r"""
 CONSTANT Nil
 VARIABLE reply
