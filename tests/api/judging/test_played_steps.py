@@ -225,3 +225,14 @@ def test_they_are_also_named_if_that_is_only_after_a_crash(quorate, monkeypatch)
     Path("voucher.py").write_text(spec.replace("@request", "@crash", 1))
     said = " ".join(quorate("conform", "voucher", "--stages", "guards", "-v").out.split())
     assert "the guard `redeem: self.paid == 0` after a fault" in said
+
+
+def test_an_undecided_one_of_them_stops_no_project_of_older_rules(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=100")
+    write(GUARDED | {"redeem": "assert self.day < 2; self.till.redeem()"})
+    both = "not self.used and self.day < 2"
+    spec = SPEC.replace("self.unchecked or not self.used", both).replace("day == 1", "day >= 1")
+    Path("voucher.py").write_text(spec.replace("self.day = 1", "self.day = min(self.day + 1, 2)"))
+    found = quorate("conform", "voucher", "--stages", "guards", "--json", "-").json
+    assert [guard["verdict"] for guard in found["guards"]] == ["played", "undecided"]
+    assert {doubt["since"] for doubt in found["doubts"]} == {"0.4"}

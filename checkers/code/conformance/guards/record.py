@@ -219,8 +219,10 @@ class GuardRecord:
         """The verdict on each guard that is needed, or that the code may lack to its harm."""
         graph = self.graph
         every = {*self.needs.needed, *self.needs.withheld, *self.missing, *self.undecided}
-        every.update(self._unfollowed(), self._unsteady, self._jointly_needed(self._unasked))
-        guards = [self._tested(guard) for guard in sorted(every, key=in_order)]
+        every.update(self._unfollowed(), self._unsteady)
+        joint = self._jointly_needed(self._unasked) - every
+        every |= joint
+        guards = [self._tested(x, "0.4" if x in joint else "") for x in sorted(every, key=in_order)]
         waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=in_order)
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
@@ -265,11 +267,11 @@ class GuardRecord:
             return [guard for guard in lacked if guard in failed]
         return [guard for guard in lacked if guard not in self.needs.unneeded]
 
-    def _tested(self, guard: Guard) -> TestedGuard:
+    def _tested(self, guard: Guard, since: str) -> TestedGuard:
         needed = self.needs.needed.get(guard)
         withheld = self.needs.withheld.get(guard, "")
         refusals = sum(times for guards, times in self._refusals.items() if guard in guards)
-        because = since = ""
+        because = ""
         if guard in self.missing:
             verdict = GuardVerdict.MISSING
         elif guard in self.needs.withheld:
