@@ -307,7 +307,8 @@ class UnguardedGraph:
             return ""
         run = self.run_over(edge, came)
         counting = self.counting(false, run)
-        for guard in filter(self.rule.bounds.limits, guards_of(run)):
+        dropped = set[Guard]().union(*{step.dropped for step in run})  # A run may be very long.
+        for guard in filter(self.rule.bounds.limits, dropped):
             self.excused.setdefault(guard, set()).update(set(false) - set(counting))
         return next(iter(counting), "")
 
