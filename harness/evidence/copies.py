@@ -8,9 +8,17 @@ variable that is shown without any of those is the session's own.
 from __future__ import annotations
 
 import ast
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 
-from .syntax import CHANGING, PASSING, Definition, called_name, named_entries, nodes_in
+from .syntax import (
+    CHANGING,
+    PASSING,
+    Definition,
+    called_name,
+    imported_names,
+    named_entries,
+    nodes_in,
+)
 
 _SETUP = "__init__", "start", "begin", "fork"
 
@@ -18,33 +26,42 @@ _SETUP = "__init__", "start", "begin", "fork"
 class CopySearch:
     """The influence of the code on those `functions` of an adapter's files that have run.
 
-    The `imported` names may be objects of the code.
+    The names that their `trees` import may be objects of the code.
     """
 
-    def __init__(self, functions: Collection[Definition], imported: Collection[str]) -> None:
+    def __init__(self, functions: Collection[Definition], trees: Collection[ast.Module]) -> None:
         self._functions = functions
         self._names = {function.name for function in functions}
-        calls = [node for node in nodes_in(functions) if self._is_own_call(node)]
+        self._handlers = set(_handlers(trees))
+        steps = (function for function in functions if function.name == "apply")
+        self._labels = {f"apply.{label.arg}" for step in steps for label in step.args.args[1:2]}
+        called = {name for node in nodes_in(functions) for name in self._own_callees(node)}
+        imported = {name for tree in trees for name in imported_names(tree)} - PASSING
         # The code calls the others back.
-        self._influenced = self._names - {*map(called_name, calls), *_SETUP, "apply", "project"}
+        self._influenced = self._names - {*called, *_SETUP, "apply", "project"}
         self._influenced.update(f"{scope}.{name}" for scope in self._names for name in imported)
         self._stored: set[str] = set()  # in steps
         self._scope = ""
         known = -1
-        while known < len(self._influenced):
-            known = len(self._influenced)
+        while known < len(self._influenced) + len(self._stored):
+            known = len(self._influenced) + len(self._stored)
             for function in functions:
                 self._scope = function.name
                 self._follow(function.body, is_decided=function.name in self._influenced)
 
-    def kept(self) -> set[str]:
+    def kept(self, variables: set[str]) -> set[str]:
         """The variables that steps write, and that `project` shows without the code."""
         self._scope = "project"
-        entries = [
-            x for one in self._functions if one.name == "project" for x in named_entries(one)
-        ]
-        stored = {name for name, value in entries if self._places(value) & self._stored}
-        return stored - {name for name, value in entries if self._is_influenced(value)}
+        projections = [function for function in self._functions if function.name == "project"]
+        entries = [entry for function in projections for entry in named_entries(function)]
+        # A variable without an entry comes from `**state`, or else from all that is returned.
+        rest: list[ast.AST] = [value for name, value in entries if not name]
+        if not entries:
+            rest = [node for node in nodes_in(projections) if isinstance(node, ast.Return)]
+        unnamed = variables.difference(name for name, _ in entries)
+        shown = [*entries, *((name, value) for name in unnamed for value in rest)]
+        stored = {name for name, value in shown if self._places(value) & self._stored}
+        return (variables & stored) - {name for name, value in shown if self._is_influenced(value)}
 
     def _follow(self, nodes: Iterable[ast.AST], *, is_decided: bool) -> None:
         """Follow some nodes in order. `is_decided` is true if the code decides that they run."""
@@ -59,7 +76,9 @@ class CopySearch:
         match node:
             case ast.If(value) | ast.While(value) | ast.Match(value) | ast.For(iter=value):
                 return self._is_influenced(value)
-        return isinstance(node, ast.Try | ast.Lambda | ast.AsyncFor | Definition)
+            case ast.Try(handlers=handlers):
+                return not all(isinstance(handler.body[0], ast.Raise) for handler in handlers)
+        return isinstance(node, ast.Lambda | ast.AsyncFor | Definition)
 
     def _note_effect(self, node: ast.AST, *, is_decided: bool) -> None:
         match node:
@@ -71,9 +90,9 @@ class CopySearch:
                 places = self._owners(target)
             case ast.Return():
                 places = {f"{self._scope}()"}
-            case ast.Call() if self._is_own_call(node):
+            case ast.Call() if callees := self._own_callees(node):
                 if is_decided or any(map(self._is_influenced, (*node.args, *node.keywords))):
-                    self._influenced.add(called_name(node))
+                    self._influenced |= callees
                 return
             case ast.Call(ast.Attribute(target, method)) if not self._may_call_code(node):
                 if method not in CHANGING:
@@ -87,17 +106,23 @@ class CopySearch:
                 return
         if is_decided or self._is_influenced(node):
             self._influenced |= places
+        elif self._places(node) & self._stored and self._scope not in _SETUP:
+            self._stored |= places
         elif self._scope not in _SETUP:
             self._stored.update(place for place in places if place.startswith("self."))
 
-    def _is_own_call(self, node: ast.AST) -> bool:
+    def _own_callees(self, node: ast.AST) -> set[str]:
         match node:
             case ast.Call(ast.Name(name) | ast.Attribute(ast.Name("self"), name)):
-                return name in self._names
-        return False
+                return {name} & self._names
+            case ast.Call(function) if _is_lookup(function):
+                return self._handlers
+        return set()
 
     def _may_call_code(self, node: ast.AST) -> bool:
-        if not isinstance(node, ast.Call) or self._is_own_call(node):
+        if not isinstance(node, ast.Call) or self._own_callees(node):
+            return False
+        if (places := self._places(node.func)) and places <= self._labels:
             return False
         is_builtin = called_name(node) in PASSING or called_name(node) in CHANGING
         return not is_builtin or bool(self._places(node.func) & self._influenced)
@@ -117,13 +142,44 @@ class CopySearch:
 
     def _places(self, value: ast.AST) -> set[str]:
         """Each `self.attribute`, `function.local` and `function()` in a value."""
-        found = set()
+        found: set[str] = set()
+        enumerations: set[ast.AST] = set()
         for node in ast.walk(value):
             match node:
+                case ast.Attribute(owner, name) if name.isupper() and _is_class(owner):
+                    enumerations.update(ast.walk(owner))
+                case ast.Call() if _is_lookup(node):
+                    found.update(f"{name}()" for name in self._handlers)
                 case ast.Attribute(ast.Name("self"), name) | ast.Name(name) if name in self._names:
                     found.add(f"{name}()")
                 case ast.Attribute(ast.Name("self"), name):
                     found.add(f"self.{name}")
-                case ast.Name(name) if name != "self":
+                case ast.Name(name) if name != "self" and node not in enumerations:
                     found.add(f"{self._scope}.{name}")
         return found
+
+
+def _is_class(value: ast.expr) -> bool:
+    return ast.unparse(value).rpartition(".")[2][:1].isupper()
+
+
+def _is_lookup(node: ast.AST) -> bool:
+    match node:
+        case ast.Call(ast.Name("getattr"), [ast.Name("self"), *_]):
+            return True
+    return False
+
+
+def _handlers(trees: Iterable[ast.Module]) -> Iterator[str]:
+    """Yield the methods that only `getattr(self, ...)` reaches, as the code is not given them."""
+    for owner in (node for node in nodes_in(trees) if isinstance(node, ast.ClassDef)):
+        uses = [
+            node
+            for node in ast.walk(owner)
+            if any(isinstance(x, ast.Name) and x.id == "self" for x in ast.iter_child_nodes(node))
+        ]
+        named = {use.attr for use in uses if isinstance(use, ast.Attribute)}
+        others = [use for use in uses if not isinstance(use, ast.Attribute)]
+        if others and all(map(_is_lookup, others)):
+            methods = {member.name for member in owner.body if isinstance(member, Definition)}
+            yield from methods - {*named, *_SETUP, "apply", "project"}

@@ -21,7 +21,7 @@ from .lines import Gap
 from .record import ADAPTER_LINES, OF_NETWORK, REBOOTS, Fact, StepRecord
 from .summary import ActionEvidence, CodeRan, Evidence
 from .survivors import survivors
-from .syntax import PASSING, Work, called_name, imported_names, nodes_in
+from .syntax import Work, called_name, nodes_in
 
 _ONLY_PERIODIC = "a loop that sleeps did run, but its lines count for no step"
 NO_CODE = "no step ran any of the code, apart from its constructors: let `apply` call it"
@@ -200,8 +200,7 @@ class RecordReader:
             for name, action in self._table.notes(Fact.CHANGED)
             if self._table.has(Fact.WORKED, action) and self._kinds.get(action) not in REBOOTS
         }
-        imported = {name for tree in self._trees.values() for name in imported_names(tree)}
-        return changed & CopySearch(self._echo_search.functions, imported - PASSING).kept()
+        return CopySearch(self._echo_search.functions, self._trees.values()).kept(changed)
 
     def _variables_of_code(self) -> set[str]:
         changes = self._table.notes(Fact.CHANGED)
