@@ -80,6 +80,14 @@ class Guard(NamedTuple):
             for relation, left, right in self.comparisons
         )
 
+    @property
+    def is_upper_limit(self) -> bool:
+        """False if it may also keep a variable from falling, as `0 < n <= MAX` does."""
+        return all(
+            not right.variable if relation is Relation.BELOW else not left.variable
+            for relation, left, right in self.comparisons
+        ) and not self.operands(Relation.EQUAL, Relation.MEMBER)
+
     def operands(self, *relations: Relation) -> list[Operand]:
         """Both sides of its comparisons with some operators."""
         chosen = (found for found in self.comparisons if found.relation in relations)

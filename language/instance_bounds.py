@@ -7,9 +7,10 @@ both cases, so only its owner knows.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import replace
 
-from quorate.support.omissions import Omission
+from quorate.support.omissions import Cause, Omission, OmissionKind
 
 from .bound_parameters import size_attributes
 from .guards import Guard
@@ -33,12 +34,21 @@ class InstanceBounds:
         """True for a guard that names a bound, or keeps a variable below a fixed number."""
         return guard.is_fixed_limit or not self._every.isdisjoint(guard.constants)
 
-    def doubts_at(self, guard: Guard, excused: Iterable[str], effect: str) -> Iterator[Omission]:
+    def doubts_at(self, guard: Guard, excused: Collection[str], effect: str) -> Iterator[Omission]:
         """The guesses by which a guard is a mere limit, and some claims are `excused` past it."""
         if self._derived.isdisjoint(guard.constants):
             yield from self._doubts(guard.constants & self._every, effect)
         for name in self._roles.guesses(Role.TYPE_INVARIANTS, excused):
             yield self._roles.doubt(Role.TYPE_INVARIANTS, name, effect, self.type_invariants)
+        if excused and not self._only_limits(guard):
+            doubt = OmissionKind.GUESSED_ROLE.of(f"`{guard.name}` is taken to be a bound", effect)
+            remedy = "repair the code, or give a declared bound a guard of its own, as in `n < Max`"
+            yield replace(doubt, since="0.4", own_remedy=remedy)
+
+    def _only_limits(self, guard: Guard) -> bool:
+        if guard.is_fixed_limit:
+            return self._roles.declared.get(Role.BOUNDS) != ()
+        return guard.is_upper_limit
 
     def doubts_if_raised(self, guards: Iterable[str]) -> Iterator[Omission]:
         """The guesses by which parameters were raised to excuse steps without some guards."""
@@ -49,3 +59,12 @@ class InstanceBounds:
     def _doubts(self, names: Iterable[str], effect: str) -> Iterator[Omission]:
         for name in self._roles.guesses(Role.BOUNDS, sorted(names)):
             yield self._roles.doubt(Role.BOUNDS, name, effect, self._constants)
+
+
+def lacked_guard_limit(guard: Guard, excused: Collection[str]) -> Omission:
+    """Name a guard that the code lacks, and that only the `excused` type invariants need."""
+    if not excused:
+        return OmissionKind.IGNORED_GUARD.of(f"`{guard.name}`")
+    subject = f"{', '.join(sorted(excused))} past the bound `{guard.name}`, which the code lacks"
+    limit = OmissionKind.OTHER_GUARDS.of(subject, cause=Cause.CHOSEN)
+    return replace(limit, own_remedy="leave the claim out of `type_invariants` under [roles]")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness.assumptions import Assumptions, TrustedGuard
@@ -14,6 +15,7 @@ from quorate.language.instance_bounds import InstanceBounds
 from quorate.language.roles.table import Role
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap
+from quorate.support.omissions import Cause, Omission, OmissionKind
 
 from .downtime import Downtime
 from .network import Network
@@ -56,6 +58,13 @@ class GuardRule:
     def routing(self) -> set[Guard]:
         """The guards on a message that were only false for messages which are for other steps."""
         return (self._spared - self._offered).union(self.guessed)
+
+    def routing_limits(self) -> Iterator[Omission]:
+        """Name the guards for which some message has been kept from the code."""
+        if names := ", ".join(sorted({f"`{guard.name}`" for guard in self._spared})):
+            subject = f"messages that seem to be for another step or node, by {names}"
+            limit = OmissionKind.OTHER_GUARDS.of(subject, cause=Cause.UNSUPPORTED)
+            yield replace(limit, own_remedy="let the action take such a message, and ignore it")
 
     def may_drop(self, guard: Guard) -> bool:
         """True if the code may have to refuse a step for which a guard is false, in some state.
@@ -196,7 +205,7 @@ class GuardRule:
         roles = self.instance.roles
         for role in (Role.TYPE_FIELDS, Role.RECEIVERS):
             for name in roles.names(role, fields):
-                if roles.guesses(role, [name]) and self._tests_message(guard):
+                if roles.guesses(role, [name]) and (self._tests_message(guard) or not guard.reads):
                     self.guessed[guard] = role, name
                 return True
         return False

@@ -10,6 +10,7 @@ from quorate.harness.evidence.summary import Refuser, StepEvidence
 from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
+from quorate.language.instance_bounds import lacked_guard_limit
 from quorate.support.omissions import Cause, Omission, OmissionKind
 from quorate.traces.formatting import step_text
 
@@ -330,13 +331,11 @@ class GuardRecord:
         awaited = (x.reads & rule.network.receipt(x.action).variables for x in rule.waiting)
         yield from OmissionKind.NETWORK_GUARD.each(sorted(set[str]().union(*awaited)))
         yield from rule.network.doubts({*rule.waiting, *self.needs.withheld, *self.undecided})
+        yield from rule.routing_limits()
         yield from OmissionKind.DOWNTIME_GUARD.each(sorted(rule.up))
         for guard in self.lacked:
-            is_listed = (
-                guard in self.needs.needed or guard in self.missing or guard in self.undecided
-            )
-            if not is_listed:
-                yield OmissionKind.IGNORED_GUARD.of(f"`{guard.name}`")
+            if not (guard in self.needs.needed or guard in self.missing or guard in self.undecided):
+                yield lacked_guard_limit(guard, self.graph.excused.get(guard, ()))
 
 
 def _steps(run: Sequence[Edge]) -> str:

@@ -111,6 +111,23 @@ def test_a_guessed_bound_that_excuses_a_step_beyond_the_spec_is_named(conform):
     assert conform(SEATS, Hall, wrong, **options).status == 1
 
 
+@pytest.mark.parametrize(
+    ("guard", "bounds", "is_doubted"),
+    [
+        (r"sold \in 0..MaxSeats - 1", '"MaxSeats"', True),
+        ("sold < 2", "", True),
+        ("MaxSeats > sold", '"MaxSeats"', False),
+    ],
+)
+def test_a_declared_type_invariant_is_not_excused_in_silence(conform, guard, bounds, is_doubted):
+    module = SEATS.replace("sold < MaxSeats", guard)
+    roles = f'bounds = [{bounds}]\ntype_invariants = ["TypeOK"]'
+    result = conform(module, Hall, roles)
+    assert (f"sell: {guard}" in guesses(result)) == is_doubted
+    assert any("TypeOK past the bound" in omission.subject for omission in result.omissions)
+    assert not guesses(conform(module, variant(Hall, seats=2), roles))
+
+
 WRITES = r"""
 VARIABLES msgs, stored, committed
 Init == msgs = {} /\ stored = FALSE /\ committed = FALSE
@@ -155,6 +172,43 @@ def test_an_operator_is_guessed_to_route_like_a_field(conform):
     module = WRITES.replace("commit(a) == a.kind", "tag(a) == a.kind\ncommit(a) == tag(a)")
     assert list(guesses(conform(module, Pair, 'network = ["msgs"]'))) == ["tag"]
     assert not conform(module, Pair, 'network = ["msgs"]\ntype_fields = ["tag"]').doubts
+
+
+@pytest.mark.parametrize(("fields", "other"), [('"kind"', "FALSE"), ("", "discard(a)")])
+def test_a_guard_that_keeps_a_message_from_the_code_is_named(conform, fields, other):
+    discard = "discard(a) == msgs' = msgs \\ {a} /\\ UNCHANGED <<stored, committed>>\nNext =="
+    module = WRITES.replace("Next ==", discard).replace(": commit(a)", rf": commit(a) \/ {other}")
+
+    def remove(self, ack):
+        self.msgs = [message for message in self.msgs if message["kind"] != ack.kind]
+
+    roles = f'network = ["msgs"]\ntype_fields = [{fields}]'
+    result = conform(module, variant(Pair, discard=remove), roles)
+    assert result.status == 0
+    assert any('`commit: a.kind = "synced"`' in omission.subject for omission in result.omissions)
+
+
+LOGIN = r"""
+VARIABLE level
+Init == level = 0
+handle(kind) == kind = 1 /\ level' = kind
+Next == \E kind \in 1..2 : handle(kind)
+NoAdmin == level < 2
+==== INVARIANT NoAdmin
+"""
+
+
+@pytest.mark.parametrize(("accepted", "named"), [([1, 2], ["kind"]), ([1], [])])
+def test_a_guard_that_seems_to_route_is_tried_without_a_network(conform, accepted, named):
+    class Login(Server):
+        def __init__(self):
+            self.level = 0
+
+        def handle(self, kind):
+            if kind in accepted:
+                self.level = kind
+
+    assert list(guesses(conform(LOGIN, Login, '[kinds]\nhandle = "deliver"'))) == named
 
 
 REPLIES = r"""
