@@ -9,14 +9,12 @@ from quorate.traces.trace import Setting
 
 from .claims import ClaimStrengthReview
 from .inputs import Parameters, ReviewedInstance, ReviewedModel
-from .result import FindingKind, NearbyAnswer, NearbyCheck, ReviewFinding
+from .result import ChosenReason, FindingKind, NearbyAnswer, NearbyCheck, ReviewFinding
 from .reviewer import InstanceReviewer, NearbyVerdicts
 from .session import NO_TIME, ReviewScheduler
 
 _FIRST_SEARCH = 30_000
 """States of the first search of each instance. Most violations are that near."""
-_NOT_GROWING = "only the constants under `grow` in the manifest are raised"
-_FIXED = "it is a constant; make it a parameter of the spec"
 
 
 @dataclass
@@ -135,11 +133,21 @@ class NearbyInstanceChecker:
                 yield NearbyCheck(name, "", NearbyAnswer.NOT_CHECKED, one.case.claims, NO_TIME)
             for bound in self.session.subject.fixed_bounds:
                 change = f"a higher bound than `{bound}`"
-                yield NearbyCheck(name, change, NearbyAnswer.NOT_CHECKED, one.case.claims, _FIXED)
+                yield NearbyCheck(
+                    name,
+                    change,
+                    NearbyAnswer.NOT_CHECKED,
+                    one.case.claims,
+                    ChosenReason.FIXED.value,
+                )
             if one.case.fixed_sizes:
                 change = f"larger values of {', '.join(one.case.fixed_sizes)}"
                 yield NearbyCheck(
-                    name, change, NearbyAnswer.NOT_CHECKED, one.case.claims, _NOT_GROWING
+                    name,
+                    change,
+                    NearbyAnswer.NOT_CHECKED,
+                    one.case.claims,
+                    ChosenReason.NOT_GROWING.value,
                 )
             for trial in self._trials.get(name, ()):
                 about = name, trial.change
@@ -193,7 +201,7 @@ def excuse(subject: ReviewedModel, case: ReviewedInstance, changes: Parameters, 
     """The reason not to check a claim: a known limit, or a violation with no more than this."""
     for name in changes:
         if why := subject.limits.get((name, claim)):
-            return f"a known limit: {why}"
+            return f"{ChosenReason.KNOWN_LIMIT}: {why}"
     parameters = {**case.parameters, **changes}
     ordered = {*case.sizes, *(one.name for one in subject.options if one.is_fault)}
 
@@ -203,4 +211,4 @@ def excuse(subject: ReviewedModel, case: ReviewedInstance, changes: Parameters, 
 
     expected = subject.known_violations.get(claim, ())
     is_known = any(all(includes(*setting) for setting in one.items()) for one in expected)
-    return f"an instance of the manifest expects {claim} to fail there" if is_known else ""
+    return f"{ChosenReason.EXPECTED} {claim} to fail there" if is_known else ""

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from quorate.support.omissions import INTERRUPTION, Cause, Omission, OmissionKind, as_limits
+from quorate.support.omissions.lists import stopped
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 
@@ -171,6 +173,15 @@ class NearbyAnswer(StrEnum):
     NOT_CHECKED = "not checked"
 
 
+class ChosenReason(StrEnum):
+    """The first words of each reason for which the spec or its manifest rules out a check."""
+
+    NOT_GROWING = "only the constants under `grow` in the manifest are raised"
+    FIXED = "it is a constant; make it a parameter of the spec"
+    KNOWN_LIMIT = "a known limit"
+    EXPECTED = "an instance of the manifest expects"
+
+
 @dataclass(frozen=True)
 class NearbyCheck:
     """Some claims in an instance with a `change` of its parameters, or with any if that is empty.
@@ -248,6 +259,9 @@ class ReviewResult:
     @property
     def unchecked(self) -> list[str]:
         """A sentence for each change that has no answer, and for each reason."""
+        return [omission.subject for omission in self._unchecked()]
+
+    def _unchecked(self) -> Iterator[Omission]:
         instances: dict[tuple[str, str], list[str]] = {}
         for one in (one for one in self.nearby if one.answer is NearbyAnswer.NOT_CHECKED):
             change = one.change or "larger sizes and more faults"
@@ -255,8 +269,13 @@ class ReviewResult:
         for runs in (runs for runs in self.random_runs if runs.why):
             change = f"random runs with {runs.change or 'larger sizes'}"
             instances.setdefault((change, runs.why), []).append(runs.instance)
-        told = ((change, ", ".join(names), why) for (change, why), names in instances.items())
-        return [f"{change} (in {names}): {why}" for change, names, why in told]
+        for (change, why), names in instances.items():
+            text = f"{change} (in {', '.join(names)}): {why}"
+            if why.startswith(tuple(ChosenReason)):
+                chosen = OmissionKind.UNCHECKED_NEARBY.of(text, cause=Cause.CHOSEN)
+                yield replace(chosen, own_remedy="change the spec or its manifest to check this")
+            else:
+                yield OmissionKind.UNCHECKED_NEARBY.of(text, cause=stopped(why).cause)
 
     def claims(self, worth: ClaimStrength) -> list[str]:
         """The claims that have this worth in some instance."""
@@ -297,7 +316,7 @@ class ReviewResult:
         found = (
             *OmissionKind.UNDECIDED_CLAIM.each(self.claims(ClaimStrength.UNDECIDED)),
             *(OmissionKind.STOPPED.of(text, cause=causes.get(text)) for text in self.unfinished),
-            *OmissionKind.UNCHECKED_NEARBY.each(self.unchecked),
+            *self._unchecked(),
             *[INTERRUPTION] * self.interrupted,
         )
         if not self.ratings and self.status is Status.HOLDS:
