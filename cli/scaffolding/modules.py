@@ -17,6 +17,7 @@ from quorate.language.base.kinds import Kind
 from quorate.language.ir.nodes import Action
 from quorate.language.roles.table import Role
 from quorate.language.roles.words import KIND_BY_WORD
+from quorate.language.spellings.table import is_name_of_none
 from quorate.language.tlaplus.formulas.guards import is_ending
 from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.values.labels import Trap
@@ -141,7 +142,10 @@ def _playing(role: Role, instance: ModuleInstance) -> list[str]:
             others = {claim.name for claim in instance.ir.properties}
             others.update(action.name for action in instance.ir.actions)
             among = [name for name in names_in_use(instance, role) if name not in others]
-    return [*instance.roles.derived.get(role, ()), *instance.roles.names(role, among)]
+    guesses = instance.roles.names(role, among)
+    if role is Role.NO_VALUE:  # A comment decides nothing, so weaker hints count too.
+        guesses = [name for name in among if name in guesses or is_name_of_none(name)]
+    return [*instance.roles.derived.get(role, ()), *guesses]
 
 
 def _guessed_kind(action: Action) -> Kind:
