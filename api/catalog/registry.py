@@ -40,6 +40,7 @@ from quorate.support.installation import ROOT
 from quorate.support.omissions import SourceLine
 from quorate.support.suggestions import unknown
 from quorate.traces.participants.actors import roles_of, step_kinds, summary
+from quorate.traces.participants.nodes import names_in_use
 from quorate.traces.trace import role_entries
 
 from ..observer import notify
@@ -69,6 +70,13 @@ if TYPE_CHECKING:
     from quorate.reports.contents import SpecGlossary
 
     from .texts.contents import SpecTexts
+
+_LIBRARY = re.compile(r"typing$|quorate\.(language|models\.environment)\.")
+_TOKEN = re.compile(
+    r"""(?s:"{3}.*?"{3}|'{3}.*?'{3})|#.*"""  # Docstrings and comments name nothing.
+    r"""|(?P<quote>["'])(?P<string>(\\.|[^\\\n])*?)(?P=quote)"""
+    r"|(?P<word>\w+)"
+)
 
 
 @dataclass(frozen=True, init=False)
@@ -233,9 +241,11 @@ class ClassModel(AnyModel):
                 return [name for name, each in self.parameters.items() if each.kind == "nodes"]
         # Constants, strings and fields are declared in too many ways to list them exactly.
         records = (class_file(record) for record in instance.universe.records.values())
-        files = dict.fromkeys((*map(class_file, self.flawed.__mro__), *records))
+        own = (base for base in self.flawed.__mro__ if not _LIBRARY.match(base.__module__))
+        files = dict.fromkeys((*map(class_file, own), *records))
         text = "\n".join(map(read_source, filter(os.path.isfile, files)))
-        return [*re.findall(r"\w+", text), *re.findall(r"[\"'](.*?)[\"']", text)]
+        written = (token["word"] or token["string"] for token in _TOKEN.finditer(text))
+        return [*filter(None, written), *self.parameters, *names_in_use(instance, role)]
 
     @property
     def files(self) -> tuple[Path, ...]:

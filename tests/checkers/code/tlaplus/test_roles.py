@@ -280,3 +280,19 @@ def test_init_writes_its_guesses(quorate, body, role, name):
         change("Design.manifest.toml", f"# {each.value} =", f"{each.value} =")
     declared = find("Design.tla").runnable({}, ()).roles.declared
     assert declared == dict.fromkeys(Role, ()) | {role: (name,)}
+
+
+def test_init_offers_a_synonym_of_none(quorate):
+    write(CREDITS + 'Owner == "Nobody"\n')
+    Path("manifest.toml").unlink()
+    Path("pyproject.toml").unlink()
+    assert quorate("init", "Design.tla").status == 0
+    assert '# no_value = ["Nobody"]' in Path("Design.manifest.toml").read_text(encoding="utf-8")
+
+
+def test_a_word_of_a_comment_or_of_the_library_is_no_name_of_a_class(quorate):
+    assert quorate("init", "own").status == 0
+    spec = Path("own/specs/election.py")
+    renamed = re.sub(r"\bto(?=:)|(?<=\.)to\b", "whom", spec.read_text(encoding="utf-8"))
+    spec.write_text(renamed, encoding="utf-8")
+    assert "receivers: unknown name 'to'" in quorate("check", spec).err
