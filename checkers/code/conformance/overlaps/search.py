@@ -24,7 +24,7 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.traces.formatting import step_text
 from quorate.traces.participants.events import SYSTEM
 from quorate.traces.participants.nodes import node_doubt
@@ -129,6 +129,10 @@ class OverlapTester(CaseRunner):
             why.kind is OmissionKind.SEQUENTIAL_FAILURE for _, why in search.left_out
         )
         may_have_cut_runs = search.deadline.is_over and (found.hindrances or has_failed_alone)
+        effects: dict[Guess, str] = {}
+        is_over = found.failure is not None or self.has_paused or self.was_interrupted
+        if sampler.guesses and not (is_over or INTERRUPTION in omissions):
+            effects = self._despite(sampler.guesses, search, states, 1 + schedules // 4)
         if search.is_late or may_have_cut_runs:
             omissions += (OmissionKind.STOPPED.of("the time limit was reached"),)
         interrupted = sum(case.is_interrupted for case in search.ran[:aimed])
@@ -142,10 +146,7 @@ class OverlapTester(CaseRunner):
         )
         coverage = self._coverage(found, search.ran, search.left_out)
         doubts = *coverage.doubts, *filter(None, search.early.values())
-        is_over = found.failure is not None or self.has_paused or self.was_interrupted
-        if sampler.guesses and not is_over:
-            effects = self._despite(sampler.guesses, search, states, 1 + schedules // 4)
-            doubts += tuple(node_doubt(self.instance, *entry) for entry in effects.items())
+        doubts += tuple(node_doubt(self.instance, *entry) for entry in effects.items())
         return replace(coverage, doubts=doubts), self._group(found)
 
     def _despite(
@@ -163,11 +164,19 @@ class OverlapTester(CaseRunner):
         meetings = ((awaits, x.at(pair)) for pair, some in probed for awaits, x in some or ())
         aimed = spread(meetings, Random(seed))[:most]
         judged = zip(aimed, self._all(search, self._judged, aimed), strict=False)
+        failed = [case for case, (_, has_failed) in judged if has_failed]
         effects = dict.fromkeys(guesses if search.is_late else (), _UNTRIED)
-        for case, (_, has_failed) in judged:
-            if has_failed and case.guess:
-                effects[case.guess] = _FAILING
-        return effects
+        if not (failed or search.is_late or self.has_paused or self.was_interrupted):
+            counting = self.cases
+            search.pairs = pairs
+            found = self._at_random(search, sampler, most)
+            if found.failure:
+                failed.append(self._case_of(found.failure.schedule))
+            self.cases = counting
+            if INTERRUPTION in found.omissions:
+                raise KeyboardInterrupt
+        main.is_late |= search.is_late and not failed  # The next turn goes on with them.
+        return effects | {case.guess: _FAILING for case in failed if case.guess}
 
     def _is_too_early(self, search: _OverlapSearch, case: OverlapCase) -> bool:
         """True if a case fails in a restart of a node that never refuses or delays a step.

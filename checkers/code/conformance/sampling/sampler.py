@@ -333,10 +333,14 @@ class OverlapSampler:
                 actions = sorted(tuple(label.action for label in lane) for lane in lanes)
                 yield tuple(actions), choice
 
+    def _candidates(self, state: int, busy: set[str]) -> list[SampledStep]:
+        """The steps with which a lane can go on, beside the lanes of the `busy` nodes."""
+        return [step for step in self._working(state) if step.node not in busy]
+
     def _lane(self, state: int, length: int, busy: set[str]) -> tuple[Label, ...]:
         lane: list[SampledStep] = []
         while len(lane) < length:
-            if not (free := [step for step in self._working(state) if step.node not in busy]):
+            if not (free := self._candidates(state, busy)):
                 break
             lane.append(self._chance.choice(free))
             state = lane[-1].target
@@ -485,7 +489,15 @@ class OverlapSampler:
 
 
 class GuessedNodeSampler(OverlapSampler):
-    """Samples the pairs whose steps are only guessed to be of one node."""
+    """Samples the cases whose steps are only guessed to be of one node."""
+
+    def of_processes(self) -> list[OverlapCase]:
+        """None, since no guess keeps processes apart."""
+        return []
+
+    def _candidates(self, state: int, busy: set[str]) -> list[SampledStep]:
+        guessed = (step for step in self._working(state) if self._joined_by(step, step))
+        return [step for step in guessed if step.node in busy or not busy]
 
     def _can_meet(self, first: SampledStep, second: SampledStep, *, is_later: bool) -> bool:
         return self._are_free(first, second) and super()._can_meet(first, second, is_later=is_later)

@@ -145,8 +145,8 @@ def declare(lines):
     Path("manifest.toml").write_text(MANIFEST + lines, encoding="utf-8")
 
 
-def campaign(stage):
-    result = api.conform("Design.tla", stages=[stage], workers=1, schedules=20)
+def campaign(stage, schedules=20):
+    result = api.conform("Design.tla", stages=[stage], workers=1, schedules=schedules)
     return result.status, [x for x in result.omissions if x.kind is OmissionKind.GUESSED_ROLE]
 
 
@@ -171,6 +171,29 @@ def test_a_guess_that_hides_a_bug_gives_the_lines_that_settle_it(body, code, sta
 def test_code_that_needs_no_guess_of_its_nodes_has_no_doubt():
     write(CREDITS, BANK.replace("-= 1", "= 0"))
     assert campaign("overlaps") == (0, [])
+
+
+CROWDED_BANK = """
+import asyncio
+
+class Service:
+    def __init__(self):
+        self.credit = {1: 1, 2: 1}
+        self.waiting = []
+    async def charge(self, who):
+        self.waiting.append(who)
+        await asyncio.sleep(0.01)
+        self.credit[who] = -1 if self.waiting.count(who) > 2 else min(self.credit[who], 0)
+        self.waiting.remove(who)
+"""
+
+
+def test_three_steps_of_a_guessed_node_overlap():
+    write(CREDITS, CROWDED_BANK)
+    change("roles_adapter.py", "vars(self.service)", "dict(credit=self.service.credit)")
+    status, (doubt,) = campaign("overlaps", schedules=100)
+    assert status == 0
+    assert "`Clients`" in doubt.subject
 
 
 def test_a_crash_is_tried_while_steps_of_a_guessed_node_overlap(monkeypatch):
