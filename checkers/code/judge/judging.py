@@ -23,7 +23,7 @@ from quorate.traces.differences import (
 )
 from quorate.traces.partial_states import IGNORE, Named
 
-from .claims import broken_claims
+from .claims import broken_claims, truths
 from .explanations import Explanation, OrderSearch
 from .half_steps import finds_harm, half_of
 from .messages import only_lacks
@@ -124,12 +124,23 @@ class Judge:
 
     def broken(self, expected: Sequence[Named], shown: Named) -> list[str]:
         """The claims that hold in a state or a step of the spec, but not if it ends as `shown`."""
+        states = self._unlike(expected, shown)
+        return broken_claims(self._spec.semantics, states, shown) if states else []
+
+    def can_judge(self, expected: Sequence[Named], shown: Named) -> bool:
+        """False if a claim has no value there, or is false unless a hidden variable differs."""
+        semantics = self._spec.semantics
+        states = self._unlike(expected, shown)
+        found = truths(semantics, semantics.safety, states, shown) if states else ()
+        return all(truth.holds or truth.is_broken for truth in found)
+
+    def _unlike(self, expected: Sequence[Named], shown: Named) -> list[State]:
+        """The expected states in the spec's values; none if the code shows the last."""
         if not state_differences(expected[-1], shown):
             return []
         semantics = self._spec.semantics
         values = (tuple(named[name] for name in semantics.variables) for named in expected)
-        states = [state for x in values if (state := state_like(semantics, x)) is not None]
-        return broken_claims(semantics, states, shown) if states else []
+        return [state for x in values if (state := state_like(semantics, x)) is not None]
 
     def completed(self, expected: Named, shown: Named, *, like: Named) -> Named | None:
         """A state of the code in the spec's values, with the `expected` ones for hidden parts.

@@ -55,6 +55,8 @@ class SessionMonitor:
             self.see_end(shown)
         else:
             self._note_broken([start, after], shown)
+            if not self._judge.can_judge([start, after], shown):
+                self.give_up()
         self.accept(shown)
 
     def see_end(self, shown: Named) -> None:

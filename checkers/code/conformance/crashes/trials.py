@@ -553,6 +553,15 @@ class CrashInOverlap(FaultTrial):
         self.victim.crash(self._lone)
         await self._recover(then)
 
+    async def _go_on(self, judgement: Judgement) -> None:
+        """Name a lost write that is excused only because no step reads its variable."""
+        caller = self.probe.caller
+        outside = {*caller.before, *caller.after, *caller.recorded, *self.case.messages}
+        for name in sorted(self._lasting.intersection(judgement.excused) - outside):
+            doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {self._step.label.action}")
+            remedy = f"let {self.case.steps[1].action} wait for that write before it answers"
+            self.doubts.append(replace(doubt, since="0.4", own_remedy=remedy))
+
     def _complaint(self, shown: Named) -> str:
         done = self._ends(self._step.label, *self.case.then)[0]
         undone = self._ends(*self.case.then)[0]

@@ -151,6 +151,35 @@ def test_a_step_is_struck_although_no_crash_can_follow_it(write, doubts):
     assert all(x.since for x in result.left_out if x.kind.name == "UNJUDGED_FAULT")
 
 
+class Register(Spec):
+    debit: int = 0
+    credit: int = 0
+
+    @request
+    def book(self) -> None:
+        self.debit = 1
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+    @invariant
+    def booked_once(self) -> bool:
+        return self.debit < 2
+
+
+@pytest.mark.parametrize("answers_early", [False, True])
+def test_a_lost_write_that_a_second_request_has_confirmed_is_named(answers_early):
+    async def book(self):
+        if not (answers_early and self.lock.locked()):
+            async with self.lock if answers_early else nullcontext():
+                await asyncio.sleep(0.01)
+                self.disk["debit"] = 1
+
+    doubts = [x for x in passed(Register, book=book).left_out if x.kind.name == "EXCUSED_WRITE"]
+    assert [(x.subject, x.since) for x in doubts] == [("`debit` in book", "0.4")] * answers_early
+
+
 class GrowingBooks(Books):
     @step_property
     def grows(self, after) -> bool:
@@ -169,7 +198,16 @@ def test_an_action_property_starts_from_the_state_of_the_code(amounts, claims):
     assert broken_on_the_way(amounts) == claims
 
 
+@pytest.mark.parametrize(("amounts", "subjects"), [((1, None), ["book"]), ((1, 2), [])])
+def test_a_step_after_which_a_claim_has_no_value_is_named(amounts, subjects):
+    assert [limit.subject for limit in record_of_way(amounts).limits()] == subjects
+
+
 def broken_on_the_way(amounts):
+    return list(record_of_way(amounts).broken_claims())
+
+
+def record_of_way(amounts):
     async def book(self):
         amount = amounts[bool(self.disk["debit"])]
         self.disk.update(debit=amount, credit=amount)
@@ -182,4 +220,4 @@ def broken_on_the_way(amounts):
     )
     with outside.recording() as record:
         tester._apart(tester._fair, OverlapCase((start, *states), labels, (labels[:1],)))
-    return list(record.broken_claims())
+    return record
