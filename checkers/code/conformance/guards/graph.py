@@ -229,7 +229,7 @@ class UnguardedGraph:
         return self._edges[source]
 
     def misrouted(self, sources: Iterable[int]) -> Iterator[Edge]:
-        """Yield the steps that lack only a guard which is guessed to route. No search has them."""
+        """Yield the steps that lack only guards which are guessed to route. No search has them."""
         semantics = unguarded(self.rule.instance, self.rule.guessed.copy().__contains__)
         assert semantics is not None
         for source in sources:

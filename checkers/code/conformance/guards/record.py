@@ -112,13 +112,13 @@ class GuardRecord:
         edge.is_closed |= bool(step.violation)
 
     def note_misrouted(self, step: Edge, evidence: StepEvidence) -> None:
-        """Note a step without a guard that is guessed to route. Right code may never meet it."""
-        (guard,) = step.dropped
-        if step.violation:
-            self.misrouted[guard] = f"the code lacks `{guard.name}`, and breaks {step.violation}"
-            self._named.add(step.violation)
-        elif step.reaction is not Reaction.REFUSED or evidence.decided_by is Refuser.ADAPTER:
-            self.misrouted[guard] = f"the code was not seen to keep `{guard.name}`"
+        """Note a step without guards that are guessed to route. Right code may never meet it."""
+        for guard in guards_of([step]):
+            if claim := step.violation:
+                self.misrouted[guard] = f"the code lacks `{guard.name}`, and breaks {claim}"
+                self._named.add(claim)
+            elif step.reaction is not Reaction.REFUSED or evidence.decided_by is Refuser.ADAPTER:
+                self.misrouted[guard] = f"the code was not seen to keep `{guard.name}`"
 
     def _note_unasked(self, run: Sequence[Edge]) -> None:
         """Note a refusal by the adapter, unless the step may lack its message."""

@@ -211,6 +211,15 @@ def test_a_guard_that_seems_to_route_is_tried_without_a_network(conform, accepte
     assert list(guesses(conform(LOGIN, Login, '[kinds]\nhandle = "deliver"'))) == named
 
 
+def test_two_such_guards_may_be_false_at_once(conform):
+    module = LOGIN.replace("kind = 1", r"kind = 1 /\ kind \in {0, 1}")
+    session = variant(
+        __init__=lambda self: setattr(self, "level", 0),
+        handle=lambda self, kind: setattr(self, "level", kind),
+    )
+    assert list(guesses(conform(module, session, '[kinds]\nhandle = "deliver"'))) == ["kind"]
+
+
 REPLIES = r"""
 CONSTANT Nil
 VARIABLE reply
