@@ -7,7 +7,8 @@
 4. A campaign during which the code has logged a state that breaks a claim never passes in silence.
 5. A wrong adapter fails, or has a doubt that names its mistake. Calling no code never passes.
 6. Faultless code with a right adapter has none of the doubts that only newer rules have. An object
-   that resets itself does outlive its crash, though, and may be named for that.
+   that resets itself does outlive its crash, though, and may be named for that. So may the guess
+   of a network or a receiver that the project does not declare.
 7. A pass reports a line as run if the code has logged it, and otherwise as not run. If the code
    is elsewhere, or its adapter says so, the pass may say instead that it saw no lines.
 8. Renaming the project's words keeps the verdict, or the output names the guess: see `../renamed/`.
@@ -305,8 +306,9 @@ def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
     doubts = [doubt for doubt in outcome.doubts if doubt.since]
     if case.restart is Restart.IN_PLACE and case.adapter is not AdapterStyle.SOCKET:
         doubts = [doubt for doubt in doubts if _OUTLIVED not in doubt.detail]
-    if not case.names_network:
-        doubts = [doubt for doubt in doubts if not doubt.subject.endswith(Role.NETWORK.noun)]
+    undeclared = [Role.RECEIVERS] if case.names_network else [Role.RECEIVERS, Role.NETWORK]
+    guessed = tuple(role.noun for role in undeclared)
+    doubts = [doubt for doubt in doubts if not doubt.subject.endswith(guessed)]
     for kind in sorted({doubt.kind.name for doubt in doubts}):
         yield Breach(6, command, f"faultless code has the new doubt {kind}", outcome.said)
 
