@@ -34,6 +34,10 @@ class InstanceBounds:
         """True for a guard that names a bound, or keeps a variable below a fixed number."""
         return guard.is_fixed_limit or not self._every.isdisjoint(guard.constants)
 
+    def reads_counter(self, guard: Guard) -> bool:
+        """True for a guard that is no limit, but reads a number which a bound keeps small."""
+        return not (self.limits(guard) or guard.reads.isdisjoint(self.sizes.plain))
+
     def doubts_at(self, guard: Guard, excused: Collection[str], effect: str) -> Iterator[Omission]:
         """The guesses by which a guard is a mere limit, and some claims are `excused` past it."""
         if self._derived.isdisjoint(guard.constants):

@@ -223,7 +223,8 @@ class GuardRecord:
         every.update(self._unfollowed(), self._unsteady)
         joint = self._jointly_needed(self._unasked) - every
         every |= joint
-        guards = [self._tested(x, "0.4" if x in joint else "") for x in sorted(every, key=in_order)]
+        newer = joint | self._past_counters()
+        guards = [self._tested(x, "0.4" if x in newer else "") for x in sorted(every, key=in_order)]
         waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=in_order)
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
@@ -232,6 +233,17 @@ class GuardRecord:
             steps=self.steps,
             is_late=self.is_late,
         )
+
+    def _past_counters(self) -> set[Guard]:
+        """The guards that may be undecided only since one on a bounded counter is no bound.
+
+        Older rules take that for a bound, and do not ask what follows without it.
+        """
+        reads_counter = self.graph.rule.bounds.reads_counter
+        found = {x for x, claim in self.needs.withheld.items() if reads_counter(x) and not claim}
+        if any(map(reads_counter, self.lacked)):
+            found.update(self.lacked.keys() - self.undecided.keys())
+        return found
 
     def _other_doubts(self) -> Iterator[Omission]:
         """The doubts about broken claims and differences that no verdict on a guard has."""

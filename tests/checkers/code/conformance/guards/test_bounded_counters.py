@@ -1,0 +1,59 @@
+"""A guard is no bound just because it reads a counter that has one."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from quorate.checkers.code.conformance import conform
+from quorate.harness import Control
+from quorate.language import Spec, invariant, request, require, within
+from quorate.language.cpython_fallback import under_cpython
+
+
+class Unbounded(Spec):
+    epoch: int = 0
+    known: int = 0
+
+    @request
+    def elect(self) -> None:
+        self.epoch = 1
+
+    @request
+    def learn(self) -> None:
+        require(self.known < self.epoch)
+        self.known += 1
+
+    @invariant
+    def natural(self) -> bool:
+        return self.known >= 0
+
+
+class Bounded(Unbounded):
+    @request
+    def elect(self) -> None:
+        within(self.epoch < 1)
+        self.epoch = 1
+
+
+class Session:
+    epoch = 0
+    known = 0
+
+    def apply(self, label, before, after):
+        if label.action == "elect":
+            self.epoch = 1
+        else:
+            self.known += 1
+
+    def project(self):
+        return {"epoch": self.epoch, "known": self.known}
+
+    def close(self): ...
+
+
+@pytest.mark.parametrize(("spec", "since"), [(Unbounded, ""), (Bounded, "0.4")])
+def test_its_doubt_stops_only_the_newer_rules(monkeypatch, spec, since):
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=100")
+    adapter = SimpleNamespace(control=Control.IN_PROCESS, start=lambda *_: Session())
+    result = conform(under_cpython(spec, {}, (), None), adapter, stages=["guards"])
+    assert [(guard.verdict.value, guard.since) for guard in result.guards] == [("undecided", since)]
