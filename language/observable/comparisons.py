@@ -19,7 +19,7 @@ _RELATIONS: dict[type[ast.cmpop], Relation] = {
 
 
 def comparisons_in(node: ast.AST, variables: Collection[str]) -> Iterator[Comparison]:
-    """Yield the comparisons of a condition. A negation or a quantifier adds one that is OTHER."""
+    """Yield the comparisons of a condition. A negation, a quantifier or a flag adds an OTHER."""
     match node:
         case ast.Compare(first, operators, others):
             sides = [_operand(side, variables) for side in (first, *others)]
@@ -28,6 +28,8 @@ def comparisons_in(node: ast.AST, variables: Collection[str]) -> Iterator[Compar
         case ast.Call(ast.Name("isinstance" | "type")):
             yield Comparison(Relation.INSTANCE)
         case ast.UnaryOp(ast.Not()) | ast.comprehension():
+            yield Comparison(Relation.OTHER)
+        case ast.BoolOp(_, parts) if not all(any(comparisons_in(x, variables)) for x in parts):
             yield Comparison(Relation.OTHER)
     for child in ast.iter_child_nodes(node):
         yield from comparisons_in(child, variables)

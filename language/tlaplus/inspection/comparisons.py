@@ -27,13 +27,19 @@ _RELATIONS = {
 
 
 def comparisons_in(condition: Term) -> Iterator[Comparison]:
-    """Yield the comparisons of a condition. A negation or a quantifier adds one that is OTHER."""
+    """Yield the comparisons of a condition. A negation, a quantifier or a flag adds an OTHER."""
     for term in _walk(condition):
         match term:
             case Builtin(name, (left, right)) if name in _RELATIONS:
                 yield Comparison(_RELATIONS[name], _operand(left), _operand(right))
             case Builtin("~") | Binding():
                 yield Comparison(Relation.OTHER)
+            case Builtin("/\\" | "\\/" | "=>", parts) if not all(map(_compares, parts)):
+                yield Comparison(Relation.OTHER)
+
+
+def _compares(condition: Term) -> bool:
+    return any(comparisons_in(condition))
 
 
 def constants_in(condition: Term) -> frozenset[str]:
