@@ -25,7 +25,6 @@ from quorate.language.values.tla import (
     TlaSet,
     TlaString,
     TlaValue,
-    entry_name,
     tla_function,
 )
 
@@ -83,25 +82,25 @@ def _pair_up(pairs: Pairs, ours: Mapping[Value, Value], fits: Callable[[Any, Val
     return len(pairs) == len(ours) and cover_each_other(pairs, ours, is_entry)
 
 
-def names_in(item: Any, value: Value, place: str) -> Iterator[tuple[str, Any, str | Node]]:
-    """Yield each string and model value, after its place and the part that `stands_for` it."""
+def names_in(item: Any, value: Value) -> Iterator[tuple[Any, str | Node]]:
+    """Yield each string and model value, after the part that `stands_for` it."""
     if item is IGNORE or isinstance(item, AnyOf | TlaValue) or isinstance(value, int):
         return
     if isinstance(value, str | Node):
-        yield place, item, value
+        yield item, value
     elif isinstance(value, TlaSet):
         members = list(value)
         for element in elements_of(item) or ():
             if (own := next((x for x in members if stands_for(element, x)), None)) is not None:
                 members.remove(own)
-                yield from names_in(element, own, f"{place}{{}}")
+                yield from names_in(element, own)
     else:
         ours = as_mapping(value)
         for key, part in entries_of(item, value) or ():
             if (own := key_in(ours, key)) is not None:
                 if not isinstance(value, TlaRecord):
-                    yield from names_in(key, own, f"DOMAIN {place}")
-                yield from names_in(part, ours[own], entry_name(place, value, own))
+                    yield from names_in(key, own)
+                yield from names_in(part, ours[own])
 
 
 def is_literal(item: Any, value: Value) -> bool:

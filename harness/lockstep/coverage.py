@@ -111,8 +111,8 @@ class ComparedVariableCounts:
         pair = value, repr(shown)
         if self._agreed.get(name) != pair:  # A step leaves most variables as they were.
             self._agreed[name] = pair
-            for reading in names_in(shown, value, str(name)):
-                self.readings.note(*reading)
+            for reading in names_in(shown, value):
+                self.readings.note(str(name), *reading)
 
     def _note(self, name: str, shown: Value) -> None:
         self.times[name] = self.times.get(name, 0) + 1

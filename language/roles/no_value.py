@@ -36,13 +36,13 @@ class NameReadings:
     """The strings and model values of a module for which code has shown something of its own."""
 
     values: dict[tuple[str, str], set[str]] = field(default_factory=dict)
-    """The spec's values, by their place and the code's value. All are given as text."""
+    """The spec's values, by their variable and the code's value. All are given as text."""
     absent: dict[str, bool] = field(default_factory=dict)
     """The names for which None has stood, each true if that was a guess."""
 
-    def note(self, place: str, item: object, value: str | Node) -> None:
-        """Note that an item has stood for a value in a place, such as `reply[c1].status`."""
-        self.values.setdefault((place, repr(item)), set()).add(tla_text(value))
+    def note(self, variable: str, item: object, value: str | Node) -> None:
+        """Note that an item has stood for a value in a variable."""
+        self.values.setdefault((variable, repr(item)), set()).add(tla_text(value))
         if item is None:
             name = _name(value)
             self.absent[name] = _declaration(value) is None and not NONE.fullmatch(name)
@@ -54,14 +54,14 @@ class NameReadings:
             self.values.setdefault(key, set()).update(values)
 
     def doubts(self) -> Iterator[Omission]:
-        """A doubt for each item that has stood for two values in one place, and for each guess."""
+        """A doubt for each item that has stood for two values of a variable, and for each guess."""
         ambiguous: dict[str, str] = {}
-        for (place, item), values in sorted(self.values.items()):
+        for (variable, item), values in sorted(self.values.items()):
             if len(values) > 1:
                 names = " and ".join(f"`{value}`" for value in sorted(values))
-                ambiguous.setdefault(f"the code's {item} was read as {names}", place)
-        for text, place in ambiguous.items():
-            doubt = OmissionKind.AMBIGUOUS_VALUE.of(f"{place}: {text}")
+                ambiguous.setdefault(f"the code's {item} was read as {names}", variable)
+        for text, variable in ambiguous.items():
+            doubt = OmissionKind.AMBIGUOUS_VALUE.of(f"{variable}: {text}")
             remedy = "let the code or `project` give a value of its own for each"
             yield replace(doubt, since="0.4", own_remedy=remedy)
         for name in sorted(filter(self.absent.get, self.absent)):

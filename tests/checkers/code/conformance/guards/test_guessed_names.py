@@ -103,6 +103,10 @@ def test_a_fixed_limit_is_no_guess_however_it_is_laid_out(conform, guard):
     assert list(guesses(conform(SEATS.replace("sold < MaxSeats", guard), Hall))) == ["TypeOK"]
 
 
+def test_a_limit_beside_a_flag_is_not_fixed(conform):
+    assert conform(SEATS.replace("sold < MaxSeats", r"(FALSE \/ sold < 2)"), Hall).status == 1
+
+
 def test_a_guessed_bound_that_excuses_a_step_beyond_the_spec_is_named(conform):
     options = {"model": 'grow = ["MaxSeats"]', "stages": ["transitions"], "beyond": True}
     right, wrong = guesses(conform(SEATS, Hall, **options))["MaxSeats"]
@@ -256,9 +260,10 @@ def test_one_value_of_the_code_for_two_of_a_variable_is_a_doubt(conform, case):
     assert "AMBIGUOUS_VALUE" in [doubt.kind.name for doubt in conform(*replies(*case)).doubts]
 
 
-def test_each_place_may_have_its_own_name_for_none(conform):
-    case = replies('<<Nil, "none", 0>>', '<<Nil, "none", 1>>', [None, None, 0], [None, None, 1])
-    assert not conform(*case).doubts
+@pytest.mark.parametrize(("other", "kinds"), [('"none"', ["AMBIGUOUS_VALUE"]), ("Nil", [])])
+def test_the_parts_of_a_variable_share_one_name_for_none(conform, other, kinds):
+    case = replies(f"<<Nil, {other}, 0>>", f"<<Nil, {other}, 1>>", [None, None, 0], [None, None, 1])
+    assert [doubt.kind.name for doubt in conform(*case).doubts] == kinds
 
 
 def test_none_stands_for_the_declared_names_only(conform):
