@@ -42,6 +42,9 @@ class CopySearch:
         self._influenced.update(f"{scope}.{name}" for scope in self._names for name in imported)
         self._stored: set[str] = set()  # in steps
         self._scope = ""
+        # A number stays a copy although the code is given it, or has supplied its first value.
+        sums = (node for node in nodes_in(functions) if isinstance(node, ast.AugAssign))
+        self._counters = {ast.unparse(x.target) for x in sums if type(x.op) in (ast.Add, ast.Sub)}
         known = -1
         while known < len(self._influenced) + len(self._stored):
             known = len(self._influenced) + len(self._stored)
@@ -100,12 +103,13 @@ class CopySearch:
                 places = self._owners(target)
             case ast.Call() if self._may_call_code(node):
                 given = set[str]().union(*map(self._places, (*node.args, *node.keywords)))
+                given -= self._counters
                 self._influenced.update(place for place in given if place.startswith("self."))
                 return
             case _:
                 return
         if is_decided or self._is_influenced(node):
-            self._influenced |= places
+            self._influenced |= places - self._counters if self._scope in _SETUP else places
         elif self._places(node) & self._stored and self._scope not in _SETUP:
             self._stored |= places
         elif self._scope not in _SETUP:

@@ -241,6 +241,12 @@ def test_a_copy_that_the_code_cannot_influence_is_named(tested, redeem, shown, i
     assert ("keeps its own copy" in left_open(tested(redeem, shown=shown))) == is_named
 
 
+def test_a_counter_is_a_copy_although_the_code_starts_it_and_is_given_it(tested):
+    redeem = "self.till.redeem(self.paid > 9); self.paid += 1"
+    result = tested(redeem, begin="self.paid = self.disk.paid", shown="self.paid")
+    assert "keeps its own copy" in left_open(result)
+
+
 @pytest.mark.parametrize(("keeps", "doubts"), [("self.paid", ["the memory of Till"]), ("0", [])])
 def test_an_object_that_is_kept_only_after_an_interrupted_step_is_named(tested, keeps, doubts):
     result = tested(
