@@ -108,11 +108,15 @@ class CopySearch:
                 return
             case _:
                 return
-        if is_decided or self._is_influenced(node):
-            self._influenced |= places - self._counters if self._scope in _SETUP else places
-        elif self._places(node) & self._stored and self._scope not in _SETUP:
+        is_influenced = is_decided or self._is_influenced(node)
+        if self._scope in _SETUP:
+            if is_influenced:
+                self._influenced |= places - self._counters
+        elif is_influenced:
+            self._influenced |= places
+        elif self._places(node) & self._stored:
             self._stored |= places
-        elif self._scope not in _SETUP:
+        else:
             self._stored.update(place for place in places if place.startswith("self."))
 
     def _own_callees(self, node: ast.AST) -> set[str]:

@@ -121,7 +121,8 @@ class _LongRandomWalks(RandomSearch):
         result = super()._result(stop)
         depth = sum(len(one.trace) for one in self.violations if one.trace is not None)
         seconds = self._found_after or result.seconds
-        random_runs = replace(result.random_runs, reach=None, long_walks=result.random_runs.reach)
-        result = replace(result, random_runs=random_runs)
-        random_runs = replace(result.random_runs, events=self.coverage.steps)
+        sample = result.random_runs
+        random_runs = replace(
+            sample, events=self.coverage.steps, reach=None, long_walks=sample.reach
+        )
         return replace(result, depth=depth, seconds=seconds, random_runs=random_runs)
