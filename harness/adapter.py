@@ -15,12 +15,14 @@ run, and those that are pending at the end of a step are named.
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum
-from typing import Protocol, runtime_checkable
+from typing import Any, Protocol, runtime_checkable
 
-from quorate.language.ir.nodes import Kind
+from quorate.language.ir.nodes import Kind, SpecIR
+from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
 from quorate.traces.partial_states import Named
@@ -352,6 +354,33 @@ def model_mismatch(adapter: object, variables: Collection[str]) -> str:
         f"the adapter is written for a spec with {', '.join(missing)}; the variables of the model"
         f" are {', '.join(variables)}"
     )
+
+
+@dataclass(frozen=True, eq=False)
+class AttachedSpec:
+    """The spec against which an adapter runs."""
+
+    ir: SpecIR
+    semantics: Semantics | None
+    has_processes: bool
+
+
+class LayeredAdapter(ABC):
+    """An adapter whose sessions are Quorate's, and call the methods of an object of the user's."""
+
+    @abstractmethod
+    def fit_to(self, spec: AttachedSpec) -> None:
+        """Called before the first run. Raises UsageError if the adapter does not fit the spec."""
+
+
+class LayeredSession(ABC):
+    """A session of such an adapter. `glue` is the user's object."""
+
+    glue: Any
+
+    @abstractmethod
+    def attach(self, driver: Any, spec: AttachedSpec | None) -> None:
+        """Called before `begin`, with the session's `SessionDriver`."""
 
 
 class AsyncSession(Protocol):

@@ -25,7 +25,7 @@ BUGS = (AssertionError, ArithmeticError, AttributeError, LookupError, NameError,
 _OURS = Path(__file__).parents[1]
 _PACKAGES = tuple(f"{mark.parent}/" for mark in _OURS.glob("*/py.typed"))
 _CALLERS = tuple(
-    f"{_OURS}/harness/{folder}/" for folder in ("coroutines", "lockstep", "event_loop")
+    f"{_OURS}/harness/{folder}/" for folder in ("coroutines", "lockstep", "event_loop", "system")
 )
 """Places whose frames only forward an adapter's exceptions."""
 STAND_INS = frozenset(

@@ -40,6 +40,7 @@ from .frames import (
     program_lines,
     responsible_line,
 )
+from .held_timers import HeldTimers
 from .hosts import Hosts
 from .patience import Patience
 from .schedule import STALL
@@ -180,6 +181,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.network = self.scheduler.network = network(self.scheduler)
         self.threads = threads.ThreadScheduler(self.scheduler, self.raised)
         self.hosts = Hosts(self)
+        self.held_timers = HeldTimers(self)
         self.faults = self.scheduler.faults = FaultTargets(self.network, self)
         self.files = self.scheduler.files = FileWatcher(self)
         self.databases = self.scheduler.databases = SqliteDatabases(self)
@@ -362,6 +364,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.durations[round(when - self.scheduler.now, 4)] = None
         if self.on_timer is not None:
             self.on_timer(when)
+        if self is self.scheduler.loop:
+            self.held_timers.add(timer)
         if self.sleep is not None and self.sleep.misses_call():
             self.sleep.hide_timer(timer)
         return timer

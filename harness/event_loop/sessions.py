@@ -23,7 +23,14 @@ from quorate.traces.formatting import show
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Setting
 
-from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
+from ..adapter import (
+    AnyAdapter,
+    AttachedSpec,
+    LayeredSession,
+    NondeterministicStep,
+    StepRefused,
+    is_threaded,
+)
 from ..evidence.record import current_record
 from ..servers.protocols import DATABASE_LIBRARIES
 from ..user_errors import is_foreign, outcome_of
@@ -74,7 +81,11 @@ class SessionDriver:
             self._record.end_unattended()
 
     async def start(
-        self, adapter: AnyAdapter, parameters: Mapping[str, Setting], flaws: tuple[str, ...]
+        self,
+        adapter: AnyAdapter,
+        parameters: Mapping[str, Setting],
+        flaws: tuple[str, ...],
+        spec: AttachedSpec | None = None,
     ) -> None:
         """Make the session."""
         self.adapter = adapter
@@ -82,8 +93,15 @@ class SessionDriver:
             self.loop.threads.service = ThreadedService(self.loop)
         made: Any = adapter.start(dict(parameters), flaws)
         self.session = await made if _is_awaitable(made) else made
+        if isinstance(self.session, LayeredSession):
+            self.session.attach(self, spec)
         if (service := self.loop.threads.service) is not None:
-            service.atomic = tuple(f"{base.__qualname__}." for base in type(self.session).__mro__)
+            service.atomic = tuple(f"{base.__qualname__}." for base in type(self.glue).__mro__)
+
+    @property
+    def glue(self) -> Any:
+        """The object with the user's methods: the session, or the one that it calls."""
+        return self.session.glue if isinstance(self.session, LayeredSession) else self.session
 
     def has(self, method: str) -> bool:
         """True if the session has a method."""

@@ -83,6 +83,9 @@ class SimulatedNetwork:
         self.files: list[str] = []
         self.fds = FIRST_FD
         self.ports = 40_000
+        self.holds: Callable[[SocketEndpoint, str | bytes, Any, Any], bool] | None = None
+        """Gets a transfer's sender, content, address and arrival. True if it takes that over."""
+        self._homes: dict[Any, str] = {}
 
     def endpoint(self, family: int, kind: int, name: str = "") -> SocketEndpoint:
         """Open a socket."""
@@ -94,6 +97,10 @@ class SimulatedNetwork:
             return self.bound.get((kind, address))
         hosts = address[0], "::" if ":" in address[0] else "0.0.0.0"
         return next(filter(None, (self.bound.get((kind, (h, address[1]))) for h in hosts)), None)
+
+    def home_of(self, address: Any) -> str:
+        """The host that has last bound a port or a path, even if it is down; empty if none has."""
+        return self._homes.get(address[1] if isinstance(address, tuple) else address, "")
 
     def pollable(self, fd: int) -> Pollable | None:
         """The open socket or the relayed descriptor with a number."""
@@ -235,6 +242,9 @@ class SocketEndpoint:
         if self.is_pair:  # it wakes a loop or a thread, and stands for no network
             action()
             return
+        holds = self.network.holds
+        if holds and self.kind == socket.SOCK_STREAM and holds(self, what, self.remote, action):
+            return
         text = what if isinstance(what, str) else repr(what[:24])
         self._sent += 1
         key = f"{self.name} #{self._sent}"
@@ -321,7 +331,9 @@ class SocketEndpoint:
         self.local = address
         self.home = self.home or shown(address)
         network.bound[self.kind, address] = self
-        network.refused[address[1] if isinstance(address, tuple) else address] = ""
+        place = address[1] if isinstance(address, tuple) else address
+        network.refused[place] = ""
+        network._homes[place] = self.group.name if self.group else ""
 
     def _source(self) -> Any:
         if self.family == socket.AF_UNIX:
@@ -507,7 +519,8 @@ class SocketEndpoint:
                 self._error = errno.ECONNREFUSED
                 self._stir()
 
-        self._transfer(data, network.at(self.kind, target), arrive)
+        if not (network.holds and network.holds(self, data, target, arrive)):
+            self._transfer(data, network.at(self.kind, target), arrive)
 
     def recvfrom(self, size: int, flags: int = 0, /) -> tuple[bytes, Any]:
         """Receive what has arrived, with its source."""

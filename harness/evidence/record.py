@@ -83,6 +83,7 @@ class _Step:
     work: Work = Work.NONE
     is_elsewhere: bool = False
     has_returned: bool = False
+    is_impossible: bool = False
     search: CallSearch | None = None
     caught: list[tuple[Handler, bool, tuple[str, ...]]] = field(default_factory=list)
 
@@ -289,13 +290,18 @@ class StepRecord(LineRecorder):
         return CodeRan.NO if is_sure else CodeRan.UNSEEN
 
     def _decider(self, step: _Step) -> Refuser:
-        if step.work is Work.WRITER or step.caught:
+        if step.work is Work.WRITER or step.caught or step.is_impossible:
             return Refuser.CODE
         action = step.label.action
         is_reading = step.work is Work.READER or self.table.has(Fact.ONLY_READ, action)
         if step.work and is_reading and not self.table.has(Fact.WROTE, action):
             return Refuser.CODE
         return Refuser.ADAPTER if self.without_lines(action) is CodeRan.NO else Refuser.UNSEEN
+
+    def note_impossible(self) -> None:
+        """Hear that the code is down, or has not made the timer, call or message for the step."""
+        if self._step is not None and self._step.is_watched:
+            self._step.is_impossible = True
 
     def note_allowed(self, before: Named, after: Named, result: object) -> None:
         """Hear that the step is one of the spec, and that `apply` has returned."""

@@ -69,7 +69,7 @@ class CrashPoints:
     def _owner(self, resource: str) -> TaskGroup | None:
         frames = [] if resource == SERVERS else list(program_frames(sys._getframe()))
         named = (frame for frame in frames if frame.f_code.co_name == "project")
-        if any(frame.f_locals.get("self") is self._driver.session for frame in named):
+        if any(frame.f_locals.get("self") is self._driver.glue for frame in named):
             return None  # It reads all hosts.
         host = current_group()
         if host is None and resource == FILES and frames and is_adapters_frame(frames[0]):

@@ -249,7 +249,7 @@ class Runner:
         loop = driver.loop
         loop.scheduler.fault_free = True
         try:
-            await driver.start(self.setup.adapter, self.parameters, self._flaws)
+            await driver.start(self.setup.adapter, self.parameters, self._flaws, self.setup.spec)
             await driver.begin(initial)
             await driver.connect()
             for step in way:

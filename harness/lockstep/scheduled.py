@@ -27,7 +27,7 @@ from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Setting
 
-from ..adapter import AnyAdapter, NondeterministicStep, StepRefused, is_threaded
+from ..adapter import AnyAdapter, AttachedSpec, NondeterministicStep, StepRefused, is_threaded
 from ..event_loop.intercepting import intercepting, wrap_all_locks_once
 from ..event_loop.loop import DeterministicTask, SimulatedLoop
 from ..event_loop.patience import PATIENCE
@@ -281,8 +281,9 @@ class ScheduledSession:
         flaws: tuple[str, ...],
         processes: Sequence[ProcessTable],
         seed: int = 0,
+        spec: AttachedSpec | None = None,
     ) -> None:
-        self._start = lambda driver: driver.start(adapter, parameters, flaws)
+        self._start = lambda driver: driver.start(adapter, parameters, flaws, spec)
         self._tables = processes
         self._learnt = _learnt.setdefault(type(adapter), {})
         self._steps: list[_ReplayedSpecStep] = []

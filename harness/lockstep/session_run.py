@@ -25,6 +25,7 @@ from quorate.traces.trace import Outcome, Setting
 from ..adapter import (
     Adapter,
     AnyAdapter,
+    AttachedSpec,
     Control,
     ForkableSession,
     HasTimers,
@@ -102,7 +103,8 @@ class SessionRun:
     are the variables that may hold strings. `background` has the session's tasks, timers and
     threads; `has_raised` is set once one of them or the code has raised, which may be as late as
     `close`. `processes` are those of the spec, which a session on the scheduled loop has steered.
-    The `trail` compares what steps return with `results`. An `ExternalAdapter` gets `semantics`.
+    The `trail` compares what steps return with `results`. An `ExternalAdapter` gets `semantics`,
+    and a `LayeredSession` gets `spec`.
     """
 
     def __init__(
@@ -116,7 +118,9 @@ class SessionRun:
         processes: Sequence[ProcessTable] = (),
         results: SpecResults | None = None,
         semantics: Semantics | None = None,
+        spec: AttachedSpec | None = None,
     ) -> None:
+        self._spec = spec
         self._results = results
         self._semantics = semantics
         self._returned: object = None
@@ -192,7 +196,9 @@ class SessionRun:
             return with_loop(lambda: self._adapter.start(dict(parameters), flaws))
         from .scheduled import ScheduledSession
 
-        made = ScheduledSession(self._adapter, parameters, flaws, self._processes, self.seed)
+        made = ScheduledSession(
+            self._adapter, parameters, flaws, self._processes, self.seed, self._spec
+        )
         self._scheduled = made
         return made
 

@@ -13,7 +13,7 @@ from quorate.language.ir.walk import types_of
 from quorate.language.semantics import Semantics
 from quorate.traces.trace import Trace
 
-from ..adapter import AnyAdapter, Control
+from ..adapter import AnyAdapter, AttachedSpec, Control, LayeredAdapter
 from .calls import CallExecutor, ThreadExecutor
 from .coverage import ComparedVariableCounts
 from .external import ExternalAdapter
@@ -37,6 +37,7 @@ class SessionSetup:
     semantics: Semantics | None
     results: SpecResults | None
     is_passive: bool
+    spec: AttachedSpec
 
     @classmethod
     def of(cls, instance: Instance, adapter: AnyAdapter, patience: float) -> SessionSetup:
@@ -64,6 +65,9 @@ class SessionSetup:
         adapter: AnyAdapter,
         patience: float,
     ) -> SessionSetup:
+        spec = AttachedSpec(ir, semantics, bool(processes))
+        if isinstance(adapter, LayeredAdapter):
+            adapter.fit_to(spec)
         return cls(
             adapter=adapter,
             patience=patience,
@@ -73,6 +77,7 @@ class SessionSetup:
             semantics=semantics,
             results=SpecResults.of(semantics, adapter),
             is_passive=is_passive(ir),
+            spec=spec,
         )
 
     @property
@@ -94,6 +99,7 @@ class SessionSetup:
             processes=self.processes,
             results=self.results,
             semantics=self.semantics,
+            spec=self.spec,
         )
 
 

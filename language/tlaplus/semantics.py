@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from .pinning import StepFinder
 
 _REMEMBERED_EXPANSIONS = 4096
+_LARGEST_CONSTANT = 10_000
 
 
 class _Step(NamedTuple):
@@ -88,6 +89,16 @@ class ModuleSemantics:
         from .pinning import StepFinder  # A search does not need it.
 
         return StepFinder(self.specification, self.evaluator, self.form)
+
+    def constants(self) -> dict[str, Value]:
+        """The values of the constants, but for operators and large sets."""
+        values = {}
+        for name, definition in self.specification.module.constants.items():
+            if not definition.parameters:
+                with contextlib.suppress(EvaluationError):
+                    exact = self.evaluator.constant(definition.body, limit=_LARGEST_CONSTANT)
+                    values[name] = self.form.value(exact)
+        return values
 
     def is_initial(self, state: State) -> bool | None:
         """See `WideSemantics`."""

@@ -477,11 +477,17 @@ class ScheduledThread(Contender):
         if threads.service is not None and deadline < math.inf:
             timer = threads.service.loop.call_at(deadline, int)
 
+        holds = scheduler.loop.held_timers.holds
+
+        def is_due() -> bool:
+            return scheduler.now >= deadline and not holds(timer)
+
         def poll() -> float:
             if self.job is not None and self.job.must_wake:
                 self.job.must_wake = False
-            elif scheduler.now < deadline and not (self._done or self.is_held or until()):
-                return deadline if timer is None or threads.is_main_waiting else math.inf
+            elif not (self._done or self.is_held or is_due() or until()):
+                is_polled = timer is None or (threads.is_main_waiting and not holds(timer))
+                return deadline if is_polled else math.inf
             if timer is not None:
                 timer.cancel()
             del scheduler.watches[poll]

@@ -300,7 +300,7 @@ class HostProber:
             frame = frame.f_back
         if frame is None or frame.f_code.co_flags & inspect.CO_COROUTINE:
             return False
-        return frame.f_locals.get("self") is self._driver.session
+        return frame.f_locals.get("self") is self._driver.glue
 
     def _end_stretch(self) -> None:
         self._stretches.append(self._current._replace(changed=self._changes.since_last()))

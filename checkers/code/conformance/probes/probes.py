@@ -142,7 +142,7 @@ class StateChanges:
 
     def _attributes(self) -> Named:
         """Their names begin with a dot, unlike those of variables."""
-        own = getattr(self._session, "__dict__", {}).items() if self._has_stand_ins else ()
+        own = getattr(self._driver.glue, "__dict__", {}).items() if self._has_stand_ins else ()
         return {f".{name}": copy(x) if isinstance(x, CONTAINERS) else x for name, x in own}
 
     def since_last(self) -> set[str]:
@@ -169,7 +169,7 @@ class StateChanges:
         plain = frozenset(name for name in names if not name.startswith("."))
         if self.can_project and plain == names:
             return plain
-        own = getattr(self._session, "__dict__", {})
+        own = getattr(self._driver.glue, "__dict__", {})
         now = dict(own)
         shown = other = await self._driver.shown()
         own.update({name[1:]: self._first[name] for name in names & self._first.keys()})

@@ -1,0 +1,128 @@
+"""Holds back the timers of declared hosts, so that a step can fire one of them alone.
+
+All hosts share one clock. A held timer is only late, as the timer of a busy process can be.
+"""
+
+from __future__ import annotations
+
+import heapq
+import inspect
+import math
+import sys
+from contextvars import ContextVar
+from dataclasses import dataclass
+from functools import partial
+from types import CodeType
+from typing import Any
+
+from .frames import program_frames
+from .scheduler import NEVER, TaskGroup
+from .threaded.threads import current_group, local
+
+_HELD = 4 * NEVER
+_latest: ContextVar[tuple[HostTimer, ...]] = ContextVar("latest timers", default=())
+
+
+@dataclass(eq=False)
+class HostTimer:
+    """A timer of a host. `functions` are those that have set it, and the one that it calls."""
+
+    handle: Any
+    due: float
+    host: TaskGroup
+    functions: frozenset[CodeType]
+    is_long: bool
+
+    @property
+    def is_running(self) -> bool:
+        """True until it fires, is cancelled, or dies with its host."""
+        return self.handle._scheduled and not (self.handle.cancelled() or self.host.dead)
+
+
+class HeldTimers:
+    """The timers of one run. Nothing is held until `max_latency` is set.
+
+    A longer timer is held once no call is left in `callers`, since a call may be waiting for it.
+    """
+
+    def __init__(self, loop: Any) -> None:
+        self._loop = loop
+        self.max_latency = math.inf
+        self.callers: set[object] = set()
+        self._free: list[HostTimer] = []
+        self._held: dict[int, HostTimer] = {}
+
+    def add(self, handle: Any) -> None:
+        """Hear of a timer that has just been set."""
+        if self.max_latency == math.inf or (host := current_group()) is None:
+            return
+        delay = handle.when() - self._loop.scheduler.now
+        if delay >= NEVER:
+            return
+        functions = {frame.f_code for frame in program_frames(sys._getframe())}
+        functions.update(_callees(handle._callback))
+        if local.thread is not None:  # A `threading.Timer` waits in no function of the program.
+            functions.update(_callees(getattr(local.thread.real, "function", None)))
+        is_long = delay > self.max_latency
+        timer = HostTimer(handle, handle.when(), host, frozenset(functions), is_long)
+        self._free.append(timer)
+        if is_long:
+            _latest.set((*latest_timers(), timer))
+            self.hold()
+
+    def hold(self, *, short_ones: bool = False) -> None:
+        """Hold the long timers that are running, unless a call is under way."""
+        if self.callers or not self._free:
+            return
+        running = [timer for timer in self._free if timer.is_running]
+        self._free = [timer for timer in running if not (timer.is_long or short_ones)]
+        for timer in running:
+            if timer.is_long or short_ones:
+                timer.handle._when = timer.due + _HELD
+                self._held[id(timer.handle)] = timer
+        heapq.heapify(self._loop._scheduled)
+
+    def holds(self, handle: object) -> bool:
+        """True for a timer of the loop that is held."""
+        return id(handle) in self._held
+
+    def running(self) -> list[HostTimer]:
+        """The held timers, and the long ones that will be, with the earliest first."""
+        self._held = {key: timer for key, timer in self._held.items() if timer.is_running}
+        coming = (timer for timer in self._free if timer.is_long and timer.is_running)
+        return sorted([*self._held.values(), *coming], key=lambda timer: timer.due)
+
+    def fire(self, timer: HostTimer) -> None:
+        """Move the clock to a timer, and let it fire. Work that is under way keeps its pace."""
+        scheduler = self._loop.scheduler
+        skipped = max(timer.due - scheduler.now, 0)
+        scheduler.now += skipped
+        for handle in self._loop._scheduled:
+            handle._when += skipped
+        self._free = [other for other in self._free if other is not timer]
+        self._let_go(timer)
+        heapq.heapify(self._loop._scheduled)
+
+    def release(self) -> None:
+        """Let all timers fire at their times, and hold none again."""
+        self.max_latency = math.inf
+        self._free.clear()
+        for timer in self.running():
+            self._let_go(timer)
+        heapq.heapify(self._loop._scheduled)
+
+    def _let_go(self, timer: HostTimer) -> None:
+        self._held.pop(id(timer.handle), None)
+        timer.handle._when = timer.due
+
+
+def latest_timers() -> list[HostTimer]:
+    """The long timers that this task or thread has set, or the task that started it."""
+    return [timer for timer in _latest.get() if timer.is_running]
+
+
+def _callees(callback: object) -> list[CodeType]:
+    while isinstance(callback, partial):
+        callback = callback.func
+    code = getattr(inspect.unwrap(callback) if callable(callback) else None, "__code__", None)
+    return [] if code is None else [code]

@@ -1,0 +1,27 @@
+"""An adapter with one method for each action, for which Quorate owns hosts, network and timers.
+
+`base.py` has the class that users extend. `plan.py` matches its methods and hosts with the actions
+of a spec, and `session.py` is the `Session` that follows that plan. `hosts.py`, `network.py`,
+`sockets.py` and `calls.py` are the surroundings of the code, and `values.py` translates values.
+"""
+
+from quorate.traces.partial_states import IGNORE, any_of
+
+from ..adapter import StepRefused
+from .base import System, latency
+from .calls import Call, Calls
+from .hosts import HostGroup, host
+from .network import Network
+
+__all__ = [
+    "IGNORE",
+    "Call",
+    "Calls",
+    "HostGroup",
+    "Network",
+    "StepRefused",
+    "System",
+    "any_of",
+    "host",
+    "latency",
+]

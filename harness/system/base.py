@@ -1,0 +1,122 @@
+"""The class that an adapter extends."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import random
+from collections.abc import Callable, Collection, Mapping
+from functools import lru_cache, partial
+from typing import Any, ClassVar
+
+from quorate.support.errors import UsageError
+from quorate.traces.trace import Setting
+
+from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused
+from ..event_loop.scheduler import here
+from ..host import Host
+from .calls import Calls
+from .hosts import HostMethod, called, host_behind, impossible
+from .network import Network
+from .plan import SystemPlan, declared
+from .session import SystemSession
+
+__tracebackhide__ = True  # for pytest
+
+
+class System(LayeredAdapter):
+    """An adapter with one method for each action of the spec. Each run gets a new object of it.
+
+    A method has the action's name, or that name in snake case. It takes any of the action's
+    parameters, as plain values, and returns the code's result.
+    """
+
+    control = Control.SCHEDULED
+    refusals: ClassVar[tuple[type[Exception], ...]] = ()
+    """The exceptions with which the code refuses a step."""
+    max_latency: ClassVar[float] = 0.05
+    """The seconds up to which a timer is a delay within a step. A longer one waits for `fire`."""
+    parameters: dict[str, Any]
+    """The spec's parameters or constants. A set of nodes is a list of names."""
+    initial: dict[str, Any]
+    """The spec's first state."""
+    flaws: tuple[str, ...]
+    """The flaws that the code is to have, if it has switches for them."""
+    calls: Calls
+    """The calls that the code has made through stubs."""
+    crashes = 0
+    """The number of crashes so far."""
+
+    def __init_subclass__(cls) -> None:
+        if "start" in vars(cls):
+            raise UsageError(
+                f"{cls.__name__} must not define `start`: prepare a run in `setup`, and call the "
+                "method for an action of that name `start_`"
+            )
+
+    def setup(self) -> Any:
+        """Make what outlasts crashes, such as a fake database. The hosts start afterwards."""
+
+    def project(self) -> Any:
+        """Return the code's state as plain values, under the names of the spec's variables."""
+        return {}
+
+    def teardown(self) -> Any:
+        """Release what `setup` has opened. The hosts stop afterwards."""
+
+    def fire(self, target: object) -> None:
+        """Fire a host's next timer. The step is refused if there is none.
+
+        Give the host, or a method of it that has set the timer or that the timer calls.
+        """
+        host = host_behind(target)
+        timers = _loop().held_timers
+        for timer in timers.running():
+            is_its = not isinstance(target, HostMethod) or target.code in timer.functions
+            if is_its and timer.host.name == host.name:
+                timers.fire(timer)
+                return
+        place = f" in `{target.name}`" if isinstance(target, HostMethod) else ""
+        raise impossible(StepRefused(f"{host.name} has set no timer{place}"))
+
+    async def advance(self, seconds: float) -> None:
+        """Move the clock of all hosts, as for a lease that runs out. No held timer fires."""
+        await asyncio.sleep(seconds)
+
+    def spawn(self, method: Callable[..., Any], /, *args: Any, **options: Any) -> asyncio.Task[Any]:
+        """Call a host's method in a task of that host, for work that lasts for several steps."""
+        with Host(host_behind(method).name):
+            task: asyncio.Task[Any] = _loop().create_task(called(partial(method, *args, **options)))
+        return task
+
+    # -- the interface of every adapter ------------------------------------------------------------
+
+    @property
+    def message_variables(self) -> Collection[str] | None:
+        """See `NamesNetwork`."""
+        return tuple(declared(type(self), Network)) or None
+
+    def fit_to(self, spec: AttachedSpec) -> None:
+        """See `LayeredAdapter`."""
+        _plan(self, spec)
+
+    def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> SystemSession:
+        """See `Adapter`."""
+        return SystemSession(type(self)(), partial(_plan, self), flaws)
+
+
+@lru_cache(maxsize=16)
+def _plan(adapter: System, spec: AttachedSpec | None) -> SystemPlan:
+    if spec is None:
+        raise UsageError("a `System` can only be run against its spec")
+    return SystemPlan(adapter, spec, {*vars(System), *inspect.get_annotations(System)})
+
+
+def _loop() -> Any:
+    assert here.scheduler is not None, "only a run has timers and tasks"
+    return here.scheduler.loop
+
+
+async def latency() -> None:
+    """Wait for 1 to 5 ms, as a disk does. In a fake, it lets a crash or another step come first."""
+    await asyncio.sleep(random.uniform(0.001, 0.005))

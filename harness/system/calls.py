@@ -1,0 +1,146 @@
+"""Calls between hosts, or of a store, that stay open until a step ends them."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from functools import partial
+from typing import Any, TypeVar, cast
+
+from ..adapter import StepRefused
+from ..event_loop.held_timers import latest_timers
+from ..event_loop.loop import SimulatedLoop
+from ..event_loop.threaded.threads import current_group, local, wait
+from .hosts import HostDown, called, impossible
+
+__tracebackhide__ = True  # for pytest
+
+T = TypeVar("T")
+Condition = Callable[..., object]
+
+
+class Call:
+    """One call that the code has made through a stub.
+
+    `args` and `options` are its arguments. Once it `has_run`, `result` is what the callee returned.
+    """
+
+    def __init__(
+        self, loop: SimulatedLoop, target: Any, method: str, args: tuple[Any, ...], options: Any
+    ) -> None:
+        self.target = target
+        self.method = method
+        self.args = args
+        self.options: dict[str, Any] = options
+        self.has_run = False
+        self.result: Any = None
+        self._loop = loop
+        self._error: Exception | None = None
+        self._caller = current_group()
+        self._timers = latest_timers()
+        self._answer: asyncio.Future[Any] = loop.create_future()
+
+    def __repr__(self) -> str:
+        return f"{self.method}({', '.join(map(repr, self.args))})"
+
+    @property
+    def is_open(self) -> bool:
+        """True while its caller waits for it."""
+        return not (self._answer.done() or (self._caller is not None and self._caller.dead))
+
+    async def run(self) -> None:
+        """Let the callee do its work, and keep the answer back. The call need not be open."""
+        method = partial(getattr(self.target, self.method), *self.args, **self.options)
+        try:
+            self.result = await called(method)
+        except HostDown:
+            raise
+        except Exception as error:  # noqa: BLE001 - `answer` hands it to the caller
+            self._error = error
+        self.has_run = True
+
+    async def answer(self) -> None:
+        """Give the caller the callee's result or exception. It runs first, unless it has run."""
+        self._require_open()
+        if not self.has_run:
+            await self.run()
+        if not self.is_open:  # Another step has ended it meanwhile.
+            return
+        if self._error is None:
+            self._answer.set_result(self.result)
+        else:
+            self._answer.set_exception(self._error)
+
+    def fail(self, error: Exception | None = None) -> None:
+        """Raise an exception in the caller, by default a `ConnectionError`."""
+        self._require_open()
+        self._answer.set_exception(error or ConnectionError(f"{self} has failed"))
+
+    def time_out(self) -> None:
+        """Fire the timer that the caller has set around the call, as with `asyncio.wait_for`."""
+        self._require_open()
+        timers = [timer for timer in self._timers if timer.is_running]
+        if not timers:
+            raise impossible(StepRefused(f"the code waits for {self} without a time-out"))
+        self._loop.held_timers.fire(timers[-1])
+
+    def _require_open(self) -> None:
+        if not self.is_open:
+            raise impossible(StepRefused(f"nobody waits for {self}"))
+
+    def _waited_for(self) -> Any:
+        wait(self._loop.scheduler, self._answer.done, None)
+        return self._answer.result()
+
+
+class Calls:
+    """The calls of one run, which the adapter has as `self.calls`."""
+
+    def __init__(self, loop: SimulatedLoop) -> None:
+        self._loop = loop
+        self._made: list[Call] = []
+
+    def stub(self, target: T) -> T:
+        """An object to give to the code in place of a host or a fake. Its calls stay open."""
+        return cast(T, _Stub(self, target))
+
+    def all(self, target: object, method: str, where: Condition | None = None) -> list[Call]:
+        """The calls of a method so far, oldest first. `where` selects by their arguments."""
+        calls = [x for x in self._made if x.target is target and x.method == method]
+        return [x for x in calls if where is None or where(*x.args, **x.options)]
+
+    def open(self, target: object, method: str, where: Condition | None = None) -> list[Call]:
+        """Those of them that are open."""
+        return [call for call in self.all(target, method, where) if call.is_open]
+
+    def first(self, target: object, method: str, where: Condition | None = None) -> Call:
+        """The oldest open one. If there is none, the step is refused."""
+        for call in self.open(target, method, where):
+            return call
+        raise impossible(StepRefused(f"the code has no such open call of `{method}`"))
+
+    def _begin(self, target: object, method: str, /, *args: Any, **options: Any) -> Call:
+        self._made.append(Call(self._loop, target, method, args, options))
+        return self._made[-1]
+
+
+class _Stub:
+    def __init__(self, calls: Calls, target: object) -> None:
+        self._quorate_calls = calls
+        self._quorate_target = target
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("__"):
+            raise AttributeError(name)
+        return partial(self._quorate_call, name)
+
+    def _quorate_call(self, method: str, /, *args: Any, **options: Any) -> Any:
+        """Block in a thread without a loop. Anywhere else, return a coroutine."""
+        begin = partial(self._quorate_calls._begin, self._quorate_target, method, *args, **options)
+        if local.thread is not None and asyncio._get_running_loop() is None:
+            return begin()._waited_for()
+
+        async def awaited() -> Any:
+            return await begin()._answer
+
+        return awaited()

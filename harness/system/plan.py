@@ -1,0 +1,185 @@
+"""Matches the methods and hosts of a `System` with the actions of a spec, before the first run."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import dataclass
+from types import FunctionType
+from typing import Any
+
+from quorate.language.base.kinds import Kind
+from quorate.language.declare.processes import ALL_ENDED
+from quorate.language.ir.nodes import Action
+from quorate.language.spellings.table import folded
+from quorate.support.annotations import signature_of
+from quorate.support.errors import UsageError
+from quorate.support.suggestions import suggestion
+
+from ..adapter import AttachedSpec
+from ..assumptions import played_actions
+from .hosts import HostDeclaration
+from .network import Network
+from .values import values_of
+
+DELIVER = "deliver"
+INTERCEPT = "intercept"
+PAYLOAD = "payload"
+CHOICES = "choices"
+_OF_HOSTS = Kind.CRASH, Kind.RESTART
+_OF_NETWORKS = Kind.DROP, Kind.DUPLICATE
+_VARIADIC = inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD
+
+
+@dataclass(frozen=True)
+class Method:
+    """A method of the adapter. `arguments` maps its parameters to the names of their values."""
+
+    name: str
+    arguments: Mapping[str, str]
+
+    def given(self, values: Callable[[str], Any]) -> dict[str, Any]:
+        """Its keyword arguments."""
+        return {parameter: values(name) for parameter, name in self.arguments.items()}
+
+
+@dataclass(frozen=True)
+class StepPlan:
+    """The work for one action: a method, and the kinds of host that it stops or starts."""
+
+    method: Method | None
+    crashes: tuple[str, ...] = ()
+    restarts: tuple[str, ...] = ()
+
+
+def declared(adapter: type, kind: type) -> dict[str, Any]:
+    """The attributes of a class that are of some type, in the order of their definition."""
+    attributes = {name: x for base in reversed(adapter.__mro__) for name, x in vars(base).items()}
+    return {name: value for name, value in attributes.items() if isinstance(value, kind)}
+
+
+class SystemPlan:
+    """The plan for one class and one instance. Raises UsageError with all that does not fit.
+
+    The `reserved` names belong to the base class.
+    """
+
+    def __init__(self, adapter: object, spec: AttachedSpec, reserved: Collection[str]) -> None:
+        self._adapter = adapter
+        self._problems: list[str] = []
+        self._methods = {
+            name: function
+            for name, function in declared(type(adapter), FunctionType).items()
+            if name not in reserved and not name.startswith("_")
+        }
+        self._actions = {x.name: x for x in spec.ir.actions if x.name != ALL_ENDED}
+        self.values = values_of(spec.semantics)
+        self.variables = [variable.name for variable in spec.ir.variables]
+        self.hosts: dict[str, HostDeclaration[Any]] = declared(type(adapter), HostDeclaration)
+        self.networks: dict[str, Network] = declared(type(adapter), Network)
+        self.starts = {
+            name: self._method(name, host.start, ["name", "folder"])
+            for name, host in self.hosts.items()
+        }
+        self._check_declarations(spec)
+        self.steps = {name: self._step(action) for name, action in self._actions.items()}
+        if self._problems:
+            lines = "".join(f"\n  {problem}" for problem in dict.fromkeys(self._problems))
+            raise UsageError(f"{type(adapter).__name__} does not fit {spec.ir.name}:{lines}")
+
+    def has(self, method: str) -> bool:
+        """True if the adapter defines a method."""
+        return method in self._methods
+
+    def _check_declarations(self, spec: AttachedSpec) -> None:
+        if spec.has_processes:
+            self._problems.append("a spec with a `@process` needs a `Session`, and no `System`")
+        for name in self.networks:
+            self._require(name, self.variables, f"`{name} = Network()` names no variable")
+        sets = [name for name, x in self.values.parameters.items() if isinstance(x, list)]
+        for name, host in self.hosts.items():
+            if host.each:
+                among = [*sets, *self.variables]
+                self._require(host.each, among, f"`{name}` is for each of `{host.each}`, no set")
+            for action in (*host.crash, *host.restart):
+                self._require(action, self._actions, f"`{name}` names `{action}`, no action")
+
+    def _require(self, name: str, among: Collection[str], problem: str) -> None:
+        if name not in among:
+            hint = suggestion(name, among) or f"there are {', '.join(among) or 'none'}"
+            self._problems.append(f"{problem} of the spec; {hint}")
+
+    def _step(self, action: Action) -> StepPlan:
+        crashes = self._hosts_of(action, Kind.CRASH)
+        restarts = self._hosts_of(action, Kind.RESTART)
+        if not restarts:  # A host that no action restarts comes back within its crash.
+            restarted = {
+                x for one in self._actions.values() for x in self._hosts_of(one, Kind.RESTART)
+            }
+            restarts = tuple(name for name in crashes if name not in restarted)
+        name = self._method_name(action)
+        if name is not None:
+            offered = [*(parameter.name for parameter in action.parameters), PAYLOAD, CHOICES]
+            return StepPlan(self._method(name, self._methods[name], offered), crashes, restarts)
+        if not (crashes or restarts or self._needs_no_method(action)):
+            self._problems.append(self._missing(action))
+        return StepPlan(None, crashes, restarts)
+
+    def _hosts_of(self, action: Action, kind: Kind) -> tuple[str, ...]:
+        """The hosts that name an action. Without any, those to which its arguments can refer."""
+        hosts = self.hosts.items()
+        if any(action.name in (*host.crash, *host.restart) for _, host in hosts):
+            is_crash = kind is Kind.CRASH
+            return tuple(n for n, x in hosts if action.name in (x.crash if is_crash else x.restart))
+        if action.kind is not kind:
+            return ()
+        free = {name: host for name, host in hosts if not (host.crash or host.restart)}
+        groups = [name for name, host in free.items() if host.each]
+        if groups and action.parameters:
+            return tuple(groups)
+        return tuple(free.keys() - groups) if len(free) - len(groups) == 1 else ()
+
+    def _method_name(self, action: Action) -> str | None:
+        """A method may spell its action in snake case, and may end in an underscore."""
+        alike = (name for name in self._methods if folded(name) == folded(action.name))
+        others = (name for name in alike if name not in self._actions)
+        own = action.name if action.name in self._methods else next(others, None)
+        if own is None and action.kind is Kind.DELIVER and self.has(DELIVER):
+            return DELIVER
+        return own
+
+    def _needs_no_method(self, action: Action) -> bool:
+        if self.networks and action.kind in _OF_NETWORKS:
+            return True
+        is_by_socket = action.kind is Kind.DELIVER and self.has(INTERCEPT)
+        return is_by_socket or action.name in played_actions(self._adapter)
+
+    def _missing(self, action: Action) -> str:
+        is_taken = hasattr(self._adapter, action.name) or action.name in self.hosts
+        parameters = ", ".join(["self", *(parameter.name for parameter in action.parameters)])
+        text = (
+            f"`{action.name}` has no method: add `def {action.name}{'_' * is_taken}({parameters})`"
+        )
+        if action.kind in _OF_HOSTS:
+            return f'{text}, or `{action.kind.value}="{action.name}"` to a `@host`'
+        hint = suggestion(action.name, self._unused_methods())
+        return f"{text}; {hint}" if hint else text
+
+    def _unused_methods(self) -> Iterator[str]:
+        used = set(map(folded, self._actions))
+        return (name for name in self._methods if folded(name) not in used)
+
+    def _method(self, name: str, function: Callable[..., Any], offered: list[str]) -> Method:
+        arguments = {}
+        for parameter in list(signature_of(function).parameters.values())[1:]:
+            alike = [x for x in offered if folded(x) == folded(parameter.name)]
+            if parameter.name in offered or alike:
+                arguments[parameter.name] = (
+                    parameter.name if parameter.name in offered else alike[0]
+                )
+            elif parameter.kind not in _VARIADIC:
+                self._problems.append(
+                    f"`{name}` has the parameter `{parameter.name}`, but can get only "
+                    f"{', '.join(offered)}"
+                )
+        return Method(name, arguments)

@@ -1,0 +1,271 @@
+"""The session of a `System`, which turns each step into a call of one of its methods."""
+
+from __future__ import annotations
+
+import inspect
+import shutil
+import tempfile
+from collections.abc import Callable, Coroutine, Mapping
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from quorate.language.base.kinds import Kind
+from quorate.language.values.labels import Label
+from quorate.support.system import memory_folder
+from quorate.traces.partial_states import IGNORE, Named
+
+from ..adapter import AttachedSpec, LayeredSession, StepRefused
+from ..assumptions import played_actions
+from ..event_loop.scheduler import unscheduled
+from ..event_loop.sessions import LATE, SessionDriver
+from ..lockstep.session_run import BY_ENVIRONMENT
+from ..user_errors import raised_by_code
+from .calls import Calls
+from .hosts import IS_PROJECTING, HostGroup, RunningHost, called, impossible
+from .network import Network, Taken, put_back
+from .plan import CHOICES, INTERCEPT, PAYLOAD, Method, StepPlan, SystemPlan
+from .sockets import HeldTraffic, Packet
+
+__tracebackhide__ = True  # for pytest
+
+
+class SystemSession(LayeredSession):
+    """One run. `glue` is a new object of the user's class."""
+
+    def __init__(
+        self,
+        glue: Any,
+        plan_for: Callable[[AttachedSpec | None], SystemPlan],
+        flaws: tuple[str, ...],
+    ) -> None:
+        self.glue = glue
+        self._plan_for = plan_for
+        self._groups: dict[str, dict[Any, RunningHost]] = {}
+        self._networks: dict[str, Network] = {}
+        self._initial: Named = {}
+        self._folder: Path | None = None
+        self._is_set_up = False
+        glue.flaws = flaws
+
+    def attach(self, driver: SessionDriver, spec: AttachedSpec | None) -> None:
+        """See `LayeredSession`."""
+        self._driver = driver
+        self._timers = driver.loop.held_timers
+        self._plan = self._plan_for(spec)
+        self._values = self._plan.values
+
+    # -- the beginning and the end -----------------------------------------------------------------
+
+    async def begin(self, initial: Named) -> None:
+        """Call `setup`, and start all hosts."""
+        glue = self.glue
+        loop = self._driver.loop
+        self._initial = initial
+        self._timers.max_latency = glue.max_latency
+        glue.parameters = dict(self._values.parameters)
+        glue.initial = {name: self._values.plain(value) for name, value in initial.items()}
+        glue.calls = Calls(loop)
+        for name, network in self._plan.networks.items():
+            self._networks[name] = network.opened(name, initial[name], self._values)
+        vars(glue).update(self._networks)
+        for name in self._plan.hosts:
+            self._declare(name)
+        if self._plan.has(INTERCEPT):
+            HeldTraffic(loop.network, glue.intercept)
+        await self._holding_timers(self._start_all())
+        await self._wait_for_work()
+
+    def _declare(self, name: str) -> None:
+        each = self._plan.hosts[name].each
+        members = self.glue.parameters.get(each, self.glue.initial.get(each)) if each else [name]
+        hosts = self._groups[name] = {}
+        for member in members:
+            host_name = member if isinstance(member, str) else f"{name} {member}"
+            hosts[member] = RunningHost(host_name, self._maker(name, member))
+        vars(self.glue)[name] = HostGroup(hosts) if each else hosts[name].proxy
+
+    def _maker(self, name: str, member: Any) -> Callable[[], Any]:
+        def value(argument: str) -> Any:
+            return member if argument == "name" else self._new_folder(f"{name}/{member}")
+
+        given = self._plan.starts[name].given(value)
+        return partial(self._plan.hosts[name].start, self.glue, **given)
+
+    def _new_folder(self, path: str) -> Path:
+        """The run follows the files in it. Its making is no host's write, so no crash undoes it."""
+        if self._folder is None:
+            self._folder = Path(tempfile.mkdtemp(prefix="quorate-", dir=memory_folder()))
+        folder = self._folder / path
+        folder.mkdir(parents=True)
+        return folder
+
+    async def _start_all(self) -> None:
+        await _awaited(self.glue.setup())
+        self._is_set_up = True
+        for hosts in self._groups.values():
+            for host in hosts.values():
+                await host.start()
+
+    async def close(self) -> None:
+        """Call `teardown`, and stop all hosts as a crash does."""
+        try:
+            if self._is_set_up:
+                await _awaited(self.glue.teardown())
+        finally:
+            self._driver.loop.find_unretrieved()  # That of a dead host would be excused.
+            for hosts in self._groups.values():
+                for host in hosts.values():
+                    host.crash()
+            if self._folder is not None:
+                with unscheduled():
+                    shutil.rmtree(self._folder, ignore_errors=True)
+
+    # -- steps -------------------------------------------------------------------------------------
+
+    async def apply(self, label: Label, before: Named, after: Named) -> object:
+        """Take a step. Only a request returns before the work that it has caused is done."""
+        step = self._plan.steps[label.action]
+        taken = self._take_messages(label, before, after)
+        try:
+            result = await self._holding_timers(self._perform(step, label, taken))
+        except StepRefused:
+            put_back(taken)
+            raise
+        except self.glue.refusals as error:
+            if not raised_by_code(error, self.glue):
+                raise
+            put_back(taken)
+            raise StepRefused(f"{type(error).__name__}: {error}") from error
+        if label.kind is not Kind.REQUEST:
+            await self._wait_for_work()
+        return result
+
+    def _take_messages(self, label: Label, before: Named, after: Named) -> list[Taken]:
+        arguments = [*(value for _, value in label.parameters), *label.choices]
+        is_fault = label.kind in BY_ENVIRONMENT
+        taken: list[Taken] = []
+        for name, network in self._networks.items():
+            if label.kind is Kind.DUPLICATE:
+                network.duplicate(before[name], after[name])
+                continue
+            try:
+                taken += network.take(before[name], after[name], arguments, is_fault=is_fault)
+            except StepRefused:
+                put_back(taken)
+                raise
+        return taken
+
+    async def _perform(self, step: StepPlan, label: Label, taken: list[Taken]) -> object:
+        if crashing := self._hosts_in(step.crashes, label):
+            self._timers.callers.clear()  # The crash may have struck a step, which never ends.
+            self.glue.crashes += 1
+        for host in crashing:
+            host.crash()
+        packets = [one.held.payload for one in taken if isinstance(one.held.payload, Packet)]
+        if label.kind is Kind.DELIVER and step.method is None and not packets:
+            self._require_bytes(label, taken)
+        for packet in packets:
+            if label.kind not in BY_ENVIRONMENT:
+                packet.deliver()
+            packet.leave()
+        result = None
+        if step.method is not None:
+            result = await self._call(step.method, label, taken)
+        for host in self._hosts_in(step.restarts, label):
+            if not host.is_up:
+                await self._holding_timers(host.start())
+        return result
+
+    def _require_bytes(self, label: Label, taken: list[Taken]) -> None:
+        if label.action in played_actions(self.glue):
+            return
+        if not taken:
+            raise impossible(StepRefused("no such message is in flight"))
+        raise TypeError(f"{label.action} has no method, so let `intercept` pass `data` to `send`")
+
+    def _hosts_in(self, groups: tuple[str, ...], label: Label) -> list[RunningHost]:
+        """The hosts of some declarations that a step concerns: those that it names, or else all."""
+        if not groups:
+            return []
+        hosts = [pair for name in groups for pair in self._groups[name].items()]
+        for _, value in label.parameters:
+            argument = self._values.plain(value)
+            if named := [host for member, host in hosts if member == argument]:
+                return named
+        is_for_all = not (label.parameters and all(self._plan.hosts[name].each for name in groups))
+        return [host for _, host in hosts] if is_for_all else []
+
+    async def _call(self, method: Method, label: Label, taken: list[Taken]) -> object:
+        parameters = dict(label.parameters)
+
+        def value(name: str) -> Any:
+            if name in parameters:
+                return self._values.plain(parameters[name])
+            if name == CHOICES:
+                return tuple(map(self._values.plain, label.choices))
+            assert name == PAYLOAD
+            if not taken:
+                raise impossible(StepRefused("no such message is in flight"))
+            return taken[0].held.payload
+
+        return await called(partial(getattr(self.glue, method.name), **method.given(value)))
+
+    async def _holding_timers(self, work: Coroutine[Any, Any, Any]) -> Any:
+        """Do some work, and then hold the long timers that it has set and not waited for."""
+        self._timers.callers.add(work)
+        try:
+            return await work
+        finally:
+            self._timers.callers.discard(work)
+            self._timers.hold()
+
+    async def _wait_for_work(self) -> None:
+        """Wait until only held timers are left. Short ones that never end are held too."""
+        loop = self._driver.loop
+        await loop.idle()
+        limit = loop.scheduler.now + LATE
+        while await self._driver.next_timer(limit):
+            pass
+        self._timers.hold(short_ones=True)
+
+    # -- the state ---------------------------------------------------------------------------------
+
+    def project(self) -> Any:
+        """The adapter's variables, with those of its networks and of `CrashRestart`."""
+        if inspect.iscoroutinefunction(self.glue.project):
+            return self._awaited_state()
+        token = IS_PROJECTING.set(True)
+        try:
+            return self._completed(self.glue.project())
+        finally:
+            IS_PROJECTING.reset(token)
+
+    async def _awaited_state(self) -> Named:
+        token = IS_PROJECTING.set(True)
+        try:
+            return self._completed(await self.glue.project())
+        finally:
+            IS_PROJECTING.reset(token)
+
+    def _completed(self, state: Any) -> Any:
+        if not isinstance(state, Mapping):
+            return state  # The caller refuses it.
+        items = {**self._inherited(), **state}
+        shown = {name: self._values.shown(name, item) for name, item in items.items()}
+        networks = {name: x.shown(self._initial[name]) for name, x in self._networks.items()}
+        return networks | shown
+
+    def _inherited(self) -> dict[str, Any]:
+        if not self._groups or not {"up", "crashes"} <= self._values.inherited:
+            return {}
+        hosts = {member: x for group in self._groups.values() for member, x in group.items()}
+        up = {
+            name: hosts[name].is_up if name in hosts else IGNORE for name in self.glue.initial["up"]
+        }
+        return {"up": up, "crashes": self.glue.crashes}
+
+
+async def _awaited(result: Any) -> None:
+    if inspect.isawaitable(result):
+        await result
