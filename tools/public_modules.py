@@ -35,7 +35,8 @@ PUBLIC = {
         PublicModule("models.environment", "networks, crashes, timers and locks"),
     ],
     "Tests of code": [
-        PublicModule("harness", "adapters, hosts and maps of logs"),
+        PublicModule("harness.system", "adapters with a method for each action; start here"),
+        PublicModule("harness", "adapters with a session of their own, hosts and maps of logs"),
         PublicModule(
             "harness.adapter",
             "the optional methods of adapters and sessions",

@@ -19,7 +19,7 @@ from dataclasses import dataclass, replace
 from operator import attrgetter
 from select import POLLIN, POLLOUT
 from types import CodeType
-from typing import Any
+from typing import Any, Protocol
 
 from quorate.support.omissions import OmissionKind
 
@@ -40,7 +40,6 @@ from .frames import (
     program_lines,
     responsible_line,
 )
-from .held_timers import HeldTimers
 from .hosts import Hosts
 from .patience import Patience
 from .schedule import STALL
@@ -84,6 +83,19 @@ class _Idler:
     task: asyncio.Future[Any] | None
     began: float
     patience: Patience | None = None
+
+
+class TimerHolder(Protocol):
+    """Keeps some timers of a loop from firing, by moving them beyond `NEVER`."""
+
+    def add(self, handle: asyncio.TimerHandle) -> None:
+        """Hear of a timer that has just been set."""
+
+    def holds(self, handle: object) -> bool:
+        """True for a timer that is held."""
+
+    def release(self) -> None:
+        """Let all timers fire at their times, and hold none again."""
 
 
 class DeterministicTask(asyncio.Task[Any]):
@@ -171,6 +183,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     _task_factory: Any
     sleep: LoopSleep | None = None
     """Is set while the loop waits for its sockets and timers, if there are other threads."""
+    held_timers: TimerHolder | None = None
 
     def __init__(
         self,
@@ -181,7 +194,6 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.network = self.scheduler.network = network(self.scheduler)
         self.threads = threads.ThreadScheduler(self.scheduler, self.raised)
         self.hosts = Hosts(self)
-        self.held_timers = HeldTimers(self)
         self.faults = self.scheduler.faults = FaultTargets(self.network, self)
         self.files = self.scheduler.files = FileWatcher(self)
         self.databases = self.scheduler.databases = SqliteDatabases(self)
@@ -364,7 +376,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.durations[round(when - self.scheduler.now, 4)] = None
         if self.on_timer is not None:
             self.on_timer(when)
-        if self is self.scheduler.loop:
+        if self.held_timers is not None:
             self.held_timers.add(timer)
         if self.sleep is not None and self.sleep.misses_call():
             self.sleep.hide_timer(timer)

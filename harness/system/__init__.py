@@ -2,7 +2,7 @@
 
 `base.py` has the class that users extend. `plan.py` matches its methods and hosts with the actions
 of a spec, and `session.py` is the `Session` that follows that plan. `hosts.py`, `network.py`,
-`sockets.py` and `calls.py` are the surroundings of the code, and `values.py` translates values.
+`sockets.py`, `calls.py` and `timers.py` surround the code, and `values.py` translates its values.
 """
 
 from quorate.traces.partial_states import IGNORE, any_of

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import inspect
 import random
 from collections.abc import Callable, Collection, Mapping
 from functools import lru_cache, partial
 from typing import Any, ClassVar
 
+from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting
 
@@ -109,7 +109,7 @@ class System(LayeredAdapter):
 def _plan(adapter: System, spec: AttachedSpec | None) -> SystemPlan:
     if spec is None:
         raise UsageError("a `System` can only be run against its spec")
-    return SystemPlan(adapter, spec, {*vars(System), *inspect.get_annotations(System)})
+    return SystemPlan(adapter, spec, {*vars(System), *annotations_of(System)})
 
 
 def _loop() -> Any:

@@ -8,10 +8,10 @@ from functools import partial
 from typing import Any, TypeVar, cast
 
 from ..adapter import StepRefused
-from ..event_loop.held_timers import latest_timers
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.threaded.threads import current_group, local, wait
 from .hosts import HostDown, called, impossible
+from .timers import HeldTimers, time_limits
 
 __tracebackhide__ = True  # for pytest
 
@@ -26,7 +26,7 @@ class Call:
     """
 
     def __init__(
-        self, loop: SimulatedLoop, target: Any, method: str, args: tuple[Any, ...], options: Any
+        self, calls: Calls, target: Any, method: str, args: tuple[Any, ...], options: Any
     ) -> None:
         self.target = target
         self.method = method
@@ -34,11 +34,12 @@ class Call:
         self.options: dict[str, Any] = options
         self.has_run = False
         self.result: Any = None
-        self._loop = loop
+        self._calls = calls
+        self._is_busy = False
         self._error: Exception | None = None
         self._caller = current_group()
-        self._timers = latest_timers()
-        self._answer: asyncio.Future[Any] = loop.create_future()
+        self._timers = time_limits()
+        self._answer: asyncio.Future[Any] = calls._loop.create_future()
 
     def __repr__(self) -> str:
         return f"{self.method}({', '.join(map(repr, self.args))})"
@@ -51,12 +52,15 @@ class Call:
     async def run(self) -> None:
         """Let the callee do its work, and keep the answer back. The call need not be open."""
         method = partial(getattr(self.target, self.method), *self.args, **self.options)
+        self._is_busy = True
         try:
             self.result = await called(method)
         except HostDown:
             raise
         except Exception as error:  # noqa: BLE001 - `answer` hands it to the caller
             self._error = error
+        finally:
+            self._is_busy = False
         self.has_run = True
 
     async def answer(self) -> None:
@@ -64,7 +68,7 @@ class Call:
         self._require_open()
         if not self.has_run:
             await self.run()
-        if not self.is_open:  # Another step has ended it meanwhile.
+        if not self.is_open:  # Its caller has crashed meanwhile.
             return
         if self._error is None:
             self._answer.set_result(self.result)
@@ -82,22 +86,27 @@ class Call:
         timers = [timer for timer in self._timers if timer.is_running]
         if not timers:
             raise impossible(StepRefused(f"the code waits for {self} without a time-out"))
-        self._loop.held_timers.fire(timers[-1])
+        self._is_busy = True
+        self._calls._timers.fire(timers[-1])
 
     def _require_open(self) -> None:
+        """Two steps that overlap must not both end it."""
+        if self._is_busy:
+            raise impossible(StepRefused(f"another step is ending {self}"))
         if not self.is_open:
             raise impossible(StepRefused(f"nobody waits for {self}"))
 
     def _waited_for(self) -> Any:
-        wait(self._loop.scheduler, self._answer.done, None)
+        wait(self._calls._loop.scheduler, self._answer.done, None)
         return self._answer.result()
 
 
 class Calls:
     """The calls of one run, which the adapter has as `self.calls`."""
 
-    def __init__(self, loop: SimulatedLoop) -> None:
+    def __init__(self, loop: SimulatedLoop, timers: HeldTimers) -> None:
         self._loop = loop
+        self._timers = timers
         self._made: list[Call] = []
 
     def stub(self, target: T) -> T:
@@ -120,7 +129,7 @@ class Calls:
         raise impossible(StepRefused(f"the code has no such open call of `{method}`"))
 
     def _begin(self, target: object, method: str, /, *args: Any, **options: Any) -> Call:
-        self._made.append(Call(self._loop, target, method, args, options))
+        self._made.append(Call(self, target, method, args, options))
         return self._made[-1]
 
 

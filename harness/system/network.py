@@ -38,13 +38,13 @@ class Taken(NamedTuple):
 
     network: Network
     held: HeldMessage
-    index: int
+    place: int
     stays: bool
 
     def put_back(self) -> None:
         """Undo the taking."""
         if not self.stays:
-            self.network._held.insert(self.index, self.held)
+            self.network._held.insert(self.place, self.held)
 
 
 class Network:
@@ -134,7 +134,7 @@ class Network:
             for queue, old, new in queues:
                 for index, message in _removed(old, new, is_ordered=queue._is_ordered):
                     if found := queue._find(message, index, is_needed=not is_fault):
-                        del queue._held[found.index]
+                        del queue._held[found.place]
                         taken.append(found._replace(stays=False))
         except StepRefused:
             put_back(taken)
@@ -195,8 +195,9 @@ def _removed(old: Value, new: Value, *, is_ordered: bool) -> Iterable[tuple[int,
     if isinstance(old, frozenset):
         return ((0, message) for message in old if message not in new)
     if not is_ordered:
-        return ((0, message) for message in (Counter(old) - Counter(new)).elements())
-    removed = []
+        missing: Counter[Value] = Counter(old) - Counter(new)
+        return ((0, message) for message in missing.elements())
+    removed: list[tuple[int, Value]] = []
     kept = 0
     for message in old:
         if kept < len(new) and new[kept] == message:

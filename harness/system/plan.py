@@ -66,6 +66,7 @@ class SystemPlan:
 
     def __init__(self, adapter: object, spec: AttachedSpec, reserved: Collection[str]) -> None:
         self._adapter = adapter
+        self._reserved = reserved
         self._problems: list[str] = []
         self._methods = {
             name: function
@@ -155,7 +156,7 @@ class SystemPlan:
         return is_by_socket or action.name in played_actions(self._adapter)
 
     def _missing(self, action: Action) -> str:
-        is_taken = hasattr(self._adapter, action.name) or action.name in self.hosts
+        is_taken = action.name in (*self._reserved, *self.hosts, *self.networks)
         parameters = ", ".join(["self", *(parameter.name for parameter in action.parameters)])
         text = (
             f"`{action.name}` has no method: add `def {action.name}{'_' * is_taken}({parameters})`"

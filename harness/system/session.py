@@ -26,6 +26,7 @@ from .hosts import IS_PROJECTING, HostGroup, RunningHost, called, impossible
 from .network import Network, Taken, put_back
 from .plan import CHOICES, INTERCEPT, PAYLOAD, Method, StepPlan, SystemPlan
 from .sockets import HeldTraffic, Packet
+from .timers import HeldTimers
 
 __tracebackhide__ = True  # for pytest
 
@@ -51,7 +52,8 @@ class SystemSession(LayeredSession):
     def attach(self, driver: SessionDriver, spec: AttachedSpec | None) -> None:
         """See `LayeredSession`."""
         self._driver = driver
-        self._timers = driver.loop.held_timers
+        self._timers = HeldTimers(driver.loop, self.glue.max_latency)
+        driver.loop.held_timers = self._timers
         self._plan = self._plan_for(spec)
         self._values = self._plan.values
 
@@ -62,10 +64,9 @@ class SystemSession(LayeredSession):
         glue = self.glue
         loop = self._driver.loop
         self._initial = initial
-        self._timers.max_latency = glue.max_latency
         glue.parameters = dict(self._values.parameters)
         glue.initial = {name: self._values.plain(value) for name, value in initial.items()}
-        glue.calls = Calls(loop)
+        glue.calls = Calls(loop, self._timers)
         for name, network in self._plan.networks.items():
             self._networks[name] = network.opened(name, initial[name], self._values)
         vars(glue).update(self._networks)
@@ -124,11 +125,27 @@ class SystemSession(LayeredSession):
     # -- steps -------------------------------------------------------------------------------------
 
     async def apply(self, label: Label, before: Named, after: Named) -> object:
-        """Take a step. Only a request returns before the work that it has caused is done."""
+        """Take a step. Only a request returns before the work that it has caused is done.
+
+        Any other step that is refused in an overlap may have come too early, and is offered again.
+        """
+        if label.kind is Kind.REQUEST:
+            return await self._attempt(label, before, after)
+        try:
+            result = await self._attempt(label, before, after)
+        except StepRefused as refusal:
+            if refusal.partly or self._driver.applying < 2:
+                raise
+            await self._wait_for_work()
+            result = await self._attempt(label, before, after)
+        await self._wait_for_work()
+        return result
+
+    async def _attempt(self, label: Label, before: Named, after: Named) -> object:
         step = self._plan.steps[label.action]
         taken = self._take_messages(label, before, after)
         try:
-            result = await self._holding_timers(self._perform(step, label, taken))
+            return await self._holding_timers(self._perform(step, label, taken))
         except StepRefused:
             put_back(taken)
             raise
@@ -137,9 +154,6 @@ class SystemSession(LayeredSession):
                 raise
             put_back(taken)
             raise StepRefused(f"{type(error).__name__}: {error}") from error
-        if label.kind is not Kind.REQUEST:
-            await self._wait_for_work()
-        return result
 
     def _take_messages(self, label: Label, before: Named, after: Named) -> list[Taken]:
         arguments = [*(value for _, value in label.parameters), *label.choices]
@@ -241,7 +255,7 @@ class SystemSession(LayeredSession):
         finally:
             IS_PROJECTING.reset(token)
 
-    async def _awaited_state(self) -> Named:
+    async def _awaited_state(self) -> Any:
         token = IS_PROJECTING.set(True)
         try:
             return self._completed(await self.glue.project())

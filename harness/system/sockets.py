@@ -39,6 +39,7 @@ class Packet(bytes):
     def deliver(self) -> None:
         """Let it arrive. If its connection has ended, the receiver gets it over a new one."""
         data = bytes(self)
+        self._stream.has_carried = True
         sender = self._sender
         peer = sender.peer
         listener = sender.network.at(sender.kind, self._target)
@@ -61,9 +62,15 @@ class _Stream:
     unfinished: bytes = b""
     held: list[Packet] = field(default_factory=list)
     end: Callable[[], object] | None = None
+    has_carried: bool = False
+
+    @property
+    def may_end(self) -> bool:
+        """False while the end would overtake a message, or would come in place of the only one."""
+        return all(packet.has_left for packet in self.held) and (self.has_carried or not self.held)
 
     def end_if_empty(self) -> None:
-        if self.end is not None and all(packet.has_left for packet in self.held):
+        if self.end is not None and self.may_end:
             self.end()
             self.end = None
 
@@ -84,10 +91,9 @@ class HeldTraffic:
         if not (sender.group and receiver) or receiver == sender.home:
             return False
         stream = self._streams.setdefault(sender, _Stream())
-        if isinstance(what, str):  # The end of a stream must not overtake its messages.
-            waits = not all(packet.has_left for packet in stream.held)
-            stream.end = (stream.end or arrive) if waits else None
-            return waits
+        if isinstance(what, str):  # The connection begins or ends.
+            stream.end = None if stream.may_end else stream.end or arrive
+            return stream.end is not None
         packet = Packet.of(stream.unfinished + what, sender, target, stream)
         sender._unread = 0  # Held bytes must not close the window.
         try:
@@ -95,10 +101,11 @@ class HeldTraffic:
         except EOFError:
             stream.unfinished = bytes(packet)
             return True
-        is_whole = not stream.unfinished
+        is_in_parts = bool(stream.unfinished)
         stream.unfinished = b""
+        stream.has_carried |= not packet.is_held
         if packet.is_held:
             stream.held.append(packet)
-        elif not is_whole:
+        elif is_in_parts:
             packet.deliver()
-        return packet.is_held or not is_whole
+        return packet.is_held or is_in_parts

@@ -39,7 +39,7 @@ _LISTS = list, tuple, deque
 class SpecValues(Protocol):
     """The values of one instance."""
 
-    parameters: Mapping[str, Any]
+    parameters: dict[str, Any]
     """Its parameters or constants, as plain values."""
     inherited: frozenset[str]
     """The variables that it has from Quorate's library."""
@@ -99,7 +99,7 @@ class ClassValues:
         self._types = {name: variable.declared for name, variable in program.variables.items()}
         self._nodes = {node.name: node for node in program.hints.nodes}
         self.inherited = frozenset(library_variables(program.spec)) & self._types.keys()
-        self.parameters = {
+        self.parameters: dict[str, Any] = {
             name: [node.name for node in sorted(value)] if isinstance(value, Nodes) else value
             for name, value in program.parameters.items()
         }

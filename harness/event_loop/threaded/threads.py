@@ -477,16 +477,18 @@ class ScheduledThread(Contender):
         if threads.service is not None and deadline < math.inf:
             timer = threads.service.loop.call_at(deadline, int)
 
-        holds = scheduler.loop.held_timers.holds
+        def is_late() -> bool:
+            holder = scheduler.loop.held_timers
+            return holder is not None and holder.holds(timer)
 
         def is_due() -> bool:
-            return scheduler.now >= deadline and not holds(timer)
+            return scheduler.now >= deadline and not is_late()
 
         def poll() -> float:
             if self.job is not None and self.job.must_wake:
                 self.job.must_wake = False
             elif not (self._done or self.is_held or is_due() or until()):
-                is_polled = timer is None or (threads.is_main_waiting and not holds(timer))
+                is_polled = timer is None or (threads.is_main_waiting and not is_late())
                 return deadline if is_polled else math.inf
             if timer is not None:
                 timer.cancel()

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import heapq
 import inspect
-import math
 import sys
 from contextvars import ContextVar
 from dataclasses import dataclass
@@ -15,12 +14,13 @@ from functools import partial
 from types import CodeType
 from typing import Any
 
-from .frames import program_frames
-from .scheduler import NEVER, TaskGroup
-from .threaded.threads import current_group, local
+from ..event_loop.frames import program_frames
+from ..event_loop.scheduler import NEVER, TaskGroup
+from ..event_loop.threaded.threads import current_group, local
+from ..user_errors import is_own
 
 _HELD = 4 * NEVER
-_latest: ContextVar[tuple[HostTimer, ...]] = ContextVar("latest timers", default=())
+_limits: ContextVar[tuple[HostTimer, ...]] = ContextVar("time limits", default=())
 
 
 @dataclass(eq=False)
@@ -32,29 +32,31 @@ class HostTimer:
     host: TaskGroup
     functions: frozenset[CodeType]
     is_long: bool
+    is_fired: bool = False
 
     @property
     def is_running(self) -> bool:
         """True until it fires, is cancelled, or dies with its host."""
-        return self.handle._scheduled and not (self.handle.cancelled() or self.host.dead)
+        has_ended = self.is_fired or self.handle.cancelled() or self.host.dead
+        return self.handle._scheduled and not has_ended
 
 
 class HeldTimers:
-    """The timers of one run. Nothing is held until `max_latency` is set.
+    """The `TimerHolder` of one run.
 
-    A longer timer is held once no call is left in `callers`, since a call may be waiting for it.
+    A timer above `max_latency` is held once no call is left in `callers`, which may wait for it.
     """
 
-    def __init__(self, loop: Any) -> None:
+    def __init__(self, loop: Any, max_latency: float) -> None:
         self._loop = loop
-        self.max_latency = math.inf
+        self._max_latency = max_latency
         self.callers: set[object] = set()
         self._free: list[HostTimer] = []
         self._held: dict[int, HostTimer] = {}
 
     def add(self, handle: Any) -> None:
-        """Hear of a timer that has just been set."""
-        if self.max_latency == math.inf or (host := current_group()) is None:
+        """See `TimerHolder`."""
+        if (host := current_group()) is None:
             return
         delay = handle.when() - self._loop.scheduler.now
         if delay >= NEVER:
@@ -63,12 +65,14 @@ class HeldTimers:
         functions.update(_callees(handle._callback))
         if local.thread is not None:  # A `threading.Timer` waits in no function of the program.
             functions.update(_callees(getattr(local.thread.real, "function", None)))
-        is_long = delay > self.max_latency
+        is_long = delay > self._max_latency
         timer = HostTimer(handle, handle.when(), host, frozenset(functions), is_long)
         self._free.append(timer)
-        if is_long:
-            _latest.set((*latest_timers(), timer))
-            self.hold()
+        if not is_long:
+            return
+        if not any(is_own(code.co_filename) for code in _callees(handle._callback)):
+            _limits.set((*time_limits(), timer))
+        self.hold()
 
     def hold(self, *, short_ones: bool = False) -> None:
         """Hold the long timers that are running, unless a call is under way."""
@@ -83,7 +87,7 @@ class HeldTimers:
         heapq.heapify(self._loop._scheduled)
 
     def holds(self, handle: object) -> bool:
-        """True for a timer of the loop that is held."""
+        """See `TimerHolder`."""
         return id(handle) in self._held
 
     def running(self) -> list[HostTimer]:
@@ -99,13 +103,13 @@ class HeldTimers:
         scheduler.now += skipped
         for handle in self._loop._scheduled:
             handle._when += skipped
-        self._free = [other for other in self._free if other is not timer]
+        timer.is_fired = True
         self._let_go(timer)
         heapq.heapify(self._loop._scheduled)
 
     def release(self) -> None:
-        """Let all timers fire at their times, and hold none again."""
-        self.max_latency = math.inf
+        """See `TimerHolder`."""
+        self._loop.held_timers = None
         self._free.clear()
         for timer in self.running():
             self._let_go(timer)
@@ -116,9 +120,9 @@ class HeldTimers:
         timer.handle._when = timer.due
 
 
-def latest_timers() -> list[HostTimer]:
-    """The long timers that this task or thread has set, or the task that started it."""
-    return [timer for timer in _latest.get() if timer.is_running]
+def time_limits() -> list[HostTimer]:
+    """The long timers that a library has set for this task, or for the one that started it."""
+    return [timer for timer in _limits.get() if timer.is_running]
 
 
 def _callees(callback: object) -> list[CodeType]:

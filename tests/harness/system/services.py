@@ -1,0 +1,182 @@
+"""Code for the tests of `System`, with a subclass for each mistake. It knows nothing of Quorate."""
+
+import asyncio
+import os
+import threading
+import time
+
+
+class FullError(Exception):
+    pass
+
+
+class Counter:
+    def __init__(self, folder):
+        self.path = folder / "count"
+        self.count = len(self.path.read_text()) if self.path.exists() else 0
+        self.save("")
+        descriptor = os.open(folder, os.O_RDONLY)
+        os.fsync(descriptor)
+        os.close(descriptor)
+
+    def save(self, text):
+        with open(self.path, "a") as file:
+            file.write(text)
+            file.flush()
+            self.sync(file)
+
+    def sync(self, file):
+        os.fsync(file.fileno())
+
+    def add(self):
+        if self.count == 2:
+            raise FullError
+        self.save("x")
+        self.count += 1
+        return self.count
+
+
+class UnsyncedCounter(Counter):
+    def sync(self, file):
+        pass
+
+
+class ForgetfulCounter(Counter):
+    def save(self, text):
+        super().save("")
+
+
+class Sender:
+    def __init__(self, send):
+        self.send = send
+        self.sent = 0
+
+    def ping(self):
+        self.sent += 1
+        self.send({"number": self.sent % 2, "secret": "known"})
+
+
+class SilentSender(Sender):
+    def ping(self):
+        self.sent += 1
+
+
+class Receiver:
+    def __init__(self):
+        self.last = 0
+
+    def handle(self, message):
+        assert message["secret"] == "known"
+        self.last = message["number"]
+
+
+class Cache:
+    """Refreshes itself every five seconds, and forgets a value a minute after it was put."""
+
+    def __init__(self):
+        self.is_fresh = False
+        self.expires = None
+        self.start()
+
+    def start(self):
+        self.task = asyncio.create_task(self.refresh())
+
+    async def refresh(self):
+        while True:
+            await asyncio.sleep(5)
+            self.is_fresh = True
+
+    def put(self):
+        self.is_fresh = False
+        if self.expires is None:
+            self.expires = time.monotonic() + 60
+            self.later(60, self.expire)
+
+    def later(self, seconds, callback):
+        asyncio.get_running_loop().call_later(seconds, callback)
+
+    def expire(self):
+        if time.monotonic() >= self.expires:
+            self.expires = None
+
+
+class CacheThatRefreshesOnce(Cache):
+    async def refresh(self):
+        await asyncio.sleep(5)
+        self.is_fresh = True
+
+
+class ThreadedCache(Cache):
+    def start(self):
+        threading.Thread(target=self.refresh, daemon=True).start()
+
+    def refresh(self):
+        while True:
+            time.sleep(5)
+            self.is_fresh = True
+
+    def later(self, seconds, callback):
+        threading.Timer(seconds, callback).start()
+
+
+class Bank:
+    def __init__(self):
+        self.charges = set()
+
+    async def charge(self, key):
+        self.charges.add(key)
+        return "ok"
+
+
+class Shop:
+    time_limit = 3
+
+    def __init__(self, bank):
+        self.bank = bank
+        self.status = "new"
+        self.attempts = 0
+
+    def key(self):
+        return "order"
+
+    async def buy(self):
+        if self.status != "new":
+            return
+        self.status = "paying"
+        self.attempts += 1
+        try:
+            self.status = await asyncio.wait_for(self.bank.charge(self.key()), self.time_limit)
+        except (TimeoutError, ConnectionError):
+            self.status = "new"
+
+
+class ShopWithFreshKeys(Shop):
+    def key(self):
+        return self.attempts
+
+
+class PatientShop(Shop):
+    time_limit = None
+
+
+class Peer:
+    """Sends each number over a connection of its own, as a length and a body."""
+
+    def __init__(self):
+        self.sent = 0
+        self.last = 0
+
+    async def listen(self, port):
+        self.server = await asyncio.start_server(self.serve, "127.0.0.1", port)
+
+    async def serve(self, reader, writer):
+        (length,) = await reader.readexactly(1)
+        self.last = int(await reader.readexactly(length)) % 2
+        writer.close()
+
+    async def ping(self, port):
+        self.sent += 1
+        _, writer = await asyncio.open_connection("127.0.0.1", port)
+        writer.write(b"\1")
+        writer.write(b"%d" % self.sent)
+        writer.close()

@@ -1,0 +1,100 @@
+"""A call stays open until a step answers it, fails it or lets it time out."""
+
+from quorate.harness.system import System, host
+from quorate.language import Spec, action, crash, drop, require, timeout
+from quorate.tests.harness.system.outcomes import reason, varied
+from quorate.tests.harness.system.services import Bank, PatientShop, Shop, ShopWithFreshKeys
+
+
+class Payment(Spec):
+    status: str = "new"
+    has_arrived: bool = False
+    charges: int = 0
+    open_calls: int = 0
+
+    @action
+    def buy(self) -> None:
+        require(self.status == "new")
+        self.status = "paying"
+        self.open_calls = 1
+
+    @action
+    def arrive(self) -> None:
+        require(self.status == "paying" and not self.has_arrived)
+        self.has_arrived = True
+        self.charges = 1
+
+    def end(self, status: str) -> None:
+        require(self.status == "paying")
+        self.status = status
+        self.has_arrived = False
+        self.open_calls = 0
+
+    @action
+    def answer(self) -> None:
+        require(self.has_arrived)
+        self.end("ok")
+
+    @drop
+    def fail(self) -> None:
+        self.end("new")
+
+    @timeout
+    def time_out(self) -> None:
+        self.end("new")
+
+    @crash
+    def reboot(self) -> None:
+        self.end("new")
+
+
+class Adapter(System):
+    code = Shop
+
+    @host(crash="reboot")
+    def shop(self):
+        return self.code(self.calls.stub(self.bank))
+
+    @host
+    def bank(self):
+        return Bank()
+
+    def call(self):
+        return self.calls.first(self.bank, "charge")
+
+    def buy(self):
+        self.spawn(self.shop.buy)
+
+    async def arrive(self):
+        await self.call().run()
+
+    async def answer(self):
+        await self.call().answer()
+
+    def fail(self):
+        self.call().fail()
+
+    def time_out(self):
+        self.call().time_out()
+
+    def project(self):
+        calls = self.calls.open(self.bank, "charge")
+        return {
+            "status": self.shop.status,
+            "has_arrived": any(call.has_run for call in calls),
+            "charges": len(self.bank.charges),
+            "open_calls": len(calls),
+        }
+
+
+def test_right_code_conforms(tested):
+    assert reason(tested(Payment, Adapter, stages=["transitions", "crashes", "overlaps"])) == ""
+
+
+def test_a_retry_after_a_lost_answer_must_not_charge_again(tested):
+    assert "charges" in reason(tested(Payment, varied(Adapter, code=ShopWithFreshKeys)))
+
+
+def test_code_without_a_time_limit_cannot_time_out(tested):
+    result = tested(Payment, varied(Adapter, code=PatientShop))
+    assert "the code waits for charge('order') without a time-out" in reason(result)

@@ -1,0 +1,72 @@
+"""A step fires one timer of one host, and the others wait."""
+
+import pytest
+
+from quorate.harness.system import System, host
+from quorate.language import Node, Nodes, Spec, each, request, require, timeout
+from quorate.tests.harness.system.outcomes import reason, varied
+from quorate.tests.harness.system.services import Cache, CacheThatRefreshesOnce, ThreadedCache
+
+
+class Caches(Spec):
+    caches: Nodes
+    is_fresh: dict[Node, bool] = each(False)
+    has_value: dict[Node, bool] = each(False)
+
+    @request
+    def put(self, cache: Node) -> None:
+        self.is_fresh[cache] = False
+        self.has_value[cache] = True
+
+    @timeout
+    def refresh(self, cache: Node) -> None:
+        self.is_fresh[cache] = True
+
+    @timeout
+    def expire(self, cache: Node) -> None:
+        require(self.has_value[cache])
+        self.has_value[cache] = False
+
+
+class Adapter(System):
+    code = Cache
+
+    @host(each="caches")
+    def caches(self):
+        return self.code()
+
+    def put(self, cache):
+        self.caches[cache].put()
+
+    def refresh(self, cache):
+        self.fire(self.caches[cache].refresh)
+
+    def expire(self, cache):
+        self.fire(self.caches[cache].expire)
+
+    def project(self):
+        return {
+            "is_fresh": self.caches.each(lambda cache: cache.is_fresh),
+            "has_value": self.caches.each(lambda cache: cache.expires is not None),
+        }
+
+
+@pytest.mark.parametrize("changes", [{}, {"code": ThreadedCache, "threaded": True}])
+def test_each_timer_fires_alone_and_the_clock_has_reached_it(tested, changes):
+    assert reason(tested(Caches, varied(Adapter, **changes), caches=2)) == ""
+
+
+def test_timers_fire_in_steps_that_overlap(tested):
+    options = {"schedules": 30}
+    adapter = varied(Adapter, concurrent=True)
+    assert reason(tested(Caches, adapter, caches=2, stages=["overlaps"], options=options)) == ""
+
+
+def test_a_loop_that_runs_once_fails(tested):
+    result = tested(Caches, varied(Adapter, code=CacheThatRefreshesOnce), caches=1)
+    assert "has set no timer in `refresh`" in reason(result)
+
+
+def test_a_timer_below_the_latency_fires_by_itself(tested):
+    result = tested(Caches, varied(Adapter, max_latency=100), caches=1)
+    assert "has set no timer in `expire`" in reason(result)
