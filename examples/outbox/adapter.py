@@ -1,75 +1,47 @@
 """Makes the two services take the spec's steps."""
 
-import spec
-from service import Ack, Billing, Database, OrderService
+from service import Billing, Database, OrderService
 
-from quorate.harness import Control, Host, StepRefused
+from quorate.harness.system import IGNORE, Network, System, host
 
 
-class Session:
-    def __init__(self):
-        self.wire = {}  # by the spec's message; delivered messages stay, as with duplicating=true
+class Adapter(System):
+    concurrent = True
+    network = Network()
+
+    def setup(self):
         self.orders_db = Database()
         self.billing_db = Database()
-        self.orders = OrderService(self.orders_db, self.send)
-        self.billing = Billing(self.billing_db, self.send)
 
-    async def begin(self, initial):
-        self.nodes = {node.name: node for node in dict(initial)["status"]}
-        with Host("billing"):
-            self.billing.start()
+    @host(crash="crash_orders", restart="restart_orders")
+    async def orders(self):
+        orders = OrderService(self.orders_db, self.send)
+        await orders.recover()
+        return orders
 
-    def shown(self, message):
-        if isinstance(message, Ack):
-            return spec.Ack(message.id)
-        return spec.Event(message.id, self.nodes[message.order], message.amount)
+    @host(crash="crash_billing", restart="restart_billing")
+    def billing(self):
+        billing = Billing(self.billing_db, self.send)
+        billing.start()
+        return billing
 
     def send(self, to, message):
-        self.wire[self.shown(message)] = message
+        self.network.send(message)  # The spec's records have the same names, and fewer fields.
 
-    def sent(self, message):
-        if message not in self.wire:
-            raise StepRefused("the message was never sent")
-        return self.wire[message]
+    async def place(self, order):
+        return await self.orders.place(order, "ann", 1)
 
-    def running(self, service):
-        if service is None:
-            raise StepRefused("the service is down")
-        return service
+    async def cancel(self, order):
+        return await self.orders.cancel(order)
 
-    async def apply(self, label, before, after):
-        is_billing = label.action in ("consume", "crash_billing", "restart_billing")
-        with Host("billing" if is_billing else "orders"):
-            return await self.take(label)
+    async def relay(self):
+        await self.orders.relay()
 
-    async def take(self, label):
-        given = dict(label.parameters)
-        match label.action:
-            case "place":
-                return await self.running(self.orders).place(given["order"].name, "ann", 1)
-            case "cancel":
-                return await self.running(self.orders).cancel(given["order"].name)
-            case "relay":
-                await self.running(self.orders).relay()
-            case "consume":
-                billing = self.running(self.billing)
-                billing.on_event(self.sent(given["message"]))
-                await billing.queue.join()
-            case "acknowledge":
-                await self.running(self.orders).on_ack(self.sent(given["message"]))
-            case "crash_orders":
-                Host("orders").crash()
-                self.orders = None
-            case "crash_billing":
-                Host("billing").crash()
-                self.billing = None
-            case "restart_orders":
-                orders = OrderService(self.orders_db, self.send)
-                await orders.recover()
-                self.orders = orders
-            case "restart_billing":
-                self.billing = Billing(self.billing_db, self.send)
-                self.billing.start()
+    def consume(self, payload):
+        self.billing.on_event(payload)
+
+    async def acknowledge(self, payload):
+        await self.orders.on_ack(payload)
 
     def project(self):
         rows = self.orders_db.rows
@@ -77,28 +49,14 @@ class Session:
         floor, ahead = books.get(("inbox", "orders"), (0, []))
         return {
             "status": {
-                node: rows.get(("orders", name), {"status": "none"})["status"]
-                for name, node in self.nodes.items()
+                order: rows.get(("orders", order), {"status": "none"})["status"]
+                for order in self.parameters["orders"]
             },
-            "last_event": self.orders.last_event
-            if self.orders
-            else rows.get(("counters", "event"), 0),
-            "outbox": {self.shown(row) for (table, _), row in rows.items() if table == "outbox"},
+            "last_event": self.orders.last_event if self.orders else IGNORE,
+            "outbox": [row for (table, _), row in rows.items() if table == "outbox"],
             "applied": {*range(1, floor + 1), *ahead},
             "balance": books.get(("ledger", "balances"), {}).get("ann", 0),
-            "orders_up": self.orders is not None,
-            "billing_up": self.billing is not None,
-            "network": set(self.wire),
+            "orders_up": bool(self.orders),
+            "billing_up": bool(self.billing),
+            "crashes": self.crashes,
         }
-
-    def close(self):
-        if self.billing:
-            self.billing.stop()
-
-
-class Adapter:
-    control = Control.SCHEDULED
-    concurrent = True
-
-    def start(self, parameters, flaws):
-        return Session()

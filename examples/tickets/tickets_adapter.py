@@ -1,39 +1,40 @@
 """Each step calls one method of the box office, on a real PostgreSQL."""
 
-import time
 from collections import Counter
 
 import psycopg
 from box_office import HOLD, BoxOffice
 
-from quorate.harness import Control, Host, postgres_url
+from quorate.harness import postgres_url
+from quorate.harness.system import System, host
 
 URL = postgres_url(schema="schema.sql")
 
 
-class Session:
-    def __init__(self):
+class Adapter(System):
+    concurrent = True
+    threaded = True
+    plays = ("expire",)  # Time passes by itself.
+
+    def setup(self):
         self.db = psycopg.connect(URL, autocommit=True)
-        self.office = BoxOffice(URL, "Hamlet")
+        self.db.execute("INSERT INTO shows VALUES ('Hamlet', %s)", [self.parameters["seats"]])
 
-    def begin(self, initial):
-        self.buyers = list(initial["held"])
-        self.db.execute("INSERT INTO shows VALUES ('Hamlet', %s)", [initial["free"]])
+    @host
+    def office(self):
+        return BoxOffice(URL, "Hamlet")
 
-    def apply(self, label, before, after):
-        buyer = dict(label.parameters).get("buyer")
-        with Host("office") as host:
-            match label.action:
-                case "reserve":
-                    return self.office.reserve(buyer.name)
-                case "pay":
-                    return self.office.pay(buyer.name)
-                case "expire":
-                    time.sleep(HOLD.total_seconds())
-                case "release":
-                    self.office.release()
-                case "reboot":
-                    host.crash()
+    def reserve(self, buyer):
+        return self.office.reserve(buyer)
+
+    def pay(self, buyer):
+        return self.office.pay(buyer)
+
+    async def expire(self):
+        await self.advance(HOLD.total_seconds())
+
+    def release(self):
+        self.office.release()
 
     def project(self):
         (free,) = self.db.execute("SELECT free FROM shows").fetchone()
@@ -42,20 +43,10 @@ class Session:
         sold = sum(paid for _, paid, _ in rows)
         return {
             "free": free,
-            "held": {buyer: held[buyer.name] for buyer in self.buyers},
+            "held": {buyer: held[buyer] for buyer in self.parameters["buyers"]},
             "lapsed": len(rows) - held.total() - sold,
             "sold": sold,
         }
 
-    def close(self):
+    def teardown(self):
         self.db.close()
-
-
-class Adapter:
-    control = Control.SCHEDULED
-    concurrent = True
-    threaded = True
-    plays = ("expire", "reboot")  # Time passes by itself, and the office has no memory.
-
-    def start(self, parameters, flaws):
-        return Session()

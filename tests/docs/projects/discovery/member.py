@@ -12,12 +12,9 @@ class Member(asyncio.DatagramProtocol):
         self.socket, _ = await loop.create_datagram_endpoint(lambda: self, local_addr=address)
         self.task = asyncio.create_task(self.greet())
 
-    async def pause(self):
-        await asyncio.sleep(5)
-
     async def greet(self):
         while True:
-            await self.pause()
+            await asyncio.sleep(5)
             for peer in self.peers.keys() - self.known:
                 self.send("hello", peer)
 
