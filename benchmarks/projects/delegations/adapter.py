@@ -1,16 +1,10 @@
-"""Plays the network, the volume and the applications, which number their writes."""
+"""Plays the volume and the applications, which number their writes."""
 
 import asyncio
-import random
 
-from fileshare import Client, Packet, Server
+from fileshare import Client, Server
 
-from quorate.harness import Control, Host, StepRefused, plain
-
-
-def content(number):
-    """The bytes of a numbered write."""
-    return str(number).encode() if number else None
+from quorate.harness.system import Network, StepRefused, System, host, latency
 
 
 def number(data):
@@ -18,96 +12,83 @@ def number(data):
     return int(data or 0)
 
 
+def taken(is_done):
+    """Count a step that the code has taken, and refuse any other."""
+    if not is_done:
+        raise StepRefused("not now")
+    return 1
+
+
 class Volume:
     """The server's disk."""
 
-    def __init__(self):
-        self.data = content(1)
+    data = b"1"
 
     async def read(self):
-        await asyncio.sleep(random.uniform(0.001, 0.005))
+        await latency()
         return self.data
 
     async def write(self, data):
-        await asyncio.sleep(random.uniform(0.001, 0.005))
+        await latency()
         self.data = data
 
 
-class Session:
+class Adapter(System):
     """One fresh copy of the system."""
 
-    def begin(self, initial):
-        self.net, self.volume = [], Volume()
-        self.server = Server(self.volume, self.net.append)
-        self.clients = {name: Client(name, self.net.append) for name in plain(initial["mode"])}
+    concurrent = True
+    net = Network()
+
+    def setup(self):
+        self.volume = Volume()
         self.writes = self.opens = 0
         self.local_process = asyncio.Lock()
 
-    async def apply(self, label, before, after):
-        match label.action, plain(dict(label.parameters)):
-            case "Open", {"c": c, "how": how}:
-                with Host(c):
-                    done = self.clients[c].open(how)
-                self.opens += done
-            case "Write", {"c": c}:
-                with Host(c):
-                    done = self.clients[c].write(content(self.writes + 2))
-                self.writes += done
-            case "LocalWrite", _:
-                async with self.local_process:
-                    with Host("server"):
-                        done = await self.server.write_locally(content(self.writes + 2))
-                    self.writes += done
-            case "Grant", _:
-                with Host("server"):
-                    done = await self.server.grant_next()
-            case "Recall", _:
-                with Host("server"):
-                    done = await self.server.recall_blockers()
-            case "OnWant" | "OnReturn" | "OnGrant" | "OnRecall", {"m": m}:
-                done = await self.deliver(
-                    Packet(m["kind"], m["client"], m["mode"], content(m["data"]))
-                )
-        if not done:
-            raise StepRefused("not now")
+    @host
+    def server(self):
+        return Server(self.volume, self.send)
 
-    async def deliver(self, packet):
-        if packet not in self.net:
-            return False
-        self.net.remove(packet)
-        if packet.kind in ("want", "return"):
-            with Host("server"):
-                await self.server.handle(packet)
+    @host(each="Clients")
+    def clients(self, name):
+        return Client(name, self.send)
+
+    def send(self, packet):
+        self.net.send({**packet._asdict(), "data": number(packet.data)}, packet)
+
+    def open(self, c, how):
+        self.opens += taken(self.clients[c].open(how))
+
+    def write(self, c):
+        self.writes += taken(self.clients[c].write(b"%d" % (self.writes + 2)))
+
+    async def local_write(self):
+        async with self.local_process:
+            is_done = await self.server.write_locally(b"%d" % (self.writes + 2))
+            self.writes += taken(is_done)
+
+    async def grant(self):
+        taken(await self.server.grant_next())
+
+    async def recall(self):
+        taken(await self.server.recall_blockers())
+
+    async def deliver(self, payload):
+        if payload.kind in ("want", "return"):
+            await self.server.handle(payload)
         else:
-            with Host(packet.client):
-                self.clients[packet.client].handle(packet)
-        return True
+            self.clients[payload.client].handle(payload)
 
     def project(self):
         clients, server = self.clients, self.server
         return {
-            "mode": {name: c.mode or "closed" for name, c in clients.items()},
+            "mode": clients.each(lambda c: c.mode or "closed"),
             "waiting": {name for name, c in clients.items() if c.opening},
             "owed": {name for name, c in clients.items() if c.recall_pending},
-            "cache": {name: number(c.buffer) for name, c in clients.items()},
+            "cache": clients.each(lambda c: number(c.buffer)),
             "holders": {name: server.delegations.get(name, "closed") for name in clients},
             "recalled": set(server.recalled),
             "queue": [{"client": want.client, "mode": want.mode} for want in server.backlog],
             "stored": number(self.volume.data),
-            "net": [{**p._asdict(), "data": number(p.data)} for p in self.net],
             "writes": self.writes,
             "opens": self.opens,
         }
-
-    def close(self):
-        pass
-
-
-class Adapter:
-    """Starts sessions."""
-
-    control = Control.SCHEDULED
-    concurrent = True
-
-    def start(self, parameters, flaws):
-        return Session()
