@@ -11,9 +11,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Generator, Hashable, Iterable, Iterator
 from random import Random
 
+from quorate.language.guards import Guard
 from quorate.traces.formatting import step_text
 
 from ...judge.reactions import Reaction
@@ -52,6 +53,7 @@ class GuardProposer:
         """Yield the runs. An empty one asks for a new session."""
         self._record.is_sample = not self._graph.is_whole
         self._record.is_followed = False
+        self._record.is_followed_to_counters = False
         for edges, _ in list(self._needed.values()):
             if all(edge.seen is None and self._is_open(edge) for edge in edges if edge.dropped):
                 yield from self._lead(edges)
@@ -142,11 +144,23 @@ class GuardProposer:
         return ""
 
     def _outside(self) -> Runs:
-        """Explore the code's states outside the design, where no other stage has compared it."""
-        graph = self._graph
+        """Explore the code's states outside the design, where no other stage has compared it.
+
+        The states past bounded counters come last, since older rules do not ask for them.
+        """
         record = self._record
         if self._unneeded.issuperset(record.lacked):
             self._end = min(self._end, record.steps + 2 * _UNNEEDED_STEPS)
+        record.is_followed_to_counters = yield from self._explored(until=record.is_older_bound)
+        if any(map(record.is_older_bound, record.lacked)):
+            record.is_followed = yield from self._explored(until=lambda _: False)
+        else:
+            record.is_followed = record.is_followed_to_counters
+
+    def _explored(self, until: Callable[[Guard], bool]) -> Generator[list[Edge], None, bool]:
+        """Ask for each step in those states, but not past some guards. True if all were asked."""
+        graph = self._graph
+        record = self._record
         came: dict[int, Edge] = {}
         waiting = list(graph.forbidden)
         for edge in waiting:
@@ -155,15 +169,17 @@ class GuardProposer:
                 continue
             if end is None or end in came or end in graph.came or self._leaves_bounds(edge):
                 continue
+            if any(map(until, edge.dropped)):
+                continue
             run = graph.run_over(edge, came)
             outside_steps = sum(not graph.is_of_design(step) for step in run)
             if record.steps >= self._end or outside_steps > _LONGEST:
-                return
+                return False
             came[end] = edge
             later = [x for x in graph.edges(end) if not graph.is_unsent([*run, x], record.visible)]
             yield from self._each(run, later)
             waiting += later
-        record.is_followed = True
+        return True
 
     def _after_refusals(self) -> Runs:
         """Take random runs of the design, and ask on the way for steps that were refused."""

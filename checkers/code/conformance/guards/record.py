@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
@@ -39,8 +39,9 @@ class GuardRecord:
 
     `violations` are the runs that have broken a claim, and the `undecided` guards have a reason.
     The code has taken a step without those that it `lacked`. It `is_followed` if all that follows
-    was tried. A forbidden step of the `blocking` actions has not returned. `misrouted` says what
-    came of each guard that is guessed to route, unless the code has kept it.
+    was tried, and `is_followed_to_counters` if that is true for the older rules.
+    A forbidden step of the `blocking` actions has not returned. `misrouted` says what came of each
+    guard that is guessed to route, unless the code has kept it.
     """
 
     def __init__(self, graph: UnguardedGraph, needs: GuardNeeds) -> None:
@@ -56,8 +57,11 @@ class GuardRecord:
         self.is_late = True
         self.is_sample = False
         self.is_followed = False
+        self.is_followed_to_counters = False
         self.is_asking_again = False
         self._failed: dict[Guard, str] = {}
+        self._lacked_before_counters: set[Guard] = set()
+        self._failed_before_counters: set[Guard] = set()
         self._unsteady: dict[Guard, str] = {}  # The code's reaction depends on its history.
         self._refusals = Counter[frozenset[Guard]]()
         self._played: dict[Guard, bool] = {}  # each true if the adapter declares that
@@ -72,6 +76,14 @@ class GuardRecord:
         """The guards that the code lacks to its harm, each with the claim that broke."""
         runs = self.violations.values()
         return {guard: run[-1].violation for run in runs for guard in guards_of(run)}
+
+    def is_older_bound(self, guard: Guard) -> bool:
+        """True for a guard on a bounded counter that no claim needs. Older rules stop at it."""
+        return guard not in self.needs.needed and self.graph.rule.bounds.reads_counter(guard)
+
+    def _before_counters(self, run: Sequence[Edge]) -> Iterable[Guard]:
+        """The guards that a run drops, if older rules take that run too."""
+        return () if any(map(self.is_older_bound, guards_of(run[:-1]))) else guards_of(run)
 
     def note_step(self, session: list[Edge]) -> None:
         """Note the latest step of a session. If it has broken a claim, the result will say so."""
@@ -106,6 +118,7 @@ class GuardRecord:
             self._note_unsteady([edge], f"it refuses the step, but not after {_steps(run[:-1])}")
         else:
             self.lacked |= dict.fromkeys(guards_of([edge]))
+            self._lacked_before_counters.update(self._before_counters(run))
         edge.seen = step.seen
         edge.end = step.end
         edge.way = run[:-1]
@@ -159,6 +172,7 @@ class GuardRecord:
             self._note_unsteady(run, f"in the run {_steps(run)}: {why}")
         else:
             self._failed = dict.fromkeys(guards_of(run), why) | self._failed
+            self._failed_before_counters.update(self._before_counters(run))
 
     def note_aftereffect(self, session: list[Edge]) -> None:
         """Note a surprise at the end of a session, which does not come without its refusals."""
@@ -241,9 +255,13 @@ class GuardRecord:
         """
         reads_counter = self.graph.rule.bounds.reads_counter
         found = {x for x, claim in self.needs.withheld.items() if reads_counter(x) and not claim}
-        if any(map(reads_counter, self.lacked)):
-            found.update(self.lacked.keys() - self.undecided.keys())
-        return found
+        if not any(map(self.is_older_bound, self.lacked)):
+            return found
+        older = set(self._failed_before_counters)
+        if not self.is_followed_to_counters:
+            older |= self._lacked_before_counters
+        newer = {guard for guard in self.lacked if guard not in older or self.is_older_bound(guard)}
+        return found | newer.difference(self.undecided, self.needs.withheld)
 
     def _other_doubts(self) -> Iterator[Omission]:
         """The doubts about broken claims and differences that no verdict on a guard has."""

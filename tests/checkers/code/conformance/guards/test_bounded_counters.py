@@ -57,3 +57,41 @@ def test_its_doubt_stops_only_the_newer_rules(monkeypatch, spec, since):
     adapter = SimpleNamespace(control=Control.IN_PROCESS, start=lambda *_: Session())
     result = conform(under_cpython(spec, {}, (), None), adapter, stages=["guards"])
     assert [(guard.verdict.value, guard.since) for guard in result.guards] == [("undecided", since)]
+
+
+class WithTill(Bounded):
+    """Without its guard, `pay` has no end."""
+
+    paid: int = 0
+
+    @request
+    def pay(self) -> None:
+        require(not self.paid)
+        self.paid += 1
+
+
+class Paying(Session):
+    paid = 0
+
+    def __init__(self, most):
+        self.most = most
+
+    def apply(self, label, before, after):
+        if label.action == "pay":
+            self.paid = min(self.paid + 1, self.most)
+        else:
+            super().apply(label, before, after)
+
+    def project(self):
+        return {**super().project(), "paid": self.paid}
+
+
+@pytest.mark.parametrize(("most", "since"), [(1000, ""), (2, "0.4")])
+def test_another_guard_stops_all_rules_unless_the_counter_causes_its_doubt(
+    monkeypatch, most, since
+):
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=600")
+    adapter = SimpleNamespace(control=Control.IN_PROCESS, start=lambda *_: Paying(most))
+    result = conform(under_cpython(WithTill, {}, (), None), adapter, stages=["guards"])
+    found = {guard.action: (guard.verdict.value, guard.since) for guard in result.guards}
+    assert found == {"learn": ("undecided", "0.4"), "pay": ("undecided", since)}
