@@ -75,7 +75,8 @@ def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
 def _distinct(omissions: Iterable[Omission]) -> list[Omission]:
     """Each omission once. One that the oldest rules have too is not repeated with a version."""
     every = dict.fromkeys(omissions)
-    return [x for x in every if not (x.since and replace(x, since="") in every)]
+    oldest = {replace(x, own_remedy="") for x in every if not x.since}
+    return [x for x in every if not (x.since and replace(x, since="", own_remedy="") in oldest)]
 
 
 def merged(omissions: Iterable[Omission]) -> list[Omission]:

@@ -173,7 +173,7 @@ class CrashTester(CaseRunner):
         coverage = CrashCoverage(
             crashes=faults[CRASH],
             cancellations=faults[CANCEL],
-            omissions=_without_repeats(omissions),
+            omissions=tuple(dict.fromkeys(omissions)),
             striking=_striking(runs),
             can_leave_unsent=bool(sent),
             points=Counter(kind.value for fault, kind in judged if fault == CRASH and kind),
@@ -523,13 +523,6 @@ def _guesses(results: Results, plan: CampaignPlan) -> Iterator[Omission]:
 def _dated(doubt: Omission, case: OverlapCase) -> Omission:
     """A doubt with the version that has added its kind of case."""
     return replace(doubt, since="0.4") if case.has_slow_jobs or case.is_forced else doubt
-
-
-def _without_repeats(omissions: Sequence[Omission]) -> tuple[Omission, ...]:
-    """Each omission once. A doubt of newer rules adds nothing if all rules have the same."""
-    general = {(x.kind, x.subject, x.detail) for x in omissions if not x.since}
-    repeats = {x for x in omissions if x.since and (x.kind, x.subject, x.detail) in general}
-    return tuple(x for x in dict.fromkeys(omissions) if x not in repeats)
 
 
 def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
