@@ -18,6 +18,7 @@ from quorate.harness.event_loop.sessions import ADAPTER
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import AllowedStep
 from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
@@ -28,14 +29,15 @@ from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.traces.formatting import step_text
 from quorate.traces.participants.events import SYSTEM
 from quorate.traces.participants.nodes import node_doubt
-from quorate.traces.trace import Trace
+from quorate.traces.spec_run import SpecRun
+from quorate.traces.trace import Outcome, Trace
 
 from ...interleaving import Interleaving, interleave
 from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
 from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
-from ..result import DivergenceGroup, OverlapCoverage
+from ..result import Divergence, DivergenceGroup, OverlapCoverage, campaign_trace, divergence_of
 from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.scheduled import CaseRunner
 from ..runner.watching import CaseDriver
@@ -147,7 +149,23 @@ class OverlapTester(CaseRunner):
         coverage = self._coverage(found, search.ran, search.left_out)
         doubts = *coverage.doubts, *filter(None, search.early.values())
         doubts += tuple(node_doubt(self.instance, *entry) for entry in effects.items())
-        return replace(coverage, doubts=doubts), self._group(found)
+        group = self._group(found)
+        if group and found.failure and not self.was_interrupted:
+            group = self._without_overlap(self._case_of(found.failure.schedule)) or group
+        return replace(coverage, doubts=doubts), group
+
+    def _without_overlap(self, case: OverlapCase) -> DivergenceGroup | None:
+        """The plain divergence of a failed case, if its steps also fail one after the other."""
+        if self._is_of_processes(case):
+            return None
+        runs = self._paths.in_turn(case)
+        found = self.in_workers(self._divergence_in, runs, 1, NO_DEADLINE, is_last=bool)
+        if (last := found[-1]) is None:
+            return None
+        length, first = last
+        run = runs[len(found) - 1].until(length)
+        first = replace(first, state=run.states[max(length - 1, 0)])
+        return DivergenceGroup(first, 1, campaign_trace(self.instance, run, first.reason))
 
     def _despite(
         self, guesses: Iterable[Guess], main: _OverlapSearch, states: SampledStates, most: int
@@ -474,6 +492,18 @@ class OverlapTester(CaseRunner):
         return move_of(self.instance.processes, case.lanes[0][0]) is not None
 
     # -- in the workers ----------------------------------------------------------------------------
+
+    def _divergence_in(self, run: SpecRun) -> tuple[int, Divergence] | None:
+        """Take a run as the stage `transitions` does. Return the steps up to a failure, and it."""
+        runner = self._runner
+        earlier = runner.steps
+        steps = (AllowedStep(*step) for step in self._paths.steps(*run))
+        stops = runner.take(runner.named(run.states[0]), steps)
+        if not stops or stops[0].stopped.outcome in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR):
+            return None
+        length = runner.steps - earlier
+        label = run.labels[length - 1] if length else None
+        return length, divergence_of(stops[0].stopped, (), label)
 
     async def _moments(self, case: OverlapCase, driver: CaseDriver) -> list[StepMoment]:
         """Take the first step, and return its moments."""

@@ -22,6 +22,7 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.participants.events import SYSTEM
 from quorate.traces.participants.nodes import node_of
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Trace
 
 T = TypeVar("T")
@@ -223,6 +224,17 @@ class LabelFollower:
         states = case.states[0], *(state for _, state in taken)
         moved = replace(case, states=states, labels=tuple(label for label, _ in taken))
         return moved if possible(moved) == possible(case) else None
+
+    def in_turn(self, case: OverlapCase) -> list[SpecRun]:
+        """The spec's runs through the steps of a case, and their beginnings, the shortest first."""
+        runs = {}
+        for order in orders(case.lanes):
+            taken = self.taken(case.states[-1], (*order, *case.then))
+            states = (*case.states, *(state for _, state in taken))
+            labels = (*case.labels, *(label for label, _ in taken))
+            for length in range(len(case.labels), len(labels) + 1):
+                runs[labels[:length]] = SpecRun(states, labels).until(length)
+        return sorted(runs.values(), key=lambda run: len(run.labels))
 
     def lanes(self, case: OverlapCase) -> list[list[OverlappingStep]]:
         """The steps of each lane. One that begins within the first step follows it, if it can."""

@@ -399,6 +399,16 @@ def test_a_trace_of_an_earlier_release_shows_its_overlap_again(conform, quorate,
     assert [quorate(*replay, f"{code}:{one}").status for one in (name, "Right")] == [1, 0]
 
 
+@pytest.mark.parametrize(("name", "is_race"), [("LateWrite", False), ("BothAreToldYes", True)])
+def test_only_a_mistake_that_needs_an_overlap_is_a_race(conform, quorate, name, is_race):
+    against = "--against", f"seats.py:{name}"
+    options = "--set", "clients=2", "--stages", "overlaps", "--schedules", 60, "--workers", 1
+    ran = quorate("conform", "seat.py", *against, *options, "--trace-dir", "kept")
+    assert (ran.status, "has a race" in ran.out) == (1, is_race), ran.out
+    assert is_race or "differs from the spec at step 2, leave(" in " ".join(ran.out.split())
+    assert quorate("replay", "kept", *against).status == 1
+
+
 def test_code_that_ends_its_process_is_no_internal_error(conform):
     ran = conform("Exits")
     assert (ran.status, "exit status 7" in str(ran.json["reasons"])) == (3, True)
