@@ -53,6 +53,8 @@ from .declared import DeclaredHosts
 _WALK = 6  # steps after a crash between two commits
 _MARGIN = 1e-4  # virtual seconds
 _CONNECTION_ERRORS = "OperationalError", "InterfaceError", "ConnectionError", "PendingRollbackError"
+_SHOW_DOWNTIME = "let `project` show the state of a node that is down, without waiting"
+_MEND_DOWNTIME = "make the step atomic, if anybody can read that state while the node is down"
 Differences = tuple[FieldDiff, ...]
 
 
@@ -250,6 +252,8 @@ class FaultTrial(ABC):
         if self._points is not None and not self._has_lost:  # now that its jobs have ended
             self._lose(self._points)
         for step in steps:
+            if step.label.kind is Kind.RESTART and self.driver.may_look:
+                self._judge_downtime(step)
             try:
                 await self.driver.step(*step, expected=step.before)
             except Exception as error:
@@ -320,6 +324,22 @@ class FaultTrial(ABC):
             how = "some or all of the step is lost" if is_lost else "leaves the step half done"
             self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history, shown)
         return None
+
+    def _judge_downtime(self, restart: OverlappingStep) -> None:
+        """Judge the invariants before a restart. That may mend the state, so none is a doubt."""
+        judge = self.subjects.judge
+        crash = self.case.then[0]
+        shown = self._look()
+        sides = [restart.before, *self._ends(crash)] if shown else []
+        found = [judge.broken([side], shown) for side in sides if judge.can_judge([side], shown)]
+        if not found:
+            self._name(crash, "no state could be judged before the restart", _SHOW_DOWNTIME)
+        for claim in min(found, key=len, default=()):
+            self._name(self._step.label, f"{claim} is false until the restart", _MEND_DOWNTIME)
+
+    def _name(self, step: Label, detail: str, remedy: str) -> None:
+        limit = OmissionKind.UNJUDGED_STATE.of(step.action, detail)
+        self.doubts.append(replace(limit, own_remedy=remedy))
 
     async def _observe_excused(self) -> bool:
         """Have a state judged that cannot fail the code. Return False if it is surely wrong."""
@@ -485,15 +505,35 @@ class ForcedCrash(FaultTrial):
 class CrashInRestart(FaultTrial):
     """The next restart finds all that neither the crash nor the restart changes in the spec."""
 
+    _of_second_crash: Collection[str] = ()
+    """The variables that the adapter's second crash has changed, such as its count of them."""
+
     async def _follow(self) -> None:
+        struck = self._look() if self.driver.may_look and self._then[1:] else {}
         with suppress(NondeterministicStep):  # to the adapter, it may still be down
             await self._take(self._then[:-1])
+        if struck:
+            self._of_second_crash = [x for x, now in self._look().items() if now != struck.get(x)]
         await self._recover([self._step])
 
     def _note_fault(self, *_: int) -> None:
         """The spec allows no second restart, so the first never counts as complete."""
         self._is_after = False
         super()._note_fault()
+
+    async def _go_on(self, judgement: Judgement) -> None:
+        """Name the variables whose values are neither those of one restart, nor those of two."""
+        label = self._step.label
+        shown = self._history.shown
+        twice = self._ends(label, *self.case.then)
+        for name in judgement.excused:
+            if not twice and name not in self._of_second_crash:
+                detail = f"`{name}` was not compared, as the spec has no second crash"
+                self._name(label, detail, "let the spec allow a crash after the restart")
+            elif twice and all(state_differences({name: end[name]}, shown) for end in twice):
+                doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {label.action}")
+                remedy = "let the restart complete what an interrupted one has begun"
+                self.doubts.append(replace(doubt, since="0.4", own_remedy=remedy))
 
     def _complaint(self, shown: Named) -> str:
         return "and the next restart finds something lost"

@@ -49,6 +49,11 @@ class CaseDriver(SessionDriver):
         self._way = 0
         self._has_differed = False
 
+    @property
+    def may_look(self) -> bool:
+        """False if the run's schedule may be saved."""
+        return self._agreed is not None
+
     def call(self, method: str, *args: Any) -> Coroutine[Any, Any, Any]:
         """The monitor hears of every step, whoever takes it."""
         if method == "apply":
