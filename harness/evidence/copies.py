@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Collection, Iterable, Iterator
+from functools import cache
 
 from .syntax import (
     CHANGING,
@@ -21,6 +22,7 @@ from .syntax import (
 )
 
 _SETUP = "__init__", "start", "begin", "fork"
+_COPYING = "list", "set", "dict", "sorted", "copy", "deepcopy", "deque", "Counter"
 
 
 class CopySearch:
@@ -31,6 +33,8 @@ class CopySearch:
 
     def __init__(self, functions: Collection[Definition], trees: Collection[ast.Module]) -> None:
         self._functions = functions
+        self._places = cache(self._places_in)  # The search comes to a node in each of its rounds.
+        self._parts = cache(_parts)
         self._names = {function.name for function in functions}
         self._handlers = set(_handlers(trees))
         steps = (function for function in functions if function.name == "apply")
@@ -42,9 +46,12 @@ class CopySearch:
         self._influenced.update(f"{scope}.{name}" for scope in self._names for name in imported)
         self._stored: set[str] = set()  # in steps
         self._scope = ""
-        # A number stays a copy although the code is given it, or has supplied its first value.
-        sums = (node for node in nodes_in(functions) if isinstance(node, ast.AugAssign))
-        self._counters = {ast.unparse(x.target) for x in sums if type(x.op) in (ast.Add, ast.Sub)}
+        nodes = list(nodes_in(functions))
+        # A value stays a copy although the code is given it, or has supplied the first one.
+        self._values = {ast.unparse(x) for node in nodes for x in _recomputed(node)}
+        # So does a collection that is a copy at first, unless it holds objects.
+        changed = {ast.unparse(x) for node in nodes for x in _changed_in_place(node)}
+        self._collections = changed - {ast.unparse(x) for node in nodes for x in _with_fields(node)}
         known = -1
         while known < len(self._influenced) + len(self._stored):
             known = len(self._influenced) + len(self._stored)
@@ -71,9 +78,9 @@ class CopySearch:
         for node in nodes:
             self._note_effect(node, is_decided=is_decided)
             branches = self._branches_on_code(node)
-            self._follow(ast.iter_child_nodes(node), is_decided=is_decided or branches)
-            exits = (isinstance(part, ast.Return | ast.Continue) for part in ast.walk(node))
-            is_decided |= branches and any(exits)
+            self._follow(self._parts(node), is_decided=is_decided or branches)
+            if branches:
+                is_decided |= any(isinstance(x, ast.Return | ast.Continue) for x in ast.walk(node))
 
     def _branches_on_code(self, node: ast.AST) -> bool:
         match node:
@@ -103,7 +110,7 @@ class CopySearch:
                 places = self._owners(target)
             case ast.Call() if self._may_call_code(node):
                 given = set[str]().union(*map(self._places, (*node.args, *node.keywords)))
-                given -= self._counters
+                given -= self._values
                 self._influenced.update(place for place in given if place.startswith("self."))
                 return
             case _:
@@ -111,7 +118,8 @@ class CopySearch:
         is_influenced = is_decided or self._is_influenced(node)
         if self._scope in _SETUP:
             if is_influenced:
-                self._influenced |= places - self._counters
+                copies = self._collections if _is_copy(getattr(node, "value", node)) else set()
+                self._influenced |= places - self._values - copies
         elif is_influenced:
             self._influenced |= places
         elif self._places(node) & self._stored:
@@ -148,7 +156,7 @@ class CopySearch:
                 return self._owners(value)
         return self._places(target)
 
-    def _places(self, value: ast.AST) -> set[str]:
+    def _places_in(self, value: ast.AST) -> set[str]:
         """Each `self.attribute`, `function.local` and `function()` in a value."""
         found: set[str] = set()
         enumerations: set[ast.AST] = set()
@@ -165,6 +173,53 @@ class CopySearch:
                 case ast.Name(name) if name != "self" and node not in enumerations:
                     found.add(f"{self._scope}.{name}")
         return found
+
+
+def _parts(node: ast.AST) -> list[ast.AST]:
+    """The children of a node that may have an effect."""
+    leaves = ast.Name | ast.Constant | ast.expr_context
+    return [part for part in ast.iter_child_nodes(node) if not isinstance(part, leaves)]
+
+
+def _recomputed(node: ast.AST) -> Iterator[ast.expr]:
+    """Yield the place that a statement replaces by a new value, made from its old one."""
+    match node:
+        case ast.AugAssign(target, ast.Add() | ast.Sub()):
+            yield target
+        case ast.Assign([target], ast.BinOp(old)) if ast.unparse(old) == ast.unparse(target):
+            yield target
+
+
+def _changed_in_place(node: ast.AST) -> Iterator[ast.expr]:
+    match node:
+        case ast.Call(ast.Attribute(place, method)) if method in CHANGING:
+            yield _outermost(place)
+        case ast.AugAssign(place) | ast.Subscript(place, ctx=ast.Store() | ast.Del()):
+            yield _outermost(place)
+
+
+def _with_fields(node: ast.AST) -> Iterator[ast.expr]:
+    if isinstance(node, ast.Attribute) and node.attr not in PASSING | CHANGING:
+        yield _outermost(node.value)
+
+
+def _outermost(place: ast.expr) -> ast.expr:
+    return _outermost(place.value) if isinstance(place, ast.Subscript) else place
+
+
+def _is_copy(value: ast.AST | None) -> bool:
+    """True for a new collection of things that are only read, and not made."""
+    match value:
+        case ast.Call() if called_name(value) in _COPYING:
+            parts = value.args
+        case ast.Subscript(slice=ast.Slice()):
+            return True
+        case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.List() | ast.Set() | ast.Dict():
+            parts = [value]
+        case _:
+            return False
+    calls = (node for node in nodes_in(parts) if isinstance(node, ast.Call))
+    return all(call in parts or called_name(call) in PASSING for call in calls)
 
 
 def _is_class(value: ast.expr) -> bool:
