@@ -6,6 +6,7 @@ median ratio of the processor times. Exit status 1 if one is above 1.2.
 
 from __future__ import annotations
 
+import gc
 import shutil
 import statistics
 import sys
@@ -46,6 +47,7 @@ _OPTIONS = ConformanceOptions(
 
 
 def _seconds(work: Callable[[], object]) -> float:
+    gc.collect()  # Otherwise one side may always pay for the garbage of both.
     began = time.process_time()
     work()
     return time.process_time() - began

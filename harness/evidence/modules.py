@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from types import MethodType, ModuleType
 
+from quorate.language.base.diagnostics import syntax_nodes
 from quorate.language.base.sources import NOTEBOOK, module_file, module_syntax, own_names
 
 from ..user_errors import is_installed
@@ -64,7 +65,7 @@ def _named_in(module: ModuleType) -> Iterator[str]:
 
     Its namespace shows neither the `b` of `import a.b` nor the origin of an imported constant.
     """
-    for node in ast.walk(module_syntax(module)):
+    for node in syntax_nodes(module_syntax(module)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):

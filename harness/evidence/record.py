@@ -31,7 +31,7 @@ from .modules import OURS, has_flaws, is_code
 from .ownership import ImplementationCode
 from .probes import Handler, ProbedFunction, Site, switch_of
 from .summary import CodeRan, Refuser, StepEvidence
-from .survivors import HostedObjects
+from .survivors import HAS_HOSTS, HostedObjects
 from .syntax import CONSTRUCTORS, Work
 
 __tracebackhide__ = True  # for pytest
@@ -188,7 +188,9 @@ class StepRecord(LineRecorder):
 
     def _is_routine(self, label: Label) -> bool:
         """True if a campaign would learn nothing from the lines of the next such steps."""
-        if not self.is_campaign or label.kind in REBOOTS or self._routine.get(label.action):
+        if not self.is_campaign or self._routine.get(label.action):
+            return False
+        if label.kind in REBOOTS and self.table.has(HAS_HOSTS):  # Their objects may outlive it.
             return False
         return label.kind in OF_NETWORK or self.table.has(Fact.WROTE, label.action)
 
@@ -198,6 +200,7 @@ class StepRecord(LineRecorder):
         if not steps or session is None or session is not self.session or session.objects.lives:
             return False
         self.table.count(Fact.STEPS, label.action)
+        session.has_crashed |= label.kind is Kind.CRASH
         self._step = steps.pop()
         self._step.caught.clear()
         self._observers = 0

@@ -9,6 +9,7 @@ from types import MethodType
 
 from .table import SharedTable
 
+HAS_HOSTS = "has hosts"
 _OUTLIVED = "outlived"
 _HANDED_OVER = "handed over"
 
@@ -29,6 +30,7 @@ class HostedObjects:
 
     def crash(self, host: str) -> None:
         """Begin a new life of a host."""
+        self.table.note(HAS_HOSTS)
         self.lives[host] = self.lives.get(host, 0) + 1
 
     def made(self, target: object, parts: Iterable[object]) -> None:

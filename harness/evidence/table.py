@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import mmap
 import os
+import re
 import zlib
 from collections.abc import Iterator
+from functools import cache
 
 Key = tuple[str, ...]
 
@@ -32,20 +34,15 @@ class SharedTable:
         self._keys = mmap.mmap(-1, _SLOTS * _KEY)
         self._pages = mmap.mmap(-1, (_SLOTS + 1) * _PAGE)  # The last one takes any overflow.
         self._counters = memoryview(self._pages).cast("q")
-        self._slots: dict[Key, int] = {}
+        self._slot = cache(self._claim)
 
     @property
     def is_full(self) -> bool:
         """True if entries may have been lost."""
         return self._taken.find(b"\0") < 0
 
-    def _slot(self, key: Key) -> int:
-        slot = self._slots.get(key)
-        if slot is None:
-            slot = self._slots[key] = self._claim("\n".join(key).encode(errors="replace"))
-        return slot
-
-    def _claim(self, text: bytes) -> int:
+    def _claim(self, key: Key) -> int:
+        text = "\n".join(key).encode(errors="replace")
         padded = text[:_KEY].ljust(_KEY, b"\0")
         first = zlib.crc32(text)
         for number in range(first, first + _SLOTS):
@@ -89,8 +86,8 @@ class SharedTable:
         found: dict[str, set[int]] = {}
         for name, page in self._about(topic):
             start = self._slot((topic, name, page)) * _PAGE
-            flags = enumerate(self._pages[start : start + _PAGE], int(page) * _PAGE)
-            found.setdefault(name, set()).update(number for number, flag in flags if flag)
+            flags = re.finditer(b"\1", self._pages[start : start + _PAGE])
+            found.setdefault(name, set()).update(int(page) * _PAGE + x.start() for x in flags)
         return found
 
     def _about(self, topic: str) -> Iterator[Key]:

@@ -10,6 +10,7 @@ import textwrap
 import pytest
 
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.harness.evidence.record import StepRecord
 from quorate.harness.evidence.summary import CodeRan
 from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.imports import forgetting
@@ -506,6 +507,26 @@ def test_an_exception_is_seen_after_steps_have_become_routine(tested):
     redeem += "\nself.paid += 1; self.disk.paid = 0"
     spec = SPEC.replace("< 2", "< 160").replace("pass", "require(self.paid == 160)")
     assert doubted(tested(redeem, spec, shown="self.paid")) == ["Late in Till.redeem"]
+
+
+@pytest.mark.parametrize("has_hosts", [False, True])
+def test_reboots_become_routine_unless_an_object_may_outlive_its_host(
+    tested, monkeypatch, has_hosts
+):
+    watched = []
+    begin = StepRecord.begin
+
+    def noted(record, label, *, forbidden):
+        watched.append(label.action)
+        begin(record, label, forbidden=forbidden)
+
+    monkeypatch.setattr(StepRecord, "begin", noted)
+    if not has_hosts:
+        monkeypatch.setitem(globals(), "ADAPTER", ADAPTER.replace('Host("till").crash()', "pass"))
+    spec = SPEC.replace("< 2", "< 100")
+    result = tested("self.disk.add(1)", spec, options={"workers": 1})
+    reboots = next(one for one in result.evidence.actions if one.action == "reboot")
+    assert (watched.count("reboot") == reboots.steps, doubted(result)) == (has_hosts, [])
 
 
 def test_crashes_and_overlaps_are_counted_in_forks(tested):
