@@ -372,6 +372,10 @@ class LayeredAdapter(ABC):
     def fit_to(self, spec: AttachedSpec) -> None:
         """Called before the first run. Raises UsageError if the adapter does not fit the spec."""
 
+    @abstractmethod
+    def methods_for(self, actions: Collection[str]) -> list[str]:
+        """The names of the user's methods that take some actions."""
+
 
 class LayeredSession(ABC):
     """A session of such an adapter. `glue` is the user's object."""

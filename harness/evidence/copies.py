@@ -21,28 +21,33 @@ from .syntax import (
     nodes_in,
 )
 
-_SETUP = "__init__", "start", "begin", "fork"
+_SETUP = "__init__", "start", "begin", "setup", "fork"
 _COPYING = "list", "set", "dict", "sorted", "copy", "deepcopy", "deque", "Counter"
 
 
 class CopySearch:
     """The influence of the code on those `functions` of an adapter's files that have run.
 
-    The names that their `trees` import may be objects of the code.
+    The names that their `trees` import may be objects of the code. Quorate calls the `steps`.
     """
 
-    def __init__(self, functions: Collection[Definition], trees: Collection[ast.Module]) -> None:
+    def __init__(
+        self,
+        functions: Collection[Definition],
+        trees: Collection[ast.Module],
+        steps: Collection[str] = ("apply",),
+    ) -> None:
         self._functions = functions
         self._places = cache(self._places_in)  # The search comes to a node in each of its rounds.
         self._parts = cache(_parts)
         self._names = {function.name for function in functions}
         self._handlers = set(_handlers(trees))
-        steps = (function for function in functions if function.name == "apply")
-        self._labels = {f"apply.{label.arg}" for step in steps for label in step.args.args[1:2]}
+        applies = (function for function in functions if function.name == "apply")
+        self._labels = {f"apply.{label.arg}" for step in applies for label in step.args.args[1:2]}
         called = {name for node in nodes_in(functions) for name in self._own_callees(node)}
         imported = {name for tree in trees for name in imported_names(tree)} - PASSING
         # The code calls the others back.
-        self._influenced = self._names - {*called, *_SETUP, "apply", "project"}
+        self._influenced = self._names - {*called, *_SETUP, *steps, "project"}
         self._influenced.update(f"{scope}.{name}" for scope in self._names for name in imported)
         self._stored: set[str] = set()  # in steps
         self._scope = ""

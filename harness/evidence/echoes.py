@@ -35,6 +35,9 @@ class EchoSearch:
     `fixed_keys` are the variables that map a fixed set of keys, which an adapter may well list.
     """
 
+    gets_states = True
+    """False if a method `apply` stands for an action of that name."""
+
     def __init__(
         self,
         trees: Mapping[str, ast.Module],
@@ -77,7 +80,7 @@ class EchoSearch:
     def _reported(self, variables: Collection[str], states: slice) -> set[str]:
         """The variables that `project` has from some parameters of `apply`."""
         self._holds.clear()
-        for function in set(self._named("apply")) - self._of_others:
+        for function in set(self._named("apply")) - self._of_others if self.gets_states else ():
             used = {node.id for node in ast.walk(function) if isinstance(node, ast.Name)}
             for name in used.intersection(_parameters(function)[states]):
                 self._holds[f"apply.{name}"].add(_WHOLE)

@@ -14,6 +14,7 @@ from quorate.support.files import from_here
 from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
 from quorate.support.suggestions import suggestion
 
+from ..adapter import LayeredAdapter
 from .copies import CopySearch
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
@@ -183,7 +184,9 @@ class RecordReader:
             for name, _ in self._table.notes(Fact.CHANGED)
             if not self._table.has(Fact.NEW_KEYS, name)
         }
-        return EchoSearch(self._trees, self._ran, fixed_keys, self._record.functions)
+        search = EchoSearch(self._trees, self._ran, fixed_keys, self._record.functions)
+        search.gets_states = not isinstance(self._record.adapter, LayeredAdapter)
+        return search
 
     @cached_property
     def _trees(self) -> dict[str, ast.Module]:
@@ -200,7 +203,11 @@ class RecordReader:
             for name, action in self._table.notes(Fact.CHANGED)
             if self._table.has(Fact.WORKED, action) and self._kinds.get(action) not in REBOOTS
         }
-        return CopySearch(self._echo_search.functions, self._trees.values()).kept(changed)
+        adapter = self._record.adapter
+        steps = (
+            adapter.methods_for(self._kinds) if isinstance(adapter, LayeredAdapter) else ["apply"]
+        )
+        return CopySearch(self._echo_search.functions, self._trees.values(), steps).kept(changed)
 
     def _variables_of_code(self) -> set[str]:
         changes = self._table.notes(Fact.CHANGED)

@@ -6,8 +6,10 @@ import asyncio
 import random
 from collections.abc import Callable, Collection, Mapping
 from functools import lru_cache, partial
+from types import FunctionType
 from typing import Any, ClassVar
 
+from quorate.language.spellings.table import folded
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting
@@ -18,7 +20,7 @@ from ..host import Host
 from .calls import Calls
 from .hosts import HostMethod, called, host_behind, impossible
 from .network import Network
-from .plan import SystemPlan, declared
+from .plan import DELIVER, SystemPlan, declared
 from .session import SystemSession
 
 __tracebackhide__ = True  # for pytest
@@ -99,6 +101,11 @@ class System(LayeredAdapter):
     def fit_to(self, spec: AttachedSpec) -> None:
         """See `LayeredAdapter`."""
         _plan(self, spec)
+
+    def methods_for(self, actions: Collection[str]) -> list[str]:
+        """See `LayeredAdapter`."""
+        wanted = {DELIVER, *map(folded, actions)}
+        return [name for name in declared(type(self), FunctionType) if folded(name) in wanted]
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> SystemSession:
         """See `Adapter`."""
