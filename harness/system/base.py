@@ -48,6 +48,7 @@ class System(LayeredAdapter):
     """The calls that the code has made through stubs."""
     crashes = 0
     """The number of crashes so far."""
+    _spawned: list[asyncio.Task[Any]]
 
     def __init_subclass__(cls) -> None:
         if "start" in vars(cls):
@@ -86,9 +87,13 @@ class System(LayeredAdapter):
         await asyncio.sleep(seconds)
 
     def spawn(self, method: Callable[..., Any], /, *args: Any, **options: Any) -> asyncio.Task[Any]:
-        """Call a host's method in a task of that host, for work that lasts for several steps."""
+        """Call a host's method in a task of that host, for work that lasts for several steps.
+
+        The step ends when that task waits. If it raises one of the `refusals`, the step is refused.
+        """
         with Host(host_behind(method).name):
             task: asyncio.Task[Any] = _loop().create_task(called(partial(method, *args, **options)))
+        self._spawned.append(task)
         return task
 
     # -- the interface of every adapter ------------------------------------------------------------

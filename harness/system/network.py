@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from quorate.language.values.core import FrozenBag, Value
 from quorate.language.values.tla import TlaValue
 from quorate.support.suggestions import unknown
-from quorate.traces.formatting import is_record, show
+from quorate.traces.formatting import show
 from quorate.traces.plain_values import as_mapping
 
 from ..adapter import StepRefused
@@ -98,11 +98,10 @@ class Network:
         made._keys = keys
         made._values = values
         made._is_set = isinstance(initial, frozenset)
-        if not _is_collection(initial):
+        if not isinstance(initial, frozenset | tuple | Mapping):
             raise TypeError(f"`{variable}` is no set, sequence or bag, so it is no `Network`")
-        parts = {} if made._is_set else _entries(initial)
-        if parts and all(map(_is_collection, parts.values())):
-            for key, part in parts.items():
+        if _has_parts(initial):
+            for key, part in _entries(initial).items():
                 made._parts[key] = self.opened(variable, part, values, (*keys, key))
         return made
 
@@ -210,8 +209,14 @@ def _removed(old: Value, new: Value, *, is_ordered: bool) -> Iterable[tuple[int,
     return removed
 
 
-def _is_collection(value: Value) -> bool:
-    return isinstance(value, frozenset | tuple | Mapping) and not is_record(value)
+def _has_parts(value: Value) -> bool:
+    """True for a map to sets, to empty sequences or bags, or to such maps."""
+    if not (isinstance(value, tuple | Mapping) and value):
+        return False
+    return all(
+        isinstance(part, frozenset) or _has_parts(part) or part in ((), {})
+        for part in _entries(value).values()
+    )
 
 
 def _entries(value: Value) -> Mapping[Value, Value]:

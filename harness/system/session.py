@@ -48,6 +48,7 @@ class SystemSession(LayeredSession):
         self._folder: Path | None = None
         self._is_set_up = False
         glue.flaws = flaws
+        glue._spawned = []
 
     def attach(self, driver: SessionDriver, spec: AttachedSpec | None) -> None:
         """See `LayeredSession`."""
@@ -145,7 +146,9 @@ class SystemSession(LayeredSession):
         step = self._plan.steps[label.action]
         taken = self._take_messages(label, before, after)
         try:
-            return await self._holding_timers(self._perform(step, label, taken))
+            result = await self._holding_timers(self._perform(step, label, taken))
+            if self.glue._spawned:
+                await self._follow_spawned()
         except StepRefused:
             put_back(taken)
             raise
@@ -154,6 +157,16 @@ class SystemSession(LayeredSession):
                 raise
             put_back(taken)
             raise StepRefused(f"{type(error).__name__}: {error}") from error
+        return result
+
+    async def _follow_spawned(self) -> None:
+        """Let new tasks run until they wait, and raise the exception of one that has failed."""
+        tasks = self.glue._spawned
+        self.glue._spawned = []
+        await self._wait_for_work()
+        for task in tasks:
+            if task.done() and not task.cancelled():
+                task.result()
 
     def _take_messages(self, label: Label, before: Named, after: Named) -> list[Taken]:
         arguments = [*(value for _, value in label.parameters), *label.choices]

@@ -141,7 +141,7 @@ class Shop:
 
     async def buy(self):
         if self.status != "new":
-            return
+            raise FullError
         self.status = "paying"
         self.attempts += 1
         try:

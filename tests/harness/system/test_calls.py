@@ -3,7 +3,13 @@
 from quorate.harness.system import System, host
 from quorate.language import Spec, action, crash, drop, require, timeout
 from quorate.tests.harness.system.outcomes import reason, varied
-from quorate.tests.harness.system.services import Bank, PatientShop, Shop, ShopWithFreshKeys
+from quorate.tests.harness.system.services import (
+    Bank,
+    FullError,
+    PatientShop,
+    Shop,
+    ShopWithFreshKeys,
+)
 
 
 class Payment(Spec):
@@ -50,6 +56,7 @@ class Payment(Spec):
 
 class Adapter(System):
     code = Shop
+    refusals = (FullError,)
 
     @host(crash="reboot")
     def shop(self):
@@ -89,6 +96,13 @@ class Adapter(System):
 
 def test_right_code_conforms(tested):
     assert reason(tested(Payment, Adapter, stages=["transitions", "crashes", "overlaps"])) == ""
+
+
+def test_a_spawned_task_can_refuse_its_step(tested):
+    trusting = varied(Adapter, trusted=("arrive", "answer"))
+    assert reason(tested(Payment, trusting, options={"beyond": True})) == ""
+    result = tested(Payment, varied(trusting, refusals=()), options={"beyond": True})
+    assert "FullError" in reason(result)
 
 
 def test_a_retry_after_a_lost_answer_must_not_charge_again(tested):

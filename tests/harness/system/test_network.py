@@ -160,6 +160,7 @@ CASES = {
     "module's set that keeps": (module(**SET, left="network"), OnNetwork, {}),
     "module's bag": (module(**BAG), varied(OnNetwork, network=Network(bag=True)), {}),
     "module's queues": ((INBOXES, "CONSTANT Nodes = {a, b}"), OnInbox, {}),
+    "named queues": ((INBOXES, 'CONSTANT Nodes = {"a", "b"}'), OnInbox, {}),
     "numbered queues": ((INBOXES, "CONSTANT Nodes = {1, 2}"), OnInbox, {}),
 }
 
