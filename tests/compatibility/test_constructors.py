@@ -3,7 +3,7 @@
 import inspect
 import pickle
 import pkgutil
-from dataclasses import replace
+from dataclasses import dataclass, make_dataclass, replace
 
 import pytest
 
@@ -106,3 +106,28 @@ def test_a_search_is_as_doubtful_as_it_was_said_to_be():
 def test_a_wrong_call_is_still_refused(positional, keywords):
     with pytest.raises(TypeError, match="argument"):
         Interleaving(*[()] * positional, **keywords)
+
+
+@pytest.mark.parametrize("slots", [False, True])
+def test_a_dataclass_that_extends_a_result_takes_the_earlier_arguments(flat, slots):
+    cls, arguments = flat
+    mine = make_dataclass("Mine", [("own", int, 0)], bases=(cls,), frozen=True, slots=slots)
+    arguments = {name: example(name) for name in cls.__match_args__} | {"own": 3}
+    for made in mine(**arguments), mine(*arguments.values()):
+        assert {name: getattr(made, name) for name in arguments} == arguments
+        changed = replace(made, seconds=7, not_checked=("a",))
+        assert (changed.seconds, changed.not_checked, changed.own) == (7, ("a",), 3)
+
+
+def test_a_subclass_keeps_its_own_constructor_and_its_own_fields():
+    @dataclass(frozen=True)
+    class Busy(CheckResult):
+        workers: int = 4
+
+    @dataclass(frozen=True)
+    class Passed(CheckResult):
+        def __init__(self, deep):
+            super().__init__("explore", Verdict.HOLDS, "", deep, 0.0, 0, {}, (), levels=(1,))
+
+    assert Busy("explore", Verdict.HOLDS, "", 1, 0.0, 0, {}, (), workers=8).workers == 8
+    assert (Passed(5).depth, Passed(5).levels) == (5, (1,))
