@@ -184,7 +184,12 @@ def _details(
     found = sorted_findings(judged)
     if found and (several or is_verbose()):  # The line of a single model has the same counts.
         yield result.covered
-    yield from _models(judged)
+    shown = _shown_models(judged)
+    limits = project_limits([job for job in judged if job.model in shown])
+    yield from _models(judged, shown)
+    if not found:
+        yield from limits
+    yield from _other_models(judged, shown)
     yield from _warnings(judged)
     yield from (Text(f"warning: {line}", style="yellow") for line in unneeded_lines(judged))
     is_drawn = False
@@ -195,6 +200,8 @@ def _details(
             yield from _steps(finding, trace)
             is_drawn = True
         yield from _commands(finding, trace)
+    if found:
+        yield from limits
     if review is not None:
         yield from review_details(review, with_models=several)
 
@@ -272,11 +279,15 @@ def _drawn(finding: ReportedFinding, trace: Trace, limit: TextSizeLimit) -> list
     return [*draw(limit._replace(height=limit.height - 1)), *more("the steps in full")]
 
 
-def _models(judged: Sequence[JobResult]) -> Iterator[ScreenSection]:
-    """A line for each model; of many, only for those with a finding."""
+def _shown_models(judged: Sequence[JobResult]) -> list[str]:
+    """All models; of many, only those with a finding."""
     models = list(dict.fromkeys(job.model for job in judged))
     wrong = {job.model for job in judged if job.ci_verdict is not CiVerdict.EXPECTED}
-    shown = [name for name in models if is_verbose() or len(models) <= _MODELS or name in wrong]
+    return [name for name in models if is_verbose() or len(models) <= _MODELS or name in wrong]
+
+
+def _models(judged: Sequence[JobResult], shown: Sequence[str]) -> Iterator[ScreenSection]:
+    """A line for each of some models."""
     width = max(map(len, shown), default=0)
     code = implementations(judged)
     for model in shown:
@@ -297,7 +308,11 @@ def _models(judged: Sequence[JobResult]) -> Iterator[ScreenSection]:
                 yield Text(f"  {job.name}: {sentence}")
             for remark in job.claims_judged(brief=not is_verbose()):
                 yield Text(f"  {job.name}: {remark}", style="dim")
-    yield project_limits([job for job in judged if job.model in shown])
+
+
+def _other_models(judged: Sequence[JobResult], shown: Sequence[str]) -> Iterator[Text]:
+    """The sum of all models, if some are not shown."""
+    models = {job.model for job in judged}
     if len(shown) < len(models):
         if tests := [job.code_evidence for job in judged if job.code_evidence.lines]:
             yield Text(f"in all, {lines_that_ran(tests)}")

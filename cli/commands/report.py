@@ -110,7 +110,7 @@ def _show(result: ReportResult, output: OutputTarget, out: Path) -> ReportResult
     details: list[ScreenSection] = list(told[1:])
     contents = result.evidence
     details += _evidence(contents)
-    details.append(project_limits(contents.judged, contents.further_omissions))
+    details += project_limits(contents.judged, contents.further_omissions)
     if contents.since:
         details += review_details(contents.review, with_models=len(contents.protocols) > 1)
     if not output.on_stdout:

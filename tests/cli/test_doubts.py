@@ -598,3 +598,19 @@ def test_a_solver_doubts_the_actions_that_the_explorer_has_not_taken(quorate, mo
     found = quorate("check", "shelf.py", "--engine", *engine.split(), "--json", "-").json
     assert found["verdict"] == "holds"
     assert {(one["kind"], one["subject"]) for one in found["doubts"]} == OF_SPEC
+
+
+@pytest.mark.parametrize("words", ["ci", "report --trials 0 --out page"])
+@pytest.mark.parametrize(
+    "mistake",
+    [("<= len(self.items)", "< 2"), ("+= [1]", "+= [2]")],
+    ids=["of the spec", "of the code"],
+)
+def test_a_failure_lists_what_was_not_checked(words, mistake, quorate, monkeypatch, results):
+    write_project(None)
+    Path("shelf.py").write_text(SPEC.replace(*mistake))
+    ran = quorate(*words.split())
+    assert ran.status == 1
+    assert unlisted(results[0], ran.out, brief=True) == []
+    monkeypatch.setenv("LINES", "24")  # A window needs its room for the failure.
+    assert "-v shows what was not checked" in quorate(*words.split()).out
