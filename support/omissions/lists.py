@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -36,7 +35,6 @@ BUG_KINDS = {
 }
 """The doubts that are failures in a strict project, each with what it says of the code."""
 
-_OF_LIMIT = re.compile(r"\b(limit|time|interrupted)\b")
 _collectors: list[list[Omission]] = []
 
 
@@ -184,14 +182,6 @@ def limit_lines(omissions: Iterable[Omission]) -> list[str]:
         ": ".join(filter(None, (f"not checked [{cause}]", scope, text)))
         for scope, cause, text in limits_by_cause(omissions)
     ]
-
-
-def stopped(reason: str) -> Omission:
-    """The omission for the reason of an inconclusive result, which need not be a limit."""
-    if _OF_LIMIT.search(reason):
-        return OmissionKind.STOPPED.of(reason)
-    hindrance = OmissionKind.STOPPED.of(reason, cause=Cause.NEVER_REACHED)
-    return replace(hindrance, own_remedy="change that, and run it again")
 
 
 def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:

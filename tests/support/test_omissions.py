@@ -11,7 +11,7 @@ from quorate.support.omissions import (
     merged,
     sentences,
 )
-from quorate.support.omissions.lists import stopped
+from quorate.support.omissions.reasons import Reason, stopped
 from quorate.support.omissions.table import RECORDS
 
 HIDDEN = OmissionKind.HIDDEN_STATE
@@ -54,13 +54,13 @@ def test_the_cause_decides_the_order_and_the_form():
     limits = [
         OmissionKind.DEADLOCK.of(),
         OmissionKind.BOUND.of("more crashes"),
-        stopped("the limit of 5 states was reached"),
-        stopped("no code ran"),
+        stopped(Reason("the limit of 5 states was reached", Cause.OUT_OF_TIME)),
+        stopped("the code reads the time"),
         OmissionKind.BOUND.of("more seats", cause=Cause.GUESSED),
     ]
     assert limit_lines([*limits, HIDDEN.of("log")]) == [
         "not checked [guessed]: more seats; raise the bound",
-        "not checked [never reached]: no code ran",
+        "not checked [never reached]: the code reads the time",
         "not checked [out of time]: the limit of 5 states was reached",
         "not checked [chosen]: deadlock; more crashes",
     ]

@@ -14,6 +14,7 @@ from quorate.harness.lockstep.result_record import WrongResult
 from quorate.language.instance import Instance
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
+from quorate.support.omissions.reasons import Reason
 from quorate.support.stalls import WorkerStalled
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import stored
@@ -84,7 +85,8 @@ def run_campaign(
     alone = replace(options, workers=1)
     found = _Campaign(CampaignWork(instances, adapter, alone, family, deadline)).completed()
     if found.conformance.is_cut_short and not found.conformance.divergences:
-        reasons = *found.conformance.reasons, "a failure did not repeat within the time limit"
+        late = Reason("a failure did not repeat within the time limit")
+        reasons = *found.conformance.reasons, late
         return replace(found, conformance=replace(found.conformance, reasons=reasons))
     return found
 
@@ -129,7 +131,7 @@ class _Campaign:
                 late += () if self._turns.has_failure else self._late_work()
             except KeyboardInterrupt:
                 self._was_interrupted = True
-                work.reasons.append(str(INTERRUPTION))
+                work.reasons.append(Reason(str(INTERRUPTION)))
             except WorkerStalled as stall:
                 work.reasons.append(str(stall))
         with strict_awaiting(work.adapter):
@@ -259,6 +261,6 @@ class _Campaign:
         if result.is_untried and not (result.groups or result.reasons):
             reason = "the selected stages have nothing to try"
             if result.is_cut_short:
-                reason = "time ran out before anything was tried"
+                reason = Reason("time ran out before anything was tried")
             result = replace(result, reasons=(reason,))
         return replace(found, conformance=result)

@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
 
 from quorate.support.limits import Deadline, Limit
+from quorate.support.omissions.reasons import Reason
 from quorate.support.processes import ProcessDied
 
 from ..stages import CampaignStage, progress_line
@@ -178,7 +179,7 @@ class Turns:
             work.reasons.append(f"stage {stage.value}: the code's process ended with {died}")
             task.is_broken_off = True
         except Limit.TIME.reached():
-            work.reasons.append(f"stage {stage.value}: the code ran past the time limit")
+            work.reasons.append(Reason(f"stage {stage.value}: the code ran past the time limit"))
             task.is_broken_off = True
         work.revise_plan()
         if stage is CampaignStage.TRANSITIONS:  # Its steps may be the first to use a server.

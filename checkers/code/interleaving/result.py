@@ -15,7 +15,15 @@ from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.support.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text, write_whole
-from quorate.support.omissions import Omission, OmissionKind, doubt_lines, limit_lines, sentences
+from quorate.support.omissions import (
+    Omission,
+    OmissionKind,
+    doubt_lines,
+    limit_lines,
+    merged,
+    sentences,
+)
+from quorate.support.omissions.reasons import Reason
 from quorate.support.passwords import without_passwords
 from quorate.support.plurals import counted
 from quorate.support.results import Status, StrVerdictEnum
@@ -184,8 +192,12 @@ class Interleaving:
     @property
     def hindrances(self) -> tuple[str, ...]:
         """The reasons why a failure may have been seen, but not reported."""
-        found = sentences(omission for omission in self.omissions if omission.kind in _HINDERING)
-        return (self.obstacle.text, *found) if self.obstacle else found
+        hindering = merged(x for x in self.omissions if x.kind in _HINDERING)
+        found = tuple(Reason(str(omission), omission.cause) for omission in hindering)
+        if self.obstacle is None:
+            return found
+        is_late = self.obstacle.kind is AbortKind.OUT_OF_TIME
+        return Reason(self.obstacle.text) if is_late else self.obstacle.text, *found
 
     @property
     def is_doubtful(self) -> bool:

@@ -5,16 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from quorate.support.omissions import Cause
+from quorate.support.omissions.reasons import Reason
 from quorate.traces.trace import Setting
 
 from .claims import ClaimStrengthReview
 from .inputs import Parameters, ReviewedInstance, ReviewedModel
-from .result import ChosenReason, FindingKind, NearbyAnswer, NearbyCheck, ReviewFinding
+from .result import FindingKind, NearbyAnswer, NearbyCheck, ReviewFinding
 from .reviewer import InstanceReviewer, NearbyVerdicts
 from .session import NO_TIME, ReviewScheduler
 
 _FIRST_SEARCH = 30_000
 """States of the first search of each instance. Most violations are that near."""
+_FIXED = Reason("it is a constant; make it a parameter of the spec", Cause.CHOSEN)
+_NOT_GROWING = Reason("only the constants under `grow` in the manifest are raised", Cause.CHOSEN)
 
 
 @dataclass
@@ -92,7 +96,7 @@ class NearbyInstanceChecker:
         while trial.open and trial.needs_more:
             asked = trial.changes, trial.open, trial.faults, self.session.effort(states)
             found = self.session.ask(InstanceReviewer.check_nearby, trial.case, *asked)
-            found = found or NearbyVerdicts(reason="the check has reached a limit")
+            found = found or NearbyVerdicts(reason=Reason("the check has reached a limit"))
             trial.holding += found.holding
             for name, remark in found.violated.items():  # it may be an assertion
                 if not excuse(self.session.subject, trial.case, trial.changes, name):
@@ -133,21 +137,11 @@ class NearbyInstanceChecker:
                 yield NearbyCheck(name, "", NearbyAnswer.NOT_CHECKED, one.case.claims, NO_TIME)
             for bound in self.session.subject.fixed_bounds:
                 change = f"a higher bound than `{bound}`"
-                yield NearbyCheck(
-                    name,
-                    change,
-                    NearbyAnswer.NOT_CHECKED,
-                    one.case.claims,
-                    ChosenReason.FIXED.value,
-                )
+                yield NearbyCheck(name, change, NearbyAnswer.NOT_CHECKED, one.case.claims, _FIXED)
             if one.case.fixed_sizes:
                 change = f"larger values of {', '.join(one.case.fixed_sizes)}"
                 yield NearbyCheck(
-                    name,
-                    change,
-                    NearbyAnswer.NOT_CHECKED,
-                    one.case.claims,
-                    ChosenReason.NOT_GROWING.value,
+                    name, change, NearbyAnswer.NOT_CHECKED, one.case.claims, _NOT_GROWING
                 )
             for trial in self._trials.get(name, ()):
                 about = name, trial.change
@@ -201,7 +195,7 @@ def excuse(subject: ReviewedModel, case: ReviewedInstance, changes: Parameters, 
     """The reason not to check a claim: a known limit, or a violation with no more than this."""
     for name in changes:
         if why := subject.limits.get((name, claim)):
-            return f"{ChosenReason.KNOWN_LIMIT}: {why}"
+            return Reason(f"a known limit: {why}", Cause.CHOSEN)
     parameters = {**case.parameters, **changes}
     ordered = {*case.sizes, *(one.name for one in subject.options if one.is_fault)}
 
@@ -211,4 +205,5 @@ def excuse(subject: ReviewedModel, case: ReviewedInstance, changes: Parameters, 
 
     expected = subject.known_violations.get(claim, ())
     is_known = any(all(includes(*setting) for setting in one.items()) for one in expected)
-    return f"{ChosenReason.EXPECTED} {claim} to fail there" if is_known else ""
+    why = f"an instance of the manifest expects {claim} to fail there"
+    return Reason(why, Cause.CHOSEN) if is_known else ""

@@ -12,6 +12,7 @@ from quorate.language.base.kinds import ASSERTIONS
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission, OmissionKind, sentences
+from quorate.support.omissions.reasons import Reason
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 
@@ -32,7 +33,7 @@ _SLOWER = 100
 """CPython takes one step for so many of compiled code."""
 _SHARE = 1 / 15
 """The part of the review's time that one search may take. It gets twice as much to compile."""
-_NO_TIME = "there was no time for them"
+_NO_TIME = Reason("there was no time for them")
 _TOO_SLOW = "they are too slow at such sizes"
 
 
@@ -226,7 +227,7 @@ class RandomRunChecker:
         tried = {trial.case.name for trial in self._trials}
         for name in (review.case.name for review in self._sized):
             if name not in self._finished:
-                why = "there was no time for all sizes" if name in tried else _NO_TIME
+                why = Reason("there was no time for all sizes") if name in tried else _NO_TIME
                 yield RandomRunsCheck(name, why=why)
 
 
@@ -270,8 +271,13 @@ def _summary(result: CheckResult, claims: Sequence[str], wanted_steps: int) -> _
     steps = reach.steps if reach else result.random_runs.events or 0
     unjudged = omitted(OmissionKind.UNJUDGED_PROPERTY)
     judged = tuple(name for name in claims if all(name != other.subject for other in unjudged))
-    notes = [*sentences([*errors[:1], *omitted(OmissionKind.STOPPED)[:1]])]
+    late = omitted(OmissionKind.STOPPED)[:1]
+    notes = [*sentences([*errors[:1], *late])]
     notes += [violation.message for violation in result.violations]
-    if steps < wanted_steps and result.stopped_by:
+    is_cut_short = steps < wanted_steps and bool(result.stopped_by)
+    if is_cut_short:
         notes.append(result.stopped_by)
-    return _Sample(steps=steps, judged=judged, left_out="; ".join(notes))
+    why = "; ".join(notes)
+    if late or is_cut_short:
+        why = Reason(why)
+    return _Sample(steps=steps, judged=judged, left_out=why)

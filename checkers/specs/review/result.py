@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from quorate.support.omissions import INTERRUPTION, Cause, Omission, OmissionKind, as_limits
-from quorate.support.omissions.lists import stopped
+from quorate.support.omissions.reasons import cause_of
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 
@@ -173,15 +173,6 @@ class NearbyAnswer(StrEnum):
     NOT_CHECKED = "not checked"
 
 
-class ChosenReason(StrEnum):
-    """The first words of each reason for which the spec or its manifest rules out a check."""
-
-    NOT_GROWING = "only the constants under `grow` in the manifest are raised"
-    FIXED = "it is a constant; make it a parameter of the spec"
-    KNOWN_LIMIT = "a known limit"
-    EXPECTED = "an instance of the manifest expects"
-
-
 @dataclass(frozen=True)
 class NearbyCheck:
     """Some claims in an instance with a `change` of its parameters, or with any if that is empty.
@@ -271,11 +262,11 @@ class ReviewResult:
             instances.setdefault((change, runs.why), []).append(runs.instance)
         for (change, why), names in instances.items():
             text = f"{change} (in {', '.join(names)}): {why}"
-            if why.startswith(tuple(ChosenReason)):
-                chosen = OmissionKind.UNCHECKED_NEARBY.of(text, cause=Cause.CHOSEN)
-                yield replace(chosen, own_remedy="change the spec or its manifest to check this")
-            else:
-                yield OmissionKind.UNCHECKED_NEARBY.of(text, cause=stopped(why).cause)
+            omission = OmissionKind.UNCHECKED_NEARBY.of(text, cause=cause_of(why))
+            if omission.cause is Cause.CHOSEN:
+                remedy = "change the spec or its manifest to check this"
+                omission = replace(omission, own_remedy=remedy)
+            yield omission
 
     def claims(self, worth: ClaimStrength) -> list[str]:
         """The claims that have this worth in some instance."""

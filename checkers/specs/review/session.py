@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.omissions.reasons import Reason
 from quorate.support.processes import ForkedWorker, ProcessDied, ProcessPool
 
 from ..explorer.jit.native import NativeCompileError
@@ -20,7 +21,7 @@ from .violations import CheckBudget
 P = ParamSpec("P")
 R = TypeVar("R")
 
-NO_TIME = "there was no time to check the instance"
+NO_TIME = Reason("there was no time to check the instance")
 
 _SHARE = 1 / 3
 """The part of the whole time that one step may take."""

@@ -8,6 +8,7 @@ from typing import Any, Self
 
 from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.support.omissions import INTERRUPTION, OmissionKind
+from quorate.support.omissions.reasons import Reason, cause_of
 
 from ...stages import CampaignStage
 from ..campaign_work import CampaignWork
@@ -58,7 +59,7 @@ class OverlapSearch(CaseSearch[OverlapTester]):
             search = replace(search, omissions=others)
             if search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME:
                 search = replace(search, obstacle=None)
-        return [f"while steps overlapped: {hindrance}" for hindrance in search.hindrances]
+        return [Reason(f"while steps overlapped: {x}", cause_of(x)) for x in search.hindrances]
 
     @classmethod
     def summed(

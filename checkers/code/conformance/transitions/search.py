@@ -24,6 +24,7 @@ from quorate.language.ir.walk import state_written
 from quorate.language.outline import SpecOutline
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import OmissionKind
+from quorate.support.omissions.reasons import Reason
 from quorate.support.plurals import counted
 from quorate.traces.claims.lassos import finite_runs_note
 from quorate.traces.claims.verification import variables_read
@@ -371,7 +372,7 @@ class TransitionTester:
     @property
     def _time_is_up(self) -> str:
         seconds = round(self.options.time_limit or 0, 6)
-        return f"the limit of {counted(seconds, 'second')} was reached"
+        return Reason(f"the limit of {counted(seconds, 'second')} was reached")
 
     def _claimed(self) -> set[str]:
         """Return the variables that properties read; all of them if there are no properties."""
@@ -388,14 +389,16 @@ class TransitionTester:
             yield "the adapter shows nothing that a step changes, so little was compared"
         match self.graph.reason:
             case SearchEnd.MAX_STATES:
-                yield f"the limit of {counted(options.max_states or 0, 'state')} was reached"
+                yield Reason(
+                    f"the limit of {counted(options.max_states or 0, 'state')} was reached"
+                )
             case SearchEnd.TIME_LIMIT:
-                yield f"{self._time_is_up} while exploring"
+                yield Reason(f"{self._time_is_up} while exploring")
             case SearchEnd.MEMORY:
-                yield "the memory limit was reached while exploring"
+                yield Reason("the memory limit was reached while exploring")
         match self.ended:
             case StopReason.INTERRUPTED:
-                yield "interrupted"
+                yield Reason("interrupted")
             case StopReason.STUCK:
                 yield f"{_STUCK} calls of the adapter did not return"
 

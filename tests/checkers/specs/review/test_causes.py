@@ -1,20 +1,25 @@
 """The causes of the checks that a review leaves out."""
 
+import pickle
+
 import pytest
 
 from quorate.checkers.specs.review.result import NearbyAnswer, NearbyCheck, ReviewResult
 from quorate.support.omissions import Cause
+from quorate.support.omissions.reasons import Reason
 
 
-@pytest.mark.parametrize(
-    ("why", "cause"),
-    [
-        ("the limit of 1 second was reached", Cause.OUT_OF_TIME),
-        ("only the constants under `grow` in the manifest are raised", Cause.CHOSEN),
-        ("a known limit: one crash at a time", Cause.CHOSEN),
-        ("the check has stopped at a violation", Cause.NEVER_REACHED),
-    ],
-)
-def test_an_unchecked_instance_has_the_cause_of_its_reason(why: str, cause: Cause) -> None:
+def cause_of(why: str) -> Cause:
     check = NearbyCheck("small", "limit=3", NearbyAnswer.NOT_CHECKED, ("safe",), why)
-    assert ReviewResult("lock", nearby=(check,)).omissions[0].cause is cause
+    check = pickle.loads(pickle.dumps(check))
+    return ReviewResult("lock", nearby=(check,)).omissions[0].cause
+
+
+@pytest.mark.parametrize("cause", Cause)
+def test_an_unchecked_instance_has_the_cause_of_its_reason(cause: Cause) -> None:
+    assert cause_of(Reason("it was left out", cause)) is cause
+
+
+@pytest.mark.parametrize("why", ["it is refused: limit must be odd", "a known limit of `time`"])
+def test_words_decide_no_cause(why: str) -> None:
+    assert cause_of(why) is Cause.NEVER_REACHED
