@@ -21,7 +21,7 @@ from quorate.harness.nodes.events import NodeSystem
 from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.user_errors import error_line
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.base.kinds import SourceSpan
+from quorate.language.base.kinds import Kind, SourceSpan
 from quorate.language.declare.flaws import with_flaws
 from quorate.language.declare.processes import ProcessExpansion
 from quorate.language.declare.temporal import refined_claims
@@ -272,6 +272,11 @@ class Model(abc.ABC):
     @property
     def fault_steps(self) -> Mapping[str, set[str]]:
         """The names that each fault mentions, where a parameter may switch a fault on."""
+        return {}
+
+    @property
+    def fault_switches(self) -> Mapping[str, Kind | None]:
+        """The parameters that allow a fault, each with its kind if it is one of messages."""
         return {}
 
     @property

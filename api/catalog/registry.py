@@ -6,6 +6,7 @@ manifest beside it adds instances and implementations.
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import dataclasses
 import difflib
@@ -15,14 +16,15 @@ import os
 import re
 import sys
 import typing
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from quorate.language.base.diagnostics import SpecErrors, read_source
+from quorate.language.base.diagnostics import SpecErrors, read_source, syntax_tree
+from quorate.language.base.kinds import Kind
 from quorate.language.base.sources import class_file, in_notebook
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.declare.declarations import ParameterDeclaration
@@ -32,6 +34,7 @@ from quorate.language.declare.processes import ProcessExpansion, expansion_of
 from quorate.language.declare.temporal import fairness_of, refined_claims
 from quorate.language.implicit_parameters import with_parameters
 from quorate.language.instance import Instance, instantiate, require_annotations
+from quorate.language.roles.switches import fault_switches
 from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.schema.shape import flaws_of, parameter_attributes, shape_of
 from quorate.language.spec import Spec
@@ -72,11 +75,6 @@ if TYPE_CHECKING:
     from .texts.contents import SpecTexts
 
 _LIBRARY = re.compile(r"typing$|quorate\.(language|models\.environment)\.")
-_TOKEN = re.compile(
-    r"""(?s:"{3}.*?"{3}|'{3}.*?'{3})|#.*"""  # Docstrings and comments name nothing.
-    r"""|(?P<quote>["'])(?P<string>(\\.|[^\\\n])*?)(?P=quote)"""
-    r"|(?P<word>\w+)"
-)
 
 
 @dataclass(frozen=True, init=False)
@@ -134,6 +132,11 @@ class ClassModel(AnyModel):
         from .texts.of_classes import fault_steps
 
         return fault_steps(self.spec)
+
+    @functools.cached_property
+    def fault_switches(self) -> dict[str, Kind | None]:
+        """See `Model`."""
+        return fault_switches(self.spec)
 
     def objection_to_file(self, file: Path) -> str | None:
         """See `Model`."""
@@ -243,9 +246,8 @@ class ClassModel(AnyModel):
         records = (class_file(record) for record in instance.universe.records.values())
         own = (base for base in self.flawed.__mro__ if not _LIBRARY.match(base.__module__))
         files = dict.fromkeys((*map(class_file, own), *records))
-        text = "\n".join(map(read_source, filter(os.path.isfile, files)))
-        written = (token["word"] or token["string"] for token in _TOKEN.finditer(text))
-        return [*filter(None, written), *self.parameters, *names_in_use(instance, role)]
+        written = (name for file in filter(os.path.isfile, files) for name in _words_in(file))
+        return [*written, *self.parameters, *names_in_use(instance, role)]
 
     @property
     def files(self) -> tuple[Path, ...]:
@@ -711,3 +713,12 @@ __all__ = [
     "from_manifest",
     "manifests",
 ]
+
+
+def _words_in(file: str) -> Iterator[str]:
+    """The identifiers and strings of a file. Docstrings and comments name nothing."""
+    nodes = list(ast.walk(syntax_tree(file, read_source(file))))
+    statements = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    for node in nodes:
+        if node not in statements:
+            yield from (value for _, value in ast.iter_fields(node) if isinstance(value, str))

@@ -19,7 +19,6 @@ from quorate.language.declare.assumptions import Assumption
 from quorate.language.declare.declarations import assume
 from quorate.language.declare.flaws import GENERATED
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import Kind
 from quorate.language.progress import NO_FAIRNESS, ProgressAssumption, without_assumption
 from quorate.language.spec import Spec
 from quorate.reports.contents import ModelAssumption, ReportedInstance, states
@@ -40,8 +39,6 @@ from .reviewing import accepts
 
 MOST_STATES = 1_000_000
 """States of one search without an assumption."""
-FAULT_SWITCHES = {"lossy": Kind.DROP, "duplicating": Kind.DUPLICATE}
-"""The parameters with which Quorate's networks allow a fault. One that is on assumes nothing."""
 _FARTHEST = 3  # from a parameter's value
 _MOST_CHANGES = 3  # searches for one condition
 _MOST_NAMED = 3  # claims that a trial leaves out
@@ -233,7 +230,7 @@ def _of_settings(
     """The switches, and the numbers that are 0, on which all instances that hold agree."""
     for name, value in _parameters(holding[0]).items() if holding else ():
         fixed = all(_parameters(case).get(name) == value for case in holding)
-        assumes = value == 0 or (value is True and name not in FAULT_SWITCHES)
+        assumes = value == 0 or (value is True and not trials.model.fault_switches.get(name))
         if fixed and assumes and name not in shown:
             other = assignments({name: not value if isinstance(value, bool) else 1})
             found = ModelAssumption(_settings(holding[0], [name]), _descriptions([name], meanings))

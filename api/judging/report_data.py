@@ -57,7 +57,7 @@ from ..running.measure import for_report
 from ..tested_code import files_behind
 from .implementations import REPLAY
 from .opening.pictures import pictures_of
-from .premises import FAULT_SWITCHES, premises
+from .premises import premises
 from .reviewing import subject_of
 from .specs import claims
 
@@ -284,7 +284,7 @@ def _faults(
         kinds |= model.manifest.kinds
     for kind in _FAULTS:
         actions = [name for name, own in kinds.items() if own is kind]
-        switches = [f"{name}=true" for name in switched if FAULT_SWITCHES.get(name) is kind]
+        switches = [f"{name}=true" for name in switched if model.fault_switches.get(name) is kind]
         if found := [name for name in actions if name in taken] or switches:
             yield FaultDescription(kind.value, tuple(found))
 

@@ -23,7 +23,6 @@ from quorate.checkers.specs.review.inputs import (
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.evaluation.traps import ASSERTIONS
 from quorate.language.instance import Instance
-from quorate.language.roles.words import FAULT_SWITCH
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.support.installation import ROOT
@@ -277,7 +276,7 @@ def _options(
             choices = tuple(member.name for member in parameter.type)
         bases = declaring(name, inherited)
         assumed = bool(declaring(name, environment))
-        is_fault = FAULT_SWITCH.fullmatch(name) is not None and parameter.kind in ("bool", "int")
+        is_fault = name in model.fault_switches and parameter.kind in ("bool", "int")
         steps = frozenset(step for step, names in faults.items() if name in names)
         yield ReviewedParameter(
             name=name,

@@ -4,7 +4,16 @@ from __future__ import annotations
 
 from quorate.support.annotations import annotations_of
 
+from ..base.kinds import Kind
 from .table import Role
+
+_SWITCHES = {
+    "lossy": Kind.DROP,
+    "duplicating": Kind.DUPLICATE,
+    "partitions": None,
+    "breaking": None,
+    "drift": None,
+}
 
 
 def library_variables(spec: type | None) -> list[str]:
@@ -17,3 +26,10 @@ def library_variables(spec: type | None) -> list[str]:
 def library_networks(spec: type | None) -> list[str]:
     """The networks among them."""
     return list(filter(Role.NETWORK.is_suggested_by, library_variables(spec)))
+
+
+def library_switches(spec: type | None) -> dict[str, Kind | None]:
+    """The parameters among them that allow a fault, each with its kind if it is one of messages."""
+    # A part puts its own name in front.
+    members = {name: name.rpartition("_")[2] for name in library_variables(spec)}
+    return {name: _SWITCHES[member] for name, member in members.items() if member in _SWITCHES}

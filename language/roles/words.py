@@ -36,12 +36,8 @@ WEAK_SENDERS = "origin", "from_", "frm"
 """Those that do not by themselves make a record look like a message."""
 RECEIVERS = "to", "receiver", "destination", "recipient", "dest", "dst", "target", "mdest"
 
-LOSS_SWITCH = re.compile(r"(\w+_)?lossy")
-FAULT_SWITCH = re.compile(r"(\w+_)?(lossy|duplicating|partitions|breaking|drift)")
-"""The parameters with which the library allows a fault, also those of a named part.
-
-They only add runs, whose results name the setting.
-"""
+EARLIER_LOSS_SWITCH = re.compile(r".*lossy")
+"""The switches with which a failure of the code is older than the rules of "0.4", and no doubt."""
 
 KIND_BY_WORD = {
     "crash": Kind.CRASH,

@@ -9,7 +9,7 @@ from typing import Any, Self
 
 from quorate.harness.adapter import CancellableAdapter, loses_answers
 from quorate.language.ir.nodes import Kind
-from quorate.language.roles.words import LOSS_SWITCH
+from quorate.language.roles.switches import loss_switches
 from quorate.support.omissions import BaseKind, Omission, OmissionKind
 
 from ...stages import CampaignStage
@@ -134,7 +134,8 @@ def _limits(work: CampaignWork, every: Sequence[CrashCoverage]) -> Iterator[Omis
         yield OmissionKind.NO_CRASH.of()
     if instance.spec is None and not can_crash:
         yield OmissionKind.NO_CRASH_KIND.of()
-    settings = (pair for small in work.small for pair in small.instance.parameters.items())
-    losses = [value for name, value in settings if LOSS_SWITCH.fullmatch(name)]
-    if any(found.can_leave_unsent for found in every) and losses and not any(losses):
-        yield OmissionKind.UNSENT_MESSAGE.of()
+    switches = loss_switches(instance.spec) if any(x.can_leave_unsent for x in every) else []
+    losses = (small.instance.parameters.get(name) for small in work.small for name in switches)
+    if switches and not any(losses):
+        remedy = f"add an instance with `{switches[0]} = true`"
+        yield replace(OmissionKind.UNSENT_MESSAGE.of(switches[0]), own_remedy=remedy)

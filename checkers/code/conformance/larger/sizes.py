@@ -12,7 +12,8 @@ from quorate.language.bound_parameters import lists_combinations
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import Instance
 from quorate.language.instance_bounds import InstanceBounds
-from quorate.language.roles.words import LOSS_SWITCH
+from quorate.language.roles.switches import loss_switches
+from quorate.language.roles.words import EARLIER_LOSS_SWITCH
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting, stored
 
@@ -131,9 +132,11 @@ class InstanceSizes:
         self.numbers = [] if self._declared else sorted(numbers - {*self.node_sets, *self._bounds})
         """The numbers that belong to the protocol, such as a quorum or a balance."""
         self.ceilings: dict[str, int] = {}
-        switches = (name for name in self._small[0] if spec and LOSS_SWITCH.fullmatch(name))
-        self.losses = [name for name in switches if all(x[name] is False for x in self._small)]
-        """The switches of the library's networks that no small instance has on."""
+        self.losses = [
+            name for name in loss_switches(spec) if all(x.get(name) is False for x in self._small)
+        ]
+        """The switches for lost messages that no small instance has on."""
+        self._newer = [name for name in self.losses if not EARLIER_LOSS_SWITCH.fullmatch(name)]
 
     def instance(self, parameters: Parameters) -> Instance | None:
         """The instance; None if a range or an assumption forbids it, or if it is too large."""
@@ -178,10 +181,13 @@ class InstanceSizes:
             counts = []
         growths = *GROWTHS, *(alone if alone[1:] else ()), *counts
         found = [self._grown(small[at % len(small)], growth) for at, growth in enumerate(growths)]
-        lossy = {**small[0], **dict.fromkeys(self.losses, True)}
-        if self.losses and self._is_valid(lossy):
-            found.append(self._grown(lossy, _LOSSY))
-        return [*found, *self._past_threshold(small[0])]
+        found += self._with_losses(small[0], [x for x in self.losses if x not in self._newer])
+        found += self._past_threshold(small[0])
+        return found + self._with_losses(small[0], self._newer)
+
+    def _with_losses(self, small: Parameters, switches: Sequence[str]) -> list[Size]:
+        lossy = {**small, **dict.fromkeys(switches, True)}
+        return [self._grown(lossy, _LOSSY)] if switches and self._is_valid(lossy) else []
 
     def _past_threshold(self, small: Parameters) -> Iterator[Size]:
         """A size in which the bounds pass the code's threshold, and one for each other parameter.
@@ -215,6 +221,10 @@ class InstanceSizes:
     def has_losses(self, parameters: Parameters) -> bool:
         """True if messages may be lost, which the small instances rule out."""
         return any(parameters[name] for name in self.losses)
+
+    def newer_losses(self, parameters: Parameters) -> list[str]:
+        """The switches that are on, and under which only the rules of "0.4" judge the code."""
+        return [name for name in self._newer if parameters[name]]
 
     def _grown(self, small: Parameters, growth: Growth) -> Size:
         more = dict.fromkeys(self.node_sets, growth.nodes)
