@@ -9,6 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
 
 from .base.caches import forget_globals
 from .base.diagnostics import Code, DiagnosticSink, SpecErrors
@@ -157,6 +158,10 @@ class Instance:
     def own_cluster(self, named: Collection[str]) -> ObservableSemantics | None:
         """The same for free nodes, if the `named` sets only then become sets of nodes."""
         return None
+
+    def host_doubts(self, named: Collection[str], running: Collection[str]) -> list[Omission]:
+        """The guesses by which just the `running` sets of that cluster run by default."""
+        return []
 
     def answering_class(self) -> type[Spec]:
         """The class whose actions return what clients are answered. Raises UsageError."""

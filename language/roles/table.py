@@ -139,7 +139,7 @@ class SpecRoles:
 
     def unrecognised(self, role: Role, name: str, effect: str, among: Iterable[str]) -> Omission:
         """The same for a name that might play a role, but is none of the usual ones."""
-        others = self.names(role, among)
+        others = [other for other in self.names(role, among) if other != name]
         remedy = (
             f"under [roles] in the manifest, write `{role.line([*others, name])}` if it is, "
             f"and `{role.line(others)}` if not"

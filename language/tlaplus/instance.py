@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
 
 from ..base.kinds import Kind
 from ..inspection import SpecVariants
@@ -32,6 +33,7 @@ from .modules.finding import text_of
 from .modules.reading import Amendments, read_module
 from .semantics import ModuleSemantics
 from .syntax.configuration import Assignment, parse_configuration
+from .syntax.errors import deep_stack
 
 if TYPE_CHECKING:
     from ..bound_parameters import SizeAttributes
@@ -267,6 +269,11 @@ class ModuleInstance(TranslatableInstance):
         from .reported.cluster import ModuleCluster
 
         return ModuleCluster(self.specification, self.module_evaluator, self.source.kinds, named)
+
+    @deep_stack()
+    def host_doubts(self, named: Collection[str], running: Collection[str]) -> list[Omission]:
+        """See `Instance`."""
+        return list(self.own_cluster(named).host_doubts(self.roles, running))
 
     def own_reported(self, style: ReportStyle) -> ReportedSemantics:
         """See `JudgingInstance`."""

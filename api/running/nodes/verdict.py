@@ -194,6 +194,8 @@ def _of_claims(coverage: ClaimCoverage) -> Iterator[Omission]:
 def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
     options = tester.options
     yield OmissionKind.SAMPLE.of("other runs")
+    if not options.hosts:
+        yield from tester.instance.host_doubts(options.node_sets, tester.layout.node_sets)
     if result.was_interrupted:
         yield INTERRUPTION
     if result.is_late:

@@ -8,14 +8,15 @@ from functools import cached_property
 from itertools import islice
 
 from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission
 
 from ...base.diagnostics import SpecErrors
 from ...base.kinds import Kind, NodeSort
-from ...roles.table import Role
+from ...roles.table import Role, SpecRoles
 from ...semantics import MOST_ARGUMENTS
 from ...values.core import Node, State, Value
 from ...values.labels import Trap
-from ...values.tla import ModelNode, PlainMember, nodes_of
+from ...values.tla import ModelNode, PlainMember, TlaFunction, TlaSequence, entries_of, nodes_of
 from ..core import terms
 from ..core.specification import Action, Specification
 from ..core.uses import Uses
@@ -60,6 +61,27 @@ class ModuleCluster(ObservableModule):
             members = [x for x in self._members(name) if self.form.value(x) not in taken]
             if members and name not in self.node_sets:
                 self.node_sets[name] = _nodes(name, members)
+
+    def host_doubts(self, roles: SpecRoles, running: Collection[str]) -> Iterator[Omission]:
+        """A doubt for each set whose members run by default, or do not, only for its name."""
+        if Role.NODES in roles.declared:
+            return
+        known = [*self.node_sets, *roles.derived.get(Role.NODES, ())]
+        for name in roles.guesses(Role.NODES, running):
+            yield roles.doubt(Role.NODES, name, "its members run", known)
+        taken = {node for nodes in self.node_sets.values() for node in nodes}
+        values = (value for state in self.first_states[:1] for value in state)
+        keys = [set(entries_of(x)) for x in values if isinstance(x, TlaFunction | TlaSequence)]
+        for name in self._argument_sets():
+            members = set(map(self.form.value, self._members(name)))
+            if members and members in keys and not members <= taken:
+                yield roles.unrecognised(Role.NODES, name, "its members do not run", known)
+
+    def _argument_sets(self) -> list[str]:
+        """The definitions from which actions take their arguments."""
+        domains = (x for own in self._actions.values() for _, x in self._domains(own, own.body, {}))
+        names = (x.definition.name for x in map(superset, domains) if isinstance(x, terms.Call))
+        return [name for name in dict.fromkeys(names) if name in self.definitions]
 
     @cached_property
     def first_states(self) -> list[State]:
