@@ -11,11 +11,12 @@ from dataclasses import dataclass
 from itertools import count, islice
 from typing import NamedTuple
 
+from quorate.harness.in_flight import messages_in
 from quorate.harness.lockstep.session_run import UNAIMED
 from quorate.language.base.kinds import TrapKind
 from quorate.language.guards import Guard, UnguardedSemantics, UnguardedStep
 from quorate.language.observable import unguarded
-from quorate.language.values.core import State
+from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.traces.partial_states import Named
 
@@ -227,6 +228,18 @@ class UnguardedGraph:
             possible = self.rule.possible(state, self._steps(self.semantics, state))
             self._edges[source] = [self._edge(source, *step) for step in possible]
         return self._edges[source]
+
+    def with_new_messages(self) -> Iterator[int]:
+        """Yield the first state of the design with each message that a guessed guard may meet."""
+        receipts = (self.rule.network.receipt(guard.action) for guard in self.rule.guessed)
+        awaited = {name for receipt in receipts for name in receipt.variables}
+        places = [at for at, x in enumerate(self.rule.instance.ir.variables) if x.name in awaited]
+        seen: set[Value] = set()
+        for source in self.allowed:
+            messages = {x for at in places for x in messages_in(self.states[source][at])}
+            if not messages <= seen:
+                seen |= messages
+                yield source
 
     def misrouted(self, sources: Iterable[int]) -> Iterator[Edge]:
         """Yield the steps that lack only guards which are guessed to route. No search has them."""

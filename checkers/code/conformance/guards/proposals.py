@@ -30,7 +30,7 @@ _ATTEMPTS = 4  # at one refused step, in a row
 _DETOUR_STEPS = 1000  # for each guard
 _DETOUR_ENDS = 200  # forbidden steps to which detours are looked for
 _LONGEST = 30  # steps outside the design, of a run that is explored
-_ROUTING_STATES = 100  # in which guards that are guessed to route are tried
+_ROUTING_STATES = 100  # a sample in which guards that are guessed to route are tried
 _ROUNDS = 200  # counterexamples along which the code is led
 
 Runs = Iterator[list[Edge]]
@@ -243,7 +243,7 @@ class GuardProposer:
             return
         end = self._record.steps + _UNNEEDED_STEPS
         states = self._random.sample(list(graph.allowed), min(len(graph.allowed), _ROUTING_STATES))
-        for edge in graph.misrouted(states):
+        for edge in graph.misrouted(dict.fromkeys((*graph.with_new_messages(), *states))):
             if self._record.steps >= end:
                 return
             if self._is_open(edge) and edge.dropped.isdisjoint(self._record.misrouted):
