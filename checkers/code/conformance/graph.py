@@ -20,8 +20,7 @@ from quorate.traces.claims.disabled import FalseGuard, false_guards
 from quorate.traces.partial_states import Named
 
 from ...specs.explorer.queries.graph import StateGraph
-from ..roles.network import Network, lossy_variables
-from ..roles.sample import sampled_steps
+from ..roles.explored import ExploredRoles
 from .moves import CoverageGraph
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
@@ -55,6 +54,7 @@ class SpecGraph:
         for state in range(graph.expanded if beyond else 0):
             every |= dict.fromkeys(self.labels(state))
         self._assumptions = assumptions or Assumptions()
+        self.roles = ExploredRoles(graph, self._assumptions)
         for name in sorted(self._assumptions.message_variables or ()):
             if name not in self.names:
                 what = f"the adapter's `message_variables` has {name!r}, which is no variable"
@@ -66,22 +66,9 @@ class SpecGraph:
             and not self._assumptions.covers(label.action, label.kind)
         )
 
-    @cached_property
-    def _network(self) -> Network:
-        return Network.of(self.graph, list(sampled_steps(self.graph)), self._assumptions)
-
-    @cached_property
-    def lossy(self) -> dict[str, Omission | None]:
-        """The variables from which a message may be missing after a crash."""
-        graph = self.graph
-        if not len(graph.initial):
-            return {}
-        start = graph.state(int(graph.initial[0]))
-        return lossy_variables(graph.instance, start, list(sampled_steps(graph)), self._assumptions)
-
     def may_ask(self, state: int, label: Label) -> bool:
         """False if a step is forbidden as its message is not on its way, or by an assumption."""
-        network = self._network
+        network = self.roles.network
         values = self.graph.state(state)
         if network.lacks_message(label, values):
             return False
@@ -95,17 +82,18 @@ class SpecGraph:
 
     def false_guards(self, state: int, label: Label) -> list[str]:
         """The names of the guards that forbid a step. A `within` or a constraint is none."""
-        return [guard.name for guard in self._network.trials.false(self.values(state), label) or ()]
+        false = self.roles.network.trials.false(self.values(state), label)
+        return [guard.name for guard in false or ()]
 
     def unasked_guards(self) -> Iterator[Omission]:
         """A doubt for each guard that `may_ask` spares, although it may be up to the code."""
         asked = {label.action: label.kind for label in self.others}
         for action, kind in asked.items():
-            receipt = self._network.receipt(action)
+            receipt = self.roles.network.receipt(action)
             spared = [
                 x for x in receipt.guards if not self._assumptions.covers(action, kind, x.text)
             ]
-            yield from self._network.doubts(spared)
+            yield from self.roles.network.doubts(spared)
             for guard in sorted(spared, key=lambda guard: guard.text):
                 if receipt.doubt:
                     name = f"`{guard.action}: {guard.text}`"

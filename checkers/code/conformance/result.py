@@ -370,7 +370,8 @@ class Conformance(EarlierConformanceFields):
         else:
             yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")
             yield OmissionKind.FIXED_SLEEPS.of()
-        if overlaps is not None and not overlaps.same_node:
+        is_named = any(x.kind is OmissionKind.SAME_NODE_OVERLAP for x in self.left_out)
+        if overlaps is not None and not (overlaps.same_node or is_named):
             yield OmissionKind.SAME_NODE_OVERLAP.of()
         yield from overlaps.doubts if overlaps else ()
         yield from self.unjudged

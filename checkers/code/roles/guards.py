@@ -5,38 +5,35 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from quorate.checkers.specs.explorer.queries.graph import StateGraph
-from quorate.harness.assumptions import Assumptions, TrustedGuard
+from quorate.harness.assumptions import TrustedGuard
 from quorate.harness.in_flight import taken_out
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard, Relation, UnguardedStep
-from quorate.language.instance_bounds import InstanceBounds
 from quorate.language.roles.table import Role
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Trap
 from quorate.support.omissions import Cause, Omission, OmissionKind
 
-from .downtime import Downtime
-from .network import Network
-from .sample import labels_by_action, sampled_steps
+from .explored import ExploredRoles
+from .sample import labels_by_action
 
 
 class GuardRule:
     """The rule for the guards of one instance. It notes those that it has been asked about."""
 
-    def __init__(self, graph: StateGraph, assumptions: Assumptions) -> None:
+    def __init__(self, roles: ExploredRoles) -> None:
+        graph = roles.graph
         self.instance = graph.instance
         self._kinds = {action.name: action.kind for action in graph.instance.ir.actions}
-        sample = list(sampled_steps(graph))
         steered = {action for process in graph.instance.processes for action in process.actions}
-        self._askable = {steps[0].label.action for steps in sample} - steered
+        self._askable = {steps[0].label.action for steps in roles.sample} - steered
         self._names = [variable.name for variable in graph.instance.ir.variables]
         self._start = graph.state(int(graph.initial[0]))
         self._seen: set[Guard] = set()
-        self.assumptions = assumptions
-        self.network = Network.of(graph, sample, assumptions)
-        self.downtime = Downtime.of(self._names, sample)
+        self.assumptions = roles.assumptions
+        self.network = roles.network
+        self.downtime = roles.downtime
         self.known = labels_by_action(graph)
         """Some steps that the design takes, and some with messages that it refuses."""
         named = (action for action, receipt in self.network.receipts.items() if receipt.carriers)
@@ -50,7 +47,7 @@ class GuardRule:
         self._offered: set[Guard] = set()
         self.up: set[str] = set()
         """The variables in which some guard looks if a node is up."""
-        self.bounds = InstanceBounds(graph.instance)
+        self.bounds = roles.bounds
         self.guessed: dict[Guard, tuple[Role, str]] = {}
         """The guards that are taken to route a message only for the name of a field."""
 

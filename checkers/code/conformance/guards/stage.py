@@ -30,7 +30,8 @@ class GuardSearch(Search):
     def _tester(self) -> GuardTester:
         work = self.work
         claims = None if work.family is None else work.family.properties
-        return GuardTester(self.start.about.graph, work.adapter, work.options, claims, self.amount)
+        assert self.start.graph is not None
+        return GuardTester(self.start.graph.roles, work.adapter, work.options, claims, self.amount)
 
     def advance(self, turn: Turn) -> None:
         """See `Search`."""

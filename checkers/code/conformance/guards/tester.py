@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from functools import cached_property, partial
 
-from quorate.checkers.specs.explorer.queries.graph import StateGraph
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter
-from quorate.harness.assumptions import Assumptions
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language.observable import unguarded
@@ -16,6 +14,7 @@ from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 
+from ...roles.explored import ExploredRoles
 from ...roles.guards import GuardRule
 from ..inputs import ConformanceOptions
 from ..runner.lockstep import judged_runner
@@ -34,13 +33,14 @@ class GuardTester:
 
     def __init__(
         self,
-        explored: StateGraph,
+        roles: ExploredRoles,
         adapter: Adapter,
         options: ConformanceOptions,
         claims: Collection[str] | None,
         steps: int,
     ) -> None:
-        self._explored = explored
+        self._roles = roles
+        self._explored = roles.graph
         self._adapter = adapter
         self._options = options
         self._claims = claims
@@ -54,7 +54,7 @@ class GuardTester:
         """The record, or the result at once if there is nothing to test."""
         if not len(self._explored.initial):
             return GuardCoverage()
-        rule = GuardRule(self._explored, Assumptions.of(self._adapter))
+        rule = GuardRule(self._roles)
         if (semantics := unguarded(rule.instance, rule.may_drop)) is None:
             omission = OmissionKind.OTHER_GUARDS.of("the guards of a spec without source")
             return GuardCoverage(omissions=(omission,))

@@ -11,7 +11,7 @@ from quorate.support.omissions import INTERRUPTION, OmissionKind
 from quorate.support.omissions.reasons import Reason, cause_of
 
 from ...stages import CampaignStage
-from ..campaign_work import CampaignWork
+from ..campaign_work import CampaignWork, with_omissions
 from ..case_search import CaseSearch
 from ..result import Conformance, OverlapCoverage
 from ..sampling.states import SampledStates
@@ -75,4 +75,8 @@ class OverlapSearch(CaseSearch[OverlapTester]):
         if overlaps and overlaps.blind:
             doubt = OmissionKind.UNJUDGED_OVERLAP.listing(overlaps.blind_actions)
             result = replace(result, unjudged=(*result.unjudged, doubt))
+        if overlaps and not overlaps.same_node:
+            every = (small.graph.roles for small in work.small if small.graph)
+            races = (limit for roles in every for limit in roles.untried_races())
+            result = with_omissions(result, dict.fromkeys(races))
         return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))

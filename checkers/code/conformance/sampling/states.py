@@ -112,7 +112,7 @@ class GraphStates(SampledStates):
     has_shortest_ways = True
 
     def __init__(self, spec: SpecGraph, seed: int) -> None:
-        super().__init__(spec.graph.instance, spec.lossy)
+        super().__init__(spec.graph.instance, spec.roles.lossy)
         self._spec = spec
         self._graph = graph = spec.graph
         self._actions = [action.name for action in self.instance.ir.actions]

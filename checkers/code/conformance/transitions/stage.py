@@ -8,7 +8,6 @@ from quorate.harness import outside
 from quorate.harness.adapter import is_threaded
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.timeouts import StopReason
-from quorate.language.instance_bounds import InstanceBounds
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome
 
@@ -124,7 +123,7 @@ class TransitionSearch(Search):
         omissions = [doubt for tester in self.testers for doubt in tester.spec.unasked_guards()]
         omissions += self._omissions
         for tester in (tester for tester in self.testers if tester.done.unguarded):
-            omissions += InstanceBounds(tester.instance).doubts_if_raised(tester.done.unguarded)
+            omissions += tester.spec.roles.bounds.doubts_if_raised(tester.done.unguarded)
         for tester in (tester for tester in self.testers if tester.ended is StopReason.LATE):
             if self.is_needed and tester is self._needed and not tester.fits:
                 reasons += tester.late()

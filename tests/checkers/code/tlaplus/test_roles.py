@@ -2,6 +2,7 @@
 
 import re
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -9,8 +10,9 @@ from quorate import api
 from quorate.api.cache.entries import source_digest
 from quorate.api.catalog.manifest import ManifestError
 from quorate.api.catalog.registry import find
+from quorate.checkers.code.roles.network import Network
 from quorate.language.roles.table import Guess, Role
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Cause, OmissionKind
 from quorate.tests.checkers.code.tlaplus.project import change
 from quorate.traces.participants.events import events_of
 from quorate.traces.participants.nodes import guess_behind, node_of
@@ -319,3 +321,67 @@ def test_a_word_of_a_comment_or_of_the_library_is_no_name_of_a_class(quorate):
     renamed = re.sub(r"\bto(?=:)|(?<=\.)to\b", "whom", spec.read_text(encoding="utf-8"))
     spec.write_text(renamed, encoding="utf-8")
     assert "receivers: unknown name 'to'" in quorate("check", spec).err
+
+
+def races_left_out():
+    result = api.conform("Design.tla", stages=["overlaps"], workers=1, schedules=5)
+    (limit,) = (x for x in result.omissions if x.kind is OmissionKind.SAME_NODE_OVERLAP)
+    return limit
+
+
+def test_nobody_has_chosen_that_model_values_are_nodes():
+    body = CREDITS.replace("Clients == {1, 2}", "CONSTANT Clients").replace("Clients", "Accounts")
+    code = BANK.replace("{1: 1, 2: 1}", "dict(a=1, b=1)")
+    write(body, code, "CONSTANT Accounts = {a, b}")
+    limit = races_left_out()
+    assert (limit.cause, limit.is_doubt) == (Cause.GUESSED, False)
+    confirming, rejecting = re.findall("`(nodes.*?)`", limit.remedy)
+    declare(confirming)
+    assert races_left_out().cause is Cause.CHOSEN
+    declare(rejecting)
+    assert campaign("overlaps") == (1, [])
+
+
+VOTES = r"""
+VARIABLES box, won
+Votes == [kind : {1, 2}]
+Init == box = {} /\ won = 0
+Send(n) == box' = box \cup {[kind |-> n]} /\ UNCHANGED won
+Hear(m) == m \in box /\ m.kind = 1 /\ won' = m.kind /\ UNCHANGED box
+Next == (\E n \in {1, 2} : Send(n)) \/ \E m \in Votes : Hear(m)
+Safe == won # 2
+"""
+TELLER = """
+class Service:
+    def __init__(self):
+        self.box = []
+        self.won = 0
+    async def send(self, kind):
+        self.box.append({"kind": kind})
+    async def hear(self, vote):
+        self.won = vote["kind"]
+"""
+
+
+def test_a_guard_that_is_guessed_to_route_meets_messages_outside_the_sample(monkeypatch):
+    monkeypatch.setattr("quorate.checkers.code.conformance.guards.proposals._ROUTING_STATES", 0)
+    write(VOTES, TELLER)
+    declare('[kinds]\nHear = "deliver"')
+    (doubt,) = campaign("guards")[1]
+    assert "breaks Safe" in doubt.detail
+
+
+def test_the_stages_share_what_is_derived_of_an_instance(quorate, monkeypatch):
+    learnt = Mock(wraps=Network.of)
+    monkeypatch.setattr(Network, "of", learnt)
+    write(VOTES, TELLER.replace('vote["kind"]', '1 if vote["kind"] == 1 else self.won'))
+    quorate("conform", "Design.tla", "--stages", "transitions,guards", "--beyond", "--workers", 1)
+    assert learnt.call_count == 1
+
+
+def test_the_names_of_a_class_are_read_as_python_reads_them():
+    text = CLASS + '    NOBODY = ("no" "body", """none""")\n'
+    Path("roles_shop.py").write_text(text, encoding="utf-8")
+    declare('no_value = ["nobody", "none"]')
+    change("manifest.toml", "Design.tla", "roles_shop:Shop")
+    assert find("roles_shop.py").interpreted({}, ())

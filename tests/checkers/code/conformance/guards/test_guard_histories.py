@@ -13,7 +13,9 @@ from quorate.checkers.code.conformance import CoverageGoal, conform
 from quorate.checkers.code.conformance.guards.asking import GuardDriver
 from quorate.checkers.code.conformance.guards.tester import GuardTester
 from quorate.checkers.code.conformance.inputs import ConformanceOptions, explore
+from quorate.checkers.code.roles.explored import ExploredRoles
 from quorate.harness import Control, StepRefused
+from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language import Node, Nodes, Spec, crash, instantiate, invariant, request, require
 from quorate.support.limits import NO_DEADLINE, Deadline
@@ -87,7 +89,10 @@ def guard_tester(session, spec=Acks, parameters=None, seed=0):
     options = ConformanceOptions(
         CoverageGoal.EDGES, (), False, None, 1, None, None, 10, len, seed=seed
     )
-    return GuardTester(graph, attached(session), options, None, 15_000)
+    adapter = attached(session)
+    return GuardTester(
+        ExploredRoles(graph, Assumptions.of(adapter)), adapter, options, None, 15_000
+    )
 
 
 def finding(tester):
