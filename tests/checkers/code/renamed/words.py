@@ -21,7 +21,7 @@ WORD = re.compile(r"(?:(?<=\b[WS]F_)|(?<=[\]>]_)|(?<![\w\\%])(?![WS]F_)(?<![\]>]
 """A name, also as the subscript in `WF_vars` or `[Next]_vars`, but not in `\\in` or `%s`."""
 
 _ROOT = Path(__file__).parents[4]
-_OF_PYTHON = "self cls and or not in is a r w ab rb wb big little py name value index"
+_OF_PYTHON = "self cls and or not in is a r w rw ab rb wb rwb big little py name value index"
 _OF_TLA = """
     MODULE EXTENDS CONSTANT CONSTANTS VARIABLE VARIABLES ASSUME THEOREM INSTANCE WITH LOCAL
     RECURSIVE LAMBDA LET IN IF THEN ELSE CASE OTHER CHOOSE EXCEPT UNCHANGED ENABLED SUBSET UNION
