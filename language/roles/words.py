@@ -36,8 +36,8 @@ WEAK_SENDERS = "origin", "from_", "frm"
 """Those that do not by themselves make a record look like a message."""
 RECEIVERS = "to", "receiver", "destination", "recipient", "dest", "dst", "target", "mdest"
 
-EARLIER_LOSS_SWITCH = re.compile(r".*lossy")
-"""The switches with which a failure of the code is older than the rules of "0.4", and no doubt."""
+LOSS_SWITCH = re.compile(r".*lossy")
+"""These get runs even without a step that needs them, and a failure there is no mere doubt."""
 
 KIND_BY_WORD = {
     "crash": Kind.CRASH,

@@ -73,9 +73,13 @@ def test_a_failure_of_earlier_releases_stays_one(quorate):
     assert campaign(quorate, POST.replace("SWITCH", "lossy"), "SendsOnce") == (1, [])
 
 
-def test_a_name_alone_adds_no_runs(quorate):
+def test_a_failure_to_which_only_the_name_has_led_names_the_guess(quorate):
     text = POST.replace("SWITCH", "lossy").replace("@drop", "@action")
-    assert campaign(quorate, text, "SendsOnce") == (0, [])
+    assert campaign(quorate, text, "Right") == (0, [])
+    options = "--against", "post.py:SendsOnce", "--stages", "larger", "--workers", 1
+    ran = quorate("conform", "post.py", *options, "-v")
+    assert ran.status == 1
+    assert "[guessed] `lossy` is taken to switch losses on" in ran.out
 
 
 @pytest.mark.usefixtures("quorate")

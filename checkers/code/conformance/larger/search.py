@@ -569,6 +569,7 @@ class _Search:
         if difference := with_capacity(instance, lambda: _difference(instance, failure.run)):
             self._omissions.append(OmissionKind.UNCONFIRMED.of(_options(size), difference))
             return None
+        self._omissions += map(_guessed_switch, self.sizes.guessed_losses(size.parameters))
         if shrunk.deadline.is_over:
             self._omissions.append(OmissionKind.UNSHRUNK_FAILURE.of())
         first = failure.divergence
@@ -603,6 +604,15 @@ def _failing_losses(switches: Sequence[str], failure: RunFailure) -> Omission:
         f"the code fails with them ({failure.divergence.reason})",
     )
     remedy = f"add an instance with {settings} if they can, and accept this doubt if not"
+    return replace(doubt, since="0.4", own_remedy=remedy)
+
+
+def _guessed_switch(name: str) -> Omission:
+    """The doubt beside a failure that only the name of a parameter has led to."""
+    doubt = OmissionKind.GUESSED_ROLE.of(
+        f"`{name}` is taken to switch losses on", "a run had it on"
+    )
+    remedy = f"add an instance with `{name} = true` if that is right, and rename it if not"
     return replace(doubt, since="0.4", own_remedy=remedy)
 
 

@@ -13,7 +13,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.language.instance import Instance
 from quorate.language.instance_bounds import InstanceBounds
 from quorate.language.roles.switches import loss_switches
-from quorate.language.roles.words import EARLIER_LOSS_SWITCH
+from quorate.language.roles.words import LOSS_SWITCH
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting, stored
 
@@ -132,11 +132,13 @@ class InstanceSizes:
         self.numbers = [] if self._declared else sorted(numbers - {*self.node_sets, *self._bounds})
         """The numbers that belong to the protocol, such as a quorum or a balance."""
         self.ceilings: dict[str, int] = {}
-        self.losses = [
-            name for name in loss_switches(spec) if all(x.get(name) is False for x in self._small)
-        ]
+        known = loss_switches(spec)
+        named = (name for name in self._small[0] if spec and LOSS_SWITCH.fullmatch(name))
+        self._guessed = [name for name in named if name not in known]
+        switches = *known, *self._guessed
+        self.losses = [name for name in switches if all(x.get(name) is False for x in self._small)]
         """The switches for lost messages that no small instance has on."""
-        self._newer = [name for name in self.losses if not EARLIER_LOSS_SWITCH.fullmatch(name)]
+        self._newer = [name for name in self.losses if not LOSS_SWITCH.fullmatch(name)]
 
     def instance(self, parameters: Parameters) -> Instance | None:
         """The instance; None if a range or an assumption forbids it, or if it is too large."""
@@ -221,6 +223,10 @@ class InstanceSizes:
     def has_losses(self, parameters: Parameters) -> bool:
         """True if messages may be lost, which the small instances rule out."""
         return any(parameters[name] for name in self.losses)
+
+    def guessed_losses(self, parameters: Parameters) -> list[str]:
+        """The switches that are on only because of their names."""
+        return [name for name in self.losses if name in self._guessed and parameters[name]]
 
     def newer_losses(self, parameters: Parameters) -> list[str]:
         """The switches that are on, and under which only the rules of "0.4" judge the code."""
