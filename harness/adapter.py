@@ -10,7 +10,8 @@ Methods may be coroutines (`AsyncAdapter`): they run on one event loop, which st
 calls, and a call that takes too long is cancelled.
 
 Steps overlap only with `Control.SCHEDULED`. A task or thread of the session that raises fails the
-run, and those that are pending at the end of a step are named.
+run. Those that are pending at the end of a step are named, unless their timers have fired in a
+scheduled campaign, and the spec has explained what they did.
 """
 
 from __future__ import annotations
@@ -239,6 +240,19 @@ class PlayingAdapter(Protocol):
 
         Any other action that never runs the code is a doubt, unless it is a step of the network
         or only stops a node. In a dict, each entry has its reason, which the report shows.
+        """
+
+
+@runtime_checkable
+class AutomaticAdapter(Protocol):
+    """An adapter of code that takes some steps by itself. Needs `Control.SCHEDULED`."""
+
+    @property
+    def automatic(self) -> Collection[str]:
+        """The actions that the code is to take as time passes, such as `("retry",)`.
+
+        If the spec calls such an action fair and it stays enabled, the code must take it without
+        a call of `apply`, each time. `apply` still has to take these steps when it is asked to.
         """
 
 

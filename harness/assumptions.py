@@ -1,4 +1,4 @@
-"""The assumptions that an adapter declares: in `trusted`, `plays` and `message_variables`."""
+"""The assumptions that an adapter declares: in `trusted`, `plays` and other attributes."""
 
 from __future__ import annotations
 
@@ -85,6 +85,11 @@ def played_actions(adapter: object) -> dict[str, str]:
     plays = adapter.plays if isinstance(adapter, PlayingAdapter) else ()
     reasons = plays if isinstance(plays, Mapping) else {}
     return {str(name): str(reasons.get(name, "")) for name in _listed(plays, "plays")}
+
+
+def automatic_actions(adapter: object) -> tuple[str, ...]:
+    """The actions in an adapter's `automatic`."""
+    return tuple(map(str, _listed(getattr(adapter, "automatic", ()), "automatic")))
 
 
 def _listed(value: object, attribute: str) -> Iterable[object]:

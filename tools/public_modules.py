@@ -42,7 +42,7 @@ PUBLIC = {
             "the optional methods of adapters and sessions",
             "CancellableAdapter ConcurrentAdapter DeclaresVariables ForkableSession HasTimers"
             " JudgesProperty KeyedAdapter ListsEffects LostAnswerAdapter PowerLossAdapter"
-            " ZerosAdapter"
+            " AutomaticAdapter ZerosAdapter"
             " NamesNetwork PlayingAdapter ReportsEffects"
             " ReportsQuiescence ReportsTornSteps RunningTimer SelectsKey TakesInitialState"
             " ThreadedAdapter TornStep TrustingAdapter",

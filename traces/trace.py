@@ -181,6 +181,7 @@ class TraceMeta:
     5. With `overlap`, the steps after its start are one order of those that overlapped in the code.
     6. With `keys`, the code took these steps for one key, among those of others.
     7. With `needs_result`, code has returned a wrong result from the last step.
+    8. `time_passes` has the indices of the states in which the code's timers have fired.
     """
 
     model: str
@@ -204,6 +205,7 @@ class TraceMeta:
     keys: KeyedSteps | None = None
     needs_result: bool = False
     may_lie_beyond: bool = dataclasses.field(default=False, compare=False)
+    time_passes: tuple[int, ...] = ()
 
     def validate(self) -> None:
         """Raise TraceError unless the invariants hold."""

@@ -362,6 +362,11 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         ]
         return [timer.when() for timer in timers if not timer.cancelled() and timer.when() < last]
 
+    def timer_callbacks(self) -> set[str]:
+        """The names of the functions that the timers will call."""
+        callbacks = (timer._callback for timer in list[Any](self._scheduled))
+        return {getattr(callback, "__qualname__", "") for callback in callbacks if callback}
+
     # -- asyncio's interface -----------------------------------------------------------------------
 
     def time(self) -> float:
@@ -516,7 +521,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             if self.on_error is not None:
                 self.on_error(error)
                 return
-            found = _described(who, error, handled=handled)
+            found = described_error(who, error, handled=handled)
             found = replace(found, details=(*found.details, *self.missed_calls()))
             is_usual = self.usual is None or found.signature in self.usual
             if self.unread is None or handled or isinstance(error, AssertionError) or not is_usual:
@@ -678,7 +683,8 @@ def _is_time_out(error: BaseException) -> bool:
     return isinstance(error, TimeoutError) or bool(is_named_so and file and not is_own(file))
 
 
-def _described(who: str, error: BaseException, *, handled: bool) -> AbortReason:
+def described_error(who: str, error: BaseException, *, handled: bool) -> AbortReason:
+    """The reason to end a run for an exception."""
     lines = list(traceback.walk_tb(error.__traceback__))
     kind = type(error).__name__
     while lines and lines[-1][0].f_code.co_filename in STAND_INS:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import math
 import sys
 from collections.abc import Callable, Collection, Coroutine, Iterator, Mapping
 from contextlib import contextmanager, nullcontext, suppress
@@ -214,6 +215,17 @@ class SessionDriver:
             await asyncio.sleep(max(when - self.loop.time(), 1e-6))
             await self.loop.idle()
         return when < limit
+
+    def timers(self) -> set[str]:
+        """Name the kinds of timer that `pass_time` would fire; none if no timer is pending."""
+        return {"a timer", *self.loop.timer_callbacks()} if self.loop.deadlines() else set()
+
+    async def pass_time(self, leap_to: float) -> None:
+        """Let the next timer fire, however far away it is, or all those before a time at once."""
+        scheduler = self.loop.scheduler
+        scheduler.now = max(scheduler.now, leap_to)
+        if await self.next_timer(math.inf):
+            await self._until_quiet()
 
     def pending(self) -> str:
         """An addition to a reason: the session's tasks that wait."""

@@ -71,6 +71,10 @@ class InlineExecutor:
         except BaseException as error:  # noqa: BLE001 - whatever an adapter raises
             raise _stopped(what, error) from None
 
+    def excuse(self) -> None:
+        """Note that the time since the latest call is not that of a call which hangs."""
+        self.number += 1
+
     def pause(self, seconds: float) -> None:
         """Run the loop, if there is one."""
         self("a pending task", lambda: self._waiter.pause(seconds))

@@ -447,7 +447,7 @@ def _steps_by_action(instance: Instance, calls: InlineExecutor) -> _SpecSteps:
     def steps(state: State, kind: Kind | None) -> Iterator[tuple[Label, State]]:
         for action in actions:
             if kind in (None, action.kind):
-                calls.number += 1  # This time is not that of a call which hangs.
+                calls.excuse()
                 yield from steps_of(state, action.name)
 
     return steps

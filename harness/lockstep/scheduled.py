@@ -29,7 +29,7 @@ from quorate.traces.trace import Setting
 
 from ..adapter import AnyAdapter, AttachedSpec, NondeterministicStep, StepRefused, is_threaded
 from ..event_loop.intercepting import intercepting, wrap_all_locks_once
-from ..event_loop.loop import DeterministicTask, SimulatedLoop
+from ..event_loop.loop import DeterministicTask, SimulatedLoop, described_error
 from ..event_loop.patience import PATIENCE
 from ..event_loop.real_sockets import watching_first
 from ..event_loop.schedule import Schedule
@@ -37,7 +37,8 @@ from ..event_loop.scheduler import AbortKind, Deadlocked, DelayChooser, RunAbort
 from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
 from ..event_loop.threaded.threads import THREAD_PREFIX
 from ..outside import note_omission
-from ..user_errors import BUGS, UnhandledTaskError
+from ..user_errors import BUGS, UnhandledTaskError, raised_by_code
+from .steps import Firing
 
 T = TypeVar("T")
 
@@ -146,6 +147,11 @@ class _ReplayAttempt:
         """Take a step that is no process's, and read the state."""
         self.result = await self.driver.step(label, before, after)
         await self.look()
+
+    async def fire(self, leap_to: float) -> None:
+        """Let time pass, and read the state."""
+        await self.driver.pass_time(leap_to)
+        self.driver.seen = await self.driver.shown()
 
     async def look(self) -> None:
         """Have the state in `driver.seen`. If no code can run, it needs no copy."""
@@ -362,6 +368,27 @@ class ScheduledSession:
             now.loop.scheduler.now += LATE
         else:
             now.run(partial(asyncio.sleep, LATE))
+
+    def timers(self) -> set[str]:
+        """See `SessionDriver`."""
+        return self._now.driver.timers()
+
+    def pass_time(self, leap_to: float) -> Firing:
+        """See `SessionDriver`. A time-out may only mean that the adapter has not answered."""
+        now = self._now
+        loop = now.loop
+        errors: list[BaseException] = []
+        loop.on_error = errors.append
+        try:
+            now.run(partial(now.fire, leap_to))
+        finally:
+            loop.on_error = None
+        raised = []
+        for error in errors:
+            reason = described_error("its background work", error, handled=False)
+            is_codes = raised_by_code(error, now.driver.adapter) and not reason.timed_out
+            raised.append((reason.text, is_codes))
+        return Firing(loop.scheduler.now, loop.deadlines(), raised)
 
     def violates(self, name: str) -> bool | None:
         """See `JudgesProperty`. A deadlock of processes is looked for in the code itself."""

@@ -51,6 +51,7 @@ from .coverage import ComparedVariableCounts, misplaced_text
 from .external import ExternalAdapter
 from .result_record import wrong_result_reason
 from .results import ResultTrail, SpecResults
+from .steps import Firing
 from .stops import ReasonParts, ReplayStopped, stop_for
 from .torn_steps import described, is_covered
 
@@ -136,6 +137,8 @@ class SessionRun:
         self.compared = ComparedVariableCounts() if compared is None else compared
         self.background = BackgroundTasks()
         self.has_raised = False
+        self.pending: list[str] = []  # the scheduled tasks and threads, after the last step
+        self.timers: set[str] = set()  # those and the callbacks, if a timer is pending
         self.evidence = StepEvidence()  # of the last step
         self._notes: SessionNotes | None = None
         self.seed = 0  # of a scheduled session
@@ -279,6 +282,12 @@ class SessionRun:
         self.background.excuse(TimeoutError)  # of waiting for a step that is no longer driven
         self._require_sound()
         return self._require_same(last, pending) if agreed else None
+
+    def pass_time(self, leap_to: float) -> Firing:
+        """Let the next timer of a scheduled session fire. The clock may first leap to a time."""
+        scheduled = self._scheduled
+        assert scheduled is not None
+        return self._call("a timer", lambda: scheduled.pass_time(leap_to))
 
     def _require_same(self, last: Named, pending: str) -> None:
         if found := state_differences(last, self.project()):
@@ -541,7 +550,11 @@ class SessionRun:
         if self._settles is not None:
             self._await_quiet(self._settles, what)
         if self._scheduled is not None:
-            self.compared.pending.update(self._scheduled.pending())
+            self.pending = self._scheduled.pending()
+            self.timers = self._scheduled.timers()
+            if self.timers:
+                self.timers.update(self.pending)
+            self.compared.pending.update(self.pending)
             self.compared.early |= self._scheduled.early
         if not self.background.is_empty:
             self._require_sound()

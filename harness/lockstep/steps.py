@@ -71,6 +71,17 @@ class TriedStep:
     failure: ReplayStopped | None = None
 
 
+class Firing(NamedTuple):
+    """The virtual time after a timer has fired, and the `deadlines` of those that are pending.
+
+    `raised` describes each exception that nobody has handled, with True if the code is to blame.
+    """
+
+    now: float = 0.0
+    deadlines: Sequence[float] = ()
+    raised: Sequence[tuple[str, bool]] = ()
+
+
 class BreakOff:
     """Ends a run without a look at the work that is still pending."""
 

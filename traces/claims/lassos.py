@@ -6,7 +6,7 @@ step counts for every action that connects its two states, whatever its label.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
@@ -126,11 +126,14 @@ def with_unassumed(trace: Trace, ir: SpecIR) -> Trace:
     return replace(trace, meta=replace(trace.meta, note="\n".join(filter(None, notes))))
 
 
-def finite_runs_note(ir: SpecIR) -> list[Omission]:
-    """The limits, if there are any, of a command that looks at finite runs only."""
+def finite_runs_note(ir: SpecIR, tested: Container[str] = ()) -> list[Omission]:
+    """The limits, if there are any, of a command that looks at finite runs only.
+
+    They leave out the claims of progress that it has `tested` in another way.
+    """
     names: dict[str, list[str]] = {}
     for item in ir.properties:
-        if item.kind.of_runs:
+        if item.kind.of_runs and item.name not in tested:
             subject = _FORMULAS if item.kind is PropertyKind.TEMPORAL else _PROGRESS
             names.setdefault(subject, []).append(item.name)
     if isinstance(ir, SpecOutline) and ir.about_search:

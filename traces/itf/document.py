@@ -333,6 +333,7 @@ def _header(meta: Mapping[str, Json], where: str) -> TraceMeta:
         note=text_at(meta, "note", where),
         explored=_explored(meta, where),
         needs_result=meta.get("needsResult") is True,
+        time_passes=_time_passes(meta, where),
         processes=decode_processes(meta.get("processes", {}), f"{where}, processes"),
     )
     try:
@@ -347,6 +348,13 @@ def _explored(meta: Mapping[str, Json], where: str) -> int | None:
     if item is not None and not is_index(item):
         raise fail(f"{where}, explored", "a number of states", item)
     return item
+
+
+def _time_passes(meta: Mapping[str, Json], where: str) -> tuple[int, ...]:
+    item = meta.get("timePasses", [])
+    if not (isinstance(item, list) and all(map(is_index, item))):
+        raise fail(f"{where}, timePasses", "an array of indices of states", item)
+    return tuple(item)
 
 
 def text_at(meta: Mapping[str, Json], key: str, where: str) -> str:

@@ -88,6 +88,8 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         item["explored"] = meta.explored
     if meta.needs_result:
         item["needsResult"] = True
+    if meta.time_passes:
+        item["timePasses"] = list(meta.time_passes)
     if meta.processes:
         item["processes"] = encode_processes(meta.processes)
     if meta.trap is not None:
