@@ -120,6 +120,7 @@ def conformance_json(test: ConformanceSummary) -> Json:
         "not_driven": list(transitions.bounds),
         "compared": dict(result.comparison.variables),
         "pending": list(result.comparison.pending),
+        "progress": {claim: list(actions) for claim, actions in result.progress.items()},
         "stage": as_json(result.failed_stage),
         "never_ran": [
             {"function": x.text, "file": x.file, "line": x.line} for x in result.never_ran

@@ -101,6 +101,12 @@ def divergence_words(group: DivergenceGroup, result: Conformance) -> str:
     first = group.first
     if group.race is not None:
         return f"{result.fault_inside_steps}: {first.reason}"
+    if group.trace.meta.time_passes:
+        if first.label is None:
+            return "fails as time passes after the start"
+        return (
+            f"fails as time passes after step {len(group.trace.labels)}, {step_text(first.label)}"
+        )
     if first.label is None:
         return "differs from the spec at the start"
     if (guard := group.guard) is not None:

@@ -51,8 +51,10 @@ def cause_of(
     """Run a trace again, up to the step at which the code leaves it, and watch that step.
 
     `against` and `flaws` are as on the command line. No line is found for code that runs in another
-    process, or for a run with several keys.
+    process, for a run with several keys, or for one in which time passes.
     """
+    if trace.meta.time_passes:
+        return DivergenceCause()
     if trace.meta.keys or (locator := locator_of(model, against, instance, flaws)) is None:
         return DivergenceCause()
     if (overlap := trace.meta.overlap) is not None:

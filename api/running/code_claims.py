@@ -132,7 +132,7 @@ def _where_stopped(
         history = [*later.earlier, ShownStep(later.label, later.shown)]
         place = min(later.step, len(trace) - 1)
         return _judged(model, instance, trace, [place], later.shown, history)
-    if trace.meta.overlap is not None:
+    if trace.meta.overlap is not None or trace.meta.time_passes:
         return claims_at_end(model, instance, trace, shown)
     if result.outcome is Outcome.STEP_REFUSED:
         history = [*_agreed(trace, result.step, shown), ShownStep(None, shown)]

@@ -562,6 +562,8 @@ def _named(group: DivergenceGroup, result: Conformance) -> str:
         return f"{first.label and first.label.action}.missing-guard".replace("_", "-")
     elif first.beyond:
         what = "beyond"
+    elif group.trace.meta.time_passes:
+        what = "time-passes"
     else:
         what = first.outcome.value
     if group.trace.meta.keys is not None:

@@ -185,6 +185,8 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     if against is None:
         return _replayed(loaded, None, about.flaws, None)
     adapter, flaws = implementation(loaded.model, against, about.flaws)
+    if about.time_passes:
+        return _with_time(loaded, against, adapter, flaws)
     if about.overlap is None and about.keys is None:
         return _audited(loaded, against, adapter, flaws)
     repeat = _with_keys if about.overlap is None else _overlapped
@@ -304,6 +306,21 @@ def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) ->
     if ended.outcome is not Outcome.REPRODUCED:
         return ended
     return replayed(loaded.trace, loaded.instance, adapter, flaws, strict=loaded.is_strict)
+
+
+def _with_time(
+    loaded: LoadedTrace, against: str, adapter: Adapter, flaws: tuple[str, ...]
+) -> ReplayResult:
+    """Let time pass in the saved states, if the code follows the steps without that."""
+    from quorate.checkers.code.conformance.transitions.timed_runs import replayed
+
+    if adapter.control is not Control.SCHEDULED:
+        raise UsageError(f"{loaded.path}: time passes in it, which needs `Control.SCHEDULED`")
+    result = _audited(loaded, against, adapter, flaws)
+    if result.outcome is not Outcome.REPRODUCED:
+        return result
+    with running_user_code():
+        return replayed(loaded.trace, loaded.instance, adapter, flaws, result)
 
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:

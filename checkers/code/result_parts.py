@@ -96,7 +96,7 @@ class StateComparison:
     unchecked_effects: tuple[str, ...] = ()
     """The kinds of effect that were never checked."""
     pending: tuple[str, ...] = ()
-    """The tasks, timers and threads that were unfinished at the end of a step."""
+    """The tasks, timers and threads that were unfinished after a step, and never explained."""
     early_answers: tuple[str, ...] = ()
     """The actions that answered before their work was done."""
 

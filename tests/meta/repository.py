@@ -137,6 +137,7 @@ PARALLEL_ASSIGNMENTS = (
     "tests/api/judging/own-raft/",
     "tests/api/running/services/",
     "tests/checkers/code/conformance/ledger/",
+    "tests/checkers/code/conformance/relay/",
     "tests/checkers/code/conformance/till/",
     "tests/checkers/code/interleaving/dozen/",
     "tests/checkers/code/interleaving/libraries/",

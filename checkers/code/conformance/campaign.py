@@ -169,6 +169,8 @@ class _Campaign:
         trace = group.trace
         if group.race is not None:
             return False  # A search repeats its own failures.
+        if trace.meta.time_passes:
+            return False  # One process lets time pass.
         if trace.meta.keys is not None or found.conformance.failed_stage is CampaignStage.GUARDS:
             return False  # One process takes the runs with several keys, and tests the guards.
         work = self._work
@@ -228,7 +230,7 @@ class _Campaign:
         if wrong and work.options.strict and not (found or result.divergences):
             found = self._wrong_result(wrong.pop(0))
         groups = (replace(result_group(x, work.whole.instance), doubt=x.doubt) for x in wrong)
-        result = replace(result, tolerated=tuple(groups))
+        result = replace(result, tolerated=(*result.tolerated, *groups))
         if found is None:
             named = [tester for tester in transitions.testers if tester.explored.is_named]
             main = (transitions.failed or named or transitions.testers)[-1]

@@ -261,6 +261,8 @@ class Conformance(EarlierConformanceFields):
     """The other omissions of the campaign, such as work that was cut short."""
     switched_off: tuple[SwitchedOff, ...] = ()
     """The settings with which the user has narrowed the campaign."""
+    progress: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """Each claim of progress, with the fair actions by which it was tested; none if it was not."""
 
     @property
     def tried(self) -> str:
@@ -279,6 +281,8 @@ class Conformance(EarlierConformanceFields):
             (schedules, counted(schedules, "schedule")),
             (needed or (self.guard_steps and not driven), counted(needed, "needed guard")),
         ]
+        for claim, actions in self.progress.items():
+            parts.append((len(actions), f"progress towards {claim} by {' and '.join(actions)}"))
         return ", ".join(text for number, text in parts if number) or "nothing was tried"
 
     @property

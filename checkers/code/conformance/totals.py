@@ -40,7 +40,6 @@ def total(parts: Sequence[Conformance], specs: Iterable[SpecIR] = ()) -> Conform
         comparison=replace(last.comparison, variables=variables),
         faults=replace(last.faults, crashes=sum(part.faults.crashes for part in parts)),
         reasons=tuple(dict.fromkeys(reason for part in parts for reason in part.reasons)),
-        unjudged=tuple(dict.fromkeys(claim for part in parts for claim in part.unjudged)),
     )
 
 

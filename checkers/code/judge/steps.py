@@ -29,7 +29,7 @@ class SpecSteps:
         self._arrivals = lru_cache(_KEPT)(self._arrive)
         self.successors = lru_cache(_KEPT)(semantics.successors)
         self.results = lru_cache(_KEPT)(self._results)
-        self._initial = tuple(x for x in semantics.initial_states() if not isinstance(x, Trap))
+        self.initial = tuple(x for x in semantics.initial_states() if not isinstance(x, Trap))
 
     def named(self, state: State) -> Named:
         """A state by its variables."""
@@ -55,7 +55,7 @@ class SpecSteps:
 
     def _results(self, starts: tuple[State, ...], label: Label) -> list[object]:
         """The results of a call in the states near some states, and near the initial ones."""
-        states = [*starts, *self._initial[:_NEARBY]]
+        states = [*starts, *self.initial[:_NEARBY]]
         for state in states:
             if len(states) < _NEARBY:
                 targets = dict.fromkeys(step.target for step in self.successors(state))
@@ -72,7 +72,7 @@ class SpecSteps:
 
     def starts(self, history: History) -> tuple[State, ...]:
         """The states at the end of a history's path. Its values may fit several."""
-        states = self._arrivals(self._initial, None, tuple(history.initial.items()))
+        states = self._arrivals(self.initial, None, tuple(history.initial.items()))
         for label, after in history.path:
             states = self._arrivals(states, label, tuple(after.items()))
         return states

@@ -73,7 +73,8 @@ class WalkResults:
     """Accumulated results of walks: agreeing moves, failing moves and compared variables.
 
     `tried` has the states in which forbidden steps were tried. `refused` counts, per action, those
-    that changed nothing; `excused` counts, per step, those that larger bounds allow.
+    that changed nothing; `excused` counts, per step, those that larger bounds allow. A timer was
+    pending after the `timed` moves, and `timers` has the shortest walk to each kind of timer.
     """
 
     covered: Mask
@@ -88,6 +89,11 @@ class WalkResults:
     excused: Counter[str] = field(default_factory=Counter)
     unguarded: set[str] = field(default_factory=set)  # the false guards of the excused steps
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
+    timers: dict[str, PlannedWalk] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        """No timer has been seen."""
+        self.timed: Mask = np.zeros_like(self.covered)
 
     @classmethod
     def empty(cls, moves: int) -> WalkResults:
@@ -114,6 +120,14 @@ class WalkResults:
         self.excused += other.excused
         self.unguarded |= other.unguarded
         self.compared.add(other.compared)
+        self.timed |= other.timed
+        for timer, walk in other.timers.items():
+            self.note_timer(timer, walk, len(walk.moves))
+
+    def note_timer(self, timer: str, walk: PlannedWalk, taken: int) -> None:
+        """Note a timer that is pending after so many moves of a walk."""
+        if timer not in self.timers or taken < len(self.timers[timer].moves):
+            self.timers[timer] = PlannedWalk(walk.start, walk.moves[:taken])
 
 
 @dataclass
@@ -183,6 +197,8 @@ class CodeWalkDriver:
         """Yield the steps of a walk. Its tries are `postponed` if the session has no `fork`."""
         session = self.runner.session
         for taken in range(len(walk.moves) + 1):
+            for timer in session.timers:
+                self.done.note_timer(timer, walk, taken)
             if taken in walk.tries and session.forks:
                 self._try_others(walk, taken, session)
             elif taken in walk.tries:
@@ -192,6 +208,8 @@ class CodeWalkDriver:
                 self._under_way = walk, taken, None
                 yield self._step(move)
                 self.done.covered[move] = True
+                if session.timers:
+                    self.done.timed[move] = True
         self._under_way = walk, max(0, len(walk.moves) - 1), None
 
     def _step(self, move: int) -> AllowedStep:

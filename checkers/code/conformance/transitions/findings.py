@@ -128,11 +128,16 @@ class DivergenceCollector:
 
     def _trace(self, failure: WalkFailure) -> Trace:
         """The run to a failure, with the step that fails if it is one of the spec."""
-        spec = self.spec
         walk = failure.walk
-        taken = failure.taken + (failure.move is not None)
-        states = [spec.state_after(walk.start, walk.moves, after) for after in range(taken + 1)]
-        labels = tuple(map(spec.label, walk.moves[:taken]))
-        run = SpecRun(tuple(map(spec.graph.state, states)), labels)
-        forbidden = None if failure.beyond is None else spec.others[failure.beyond]
-        return campaign_trace(spec.graph.instance, run, failure.stopped.reason, forbidden=forbidden)
+        moves = walk.moves[: failure.taken + (failure.move is not None)]
+        forbidden = None if failure.beyond is None else self.spec.others[failure.beyond]
+        return trace_of(self.spec, walk.start, moves, failure.stopped.reason, forbidden)
+
+
+def trace_of(
+    spec: SpecGraph, start: int, moves: Sequence[int], note: str, forbidden: Label | None = None
+) -> Trace:
+    """The trace of some moves from a position."""
+    states = [spec.state_after(start, moves, taken) for taken in range(len(moves) + 1)]
+    run = SpecRun(tuple(map(spec.graph.state, states)), tuple(map(spec.label, moves)))
+    return campaign_trace(spec.graph.instance, run, note, forbidden=forbidden)

@@ -26,7 +26,6 @@ from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.omissions.reasons import Reason
 from quorate.support.plurals import counted
-from quorate.traces.claims.lassos import finite_runs_note
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
 
@@ -319,7 +318,6 @@ class TransitionTester:
             divergences=tuple(map(findings.divergence, done.failures)),
             groups=findings.groups(done.failures),
             reasons=tuple(self._reasons()),
-            unjudged=tuple(finite_runs_note(ir)),
             transitions=TransitionCoverage(
                 cover=cover,
                 states=graph.states,

@@ -6,18 +6,22 @@ from dataclasses import dataclass, replace
 
 from quorate.harness import outside
 from quorate.harness.adapter import is_threaded
+from quorate.harness.assumptions import automatic_actions
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.timeouts import StopReason
+from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome
 
 from ...stages import CampaignStage
-from ..campaign_work import Search, StartStates, Turn, lack_of_time
+from ..campaign_work import Finding, Search, StartStates, Turn, lack_of_time
 from ..result import Conformance
 from ..totals import total
 from .search import TransitionTester
+from .timer_findings import TimerFindings
 
 _UNFINISHED = StopReason.PAUSED, StopReason.LATE
+_FOR_TIMERS = 1.0  # seconds that the timers of an instance get even if time is up
 
 
 @dataclass(eq=False)
@@ -33,6 +37,9 @@ class TransitionSearch(Search):
         self._starts = {x: StartStates(x.explored, x.instance, x.spec) for x in self.testers}
         self._waiting = list(self.testers)
         self._omissions: list[Omission] = []
+        self._automatic = automatic_actions(work.adapter)
+        self._timers = TimerFindings()
+        self._timed: set[tuple[TransitionTester, StopReason]] = set()
         work.small = list(self._starts.values())
 
     @property
@@ -56,9 +63,10 @@ class TransitionSearch(Search):
             own = turn.divided(len(waiting) - at)
             with strict_awaiting(work.adapter):
                 tester.drive(own.deadline, own.pause())
+                self._pass_time(tester)
             if tester.cannot_start and not (tester.explored.is_named or tester.is_halted):
                 unstarted.append(tester)
-            elif tester.done.failures or tester.is_halted:
+            elif tester.done.failures or tester.is_halted or self.finding:
                 del self.testers[self.testers.index(tester) + 1 :]
                 break
         self._leave_out(unstarted)
@@ -67,6 +75,30 @@ class TransitionSearch(Search):
         if self.testers[-1].ended is StopReason.INTERRUPTED:
             raise KeyboardInterrupt
         self._wrap_new_locks()
+
+    def _pass_time(self, tester: TransitionTester) -> None:
+        """Let timers fire once the transitions have agreed, and when time first runs out for them.
+
+        The processes of a spec are steered, so they do not run by themselves.
+        """
+        work = self.work
+        done = tester.done
+        is_due = tester.ended in (StopReason.DONE, StopReason.LATE) and not done.failures
+        if not (is_due and done.covered.any()) or (tester, tester.ended) in self._timed:
+            return
+        has_work = done.timers or self._automatic
+        if not (has_work and work.plan.is_scheduled) or tester.instance.processes:
+            return
+        from .timers import TimerTester  # The scheduled loop takes long to import.
+
+        self._timed.add((tester, tester.ended))
+        work.revise_plan()
+        deadline = Deadline(max(work.deadline.remaining, _FOR_TIMERS))
+        timers = TimerTester(tester, self._automatic, self._timers)
+        timers.test(deadline, is_rationed=work.plan.is_rationed)
+        if (group := self._timers.failure) is not None:
+            stage = CampaignStage.TRANSITIONS
+            self.finding = Finding(stage, tester.explored, tester.instance, group)
 
     def _leave_out(self, unstarted: list[TransitionTester]) -> None:
         """An instance in which the code does not start is no failure, if it starts in another."""
@@ -81,6 +113,7 @@ class TransitionSearch(Search):
         self._waiting = [x for x in self.testers if x.ended in _UNFINISHED and not x.done.failures]
         has_failed_fast = plan.fail_fast and self.rules_out(CampaignStage.TRANSITIONS)
         self.is_done = not self._waiting or self.testers[-1].is_halted or has_failed_fast
+        self.is_done |= self.finding is not None
         self.amount = max(sum(tester.moves.number for tester in self.testers), 1)
         self.tested = self.effort = sum(int(tester.done.covered.sum()) for tester in self.testers)
         self.work.revise_plan()
@@ -97,7 +130,7 @@ class TransitionSearch(Search):
 
     def rules_out(self, stage: CampaignStage) -> bool:
         """See `Search`."""
-        if self.work.options.strict and self.work.compared.results.wrong():
+        if self.finding or (self.work.options.strict and self.work.compared.results.wrong()):
             return True
         return self.testers[-1].is_halted or self.has_failed_before(stage)
 
@@ -131,6 +164,7 @@ class TransitionSearch(Search):
                 what = f"transitions of {tester.explored.name or 'the instance'}"
                 omissions.append(lack_of_time(what, tester.done.steps))
         stage = CampaignStage.TRANSITIONS if self.failed else None
-        return replace(
+        result = replace(
             result, reasons=tuple(reasons), left_out=tuple(omissions), failed_stage=stage
         )
+        return self._timers.added_to(result, specs, self._automatic)

@@ -1,0 +1,180 @@
+"""Chooses the runs in which time passes, and takes them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from quorate.harness import outside
+from quorate.harness.lockstep.stops import ReplayStopped
+from quorate.harness.lockstep.timeouts import StopReason
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Cause, OmissionKind
+from quorate.traces.trace import Outcome, Trace
+
+from ...judge.timers import SEARCHED, TimeJudge
+from ..campaign_work import lack_of_time
+from ..planning import ShortestPathTree
+from ..result import DivergenceGroup, divergence_of
+from ..runner.lockstep import judged_runner
+from .driving import PlannedWalk
+from .findings import trace_of
+from .search import TransitionTester
+from .timed_runs import PATIENT_FIRINGS, TimedRun, with_pauses
+from .timer_findings import TimerFindings
+
+_RUNS = 40  # of an instance, unless it has more actions
+_RULES = "0.4"
+_REMEDY = "repair the code, or give the spec a timeout or an internal step for what its timers do"
+
+
+class TimerTester:
+    """Lets time pass after a sample of the transitions on which the code has agreed."""
+
+    def __init__(
+        self, tester: TransitionTester, automatic: Collection[str], found: TimerFindings
+    ) -> None:
+        self._tester = tester
+        self._automatic = automatic
+        self._found = found
+        options = tester.options
+        self._runner = judged_runner(
+            tester.instance, tester.adapter, options.flaws, options.step_limit
+        )
+        self._judge = TimeJudge(tester.instance, automatic)
+        self._judge.tick = self._runner.calls.excuse
+        self._patience = 2 * PATIENT_FIRINGS
+        self._runs: list[TimedRun] = []
+
+    def test(self, deadline: Deadline, *, is_rationed: bool) -> None:
+        """Take the runs, up to the first failure. Raises KeyboardInterrupt."""
+        runner = self._runner
+        with outside.recording() as record:
+            ended = runner.watch(lambda: self._take_all(0 if is_rationed else _RUNS), deadline)
+        if ended is StopReason.INTERRUPTED:
+            raise KeyboardInterrupt
+        if ended is StopReason.LATE:
+            self._found.omissions.append(lack_of_time("the code's timers", len(self._runs)))
+        elif ended is StopReason.STUCK:
+            self._doubt(self._runs[-1], runner.stuck())
+        omissions = *record.doubts(), *self._judge.omissions
+        self._found.omissions += (replace(x, since=_RULES) if x.is_doubt else x for x in omissions)
+
+    def _take_all(self, amount: int) -> None:
+        for trace in self._traces(amount):
+            if self._found.failure is not None or self._runner.given_up:
+                break
+            run = self._taken(trace, is_patient=False)
+            if run.is_hasty or run.is_failure:
+                if not self._is_worth_patience(run):
+                    self._found.unexplained |= run.pending
+                    continue
+                quick = run
+                run = self._taken(trace, is_patient=True)
+                if quick.stopped and quick.is_failure and not run.is_failure:
+                    self._doubt(quick, quick.stopped)  # It does not repeat.
+                self._patience -= run.firings
+            if not self._runner.given_up:
+                self._note(run)
+
+    def _is_worth_patience(self, run: TimedRun) -> bool:
+        """False if the patience is used up, or if it could only confirm a known doubt."""
+        assert run.stopped is not None
+        may_fail = run.broken_in is not None or run.stopped.outcome is Outcome.RAISED
+        is_new = _subject(_group(run, run.stopped)) not in self._found.doubts
+        must_know = run.is_failure or run.lacks_progress
+        return must_know or (self._patience > 0 and (may_fail or is_new))
+
+    def _taken(self, trace: Trace, *, is_patient: bool) -> TimedRun:
+        # A search that finds nothing is long, so a quick run that can add little cuts it short.
+        self._judge.searched = SEARCHED // 10 if self._found.doubts and not is_patient else SEARCHED
+        self._runs.append(run := TimedRun(self._runner, self._judge, trace, is_patient))
+        run.take()
+        return run
+
+    def _note(self, run: TimedRun) -> None:
+        found = self._found
+        if run.stopped is not None and run.is_failure:
+            found.failure = _group(run, run.stopped)
+        elif run.stopped is not None:
+            self._doubt(run, run.stopped)
+        else:
+            found.explained |= run.pending
+            found.fair_steps |= run.fair_steps
+
+    def _doubt(self, run: TimedRun, stopped: ReplayStopped) -> None:
+        """Keep one doubt for each set of variables, with the first run that shows it."""
+        self._found.unexplained |= run.pending
+        group = _group(run, stopped)
+        subject = _subject(group)
+        doubt = OmissionKind.UNDECIDED_STEP.of(subject, stopped.reason, cause=Cause.GUESSED)
+        doubt = replace(doubt, own_remedy=_REMEDY, since=_RULES)
+        self._found.doubts.setdefault(subject, replace(group, doubt=doubt))
+
+    # -- the sample --------------------------------------------------------------------------------
+
+    def _traces(self, amount: int) -> Iterator[Trace]:
+        """Yield a trace for each walk, and one in which time also passes on the way."""
+        for walk in self._walks(amount):
+            trace = trace_of(self._tester.spec, walk.start, walk.moves, "")
+            last = len(walk.moves)
+            yield with_pauses(trace, [last])
+            if earlier := self._earlier_pauses(walk):
+                yield with_pauses(trace, [*earlier, last])
+
+    def _walks(self, amount: int) -> Iterator[PlannedWalk]:
+        """Yield short walks for each action, and then one for each timer that those have missed."""
+        tester = self._tester
+        moves = tester.moves
+        tree = ShortestPathTree.of(moves, tester.done.covered, moves.initial)
+        usable = tester.done.covered & tree.reached()[moves.source]
+        actions = tester.graph.action[moves.edge]
+        names = [action.name for action in tester.instance.ir.actions]
+        wanted = [tester.done.timed & (actions == number) for number in range(len(names))]
+        for number in (number for number, name in enumerate(names) if name in self._automatic):
+            enables = np.isin(moves.target, moves.source[actions == number])
+            wanted += (enables & (actions == other) for other in range(len(names)))
+        groups = [found for mask in wanted if len(found := np.flatnonzero(mask & usable))]
+        each = max(amount // max(len(groups), 1), 1)
+        spread = (group[np.linspace(0, len(group) - 1, each, dtype=int)] for group in groups)
+        yield PlannedWalk(int(moves.initial[0]), ())
+        for move in sorted({move for chosen in spread for move in chosen.tolist()}):
+            path = [*tree.path(int(moves.source[move])), move]
+            yield PlannedWalk(int(moves.source[path[0]]), path)
+        for timer, walk in sorted(tester.done.timers.items()):
+            if all(timer not in run.timers for run in self._runs):
+                yield walk
+
+    def _earlier_pauses(self, walk: PlannedWalk) -> Sequence[int]:
+        """The last state without an automatic step to take, and those in which the walk takes one.
+
+        A daemon that ends after an idle round, or after its first work, then fails at the end.
+        """
+        spec = self._tester.spec
+
+        def has_work(taken: int) -> bool:
+            state = spec.state_after(walk.start, walk.moves, taken)
+            steps = spec.steps(state, None)
+            return any(label.action in self._automatic and to != state for label, to in steps)
+
+        if not has_work(len(walk.moves)):
+            return []
+        idle = [taken for taken in range(len(walk.moves)) if not has_work(taken)]
+        own = (at for at, x in enumerate(walk.moves) if spec.label(x).action in self._automatic)
+        return sorted({*idle[-1:], *own})
+
+
+def _subject(group: DivergenceGroup) -> str:
+    if fields := ", ".join(group.first.fields):
+        return f"the code's timers change {fields}"
+    return "a run in which the code's timers fire had no verdict"
+
+
+def _group(run: TimedRun, stopped: ReplayStopped) -> DivergenceGroup:
+    earlier = [at for at in run.trace.meta.time_passes if at < run.position]
+    trace = with_pauses(run.trace, [*earlier, run.position])
+    trace = replace(trace, meta=replace(trace.meta, note=f"as time passes, {stopped.reason}"))
+    first = divergence_of(stopped, trace.states[-1], trace.labels[-1] if trace.labels else None)
+    return DivergenceGroup(first, 1, trace, shown=run.broken_in)

@@ -1,0 +1,246 @@
+"""Explains what code does by itself as time passes, and knows the fair steps that it still owes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator
+from contextlib import suppress
+from functools import lru_cache
+from typing import NamedTuple
+
+from quorate.harness.history import History
+from quorate.language.base.kinds import Kind, TrapKind
+from quorate.language.guards import Guard, UnguardedStep
+from quorate.language.instance import Instance
+from quorate.language.instance_bounds import InstanceBounds
+from quorate.language.observable import observable, unguarded
+from quorate.language.progress import FairnessObligation, obligations_met
+from quorate.language.semantics import FairnessSemantics
+from quorate.language.values.core import State
+from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.traces.differences import FieldDiff, state_differences
+from quorate.traces.partial_states import Named
+
+from .claims import broken_claims
+from .steps import SpecSteps
+
+_BY_ITSELF = Kind.TIMEOUT, Kind.INTERNAL
+SEARCHED = 500  # states in which an explanation is looked for
+_KEPT = 1 << 14  # answers
+
+
+class _Candidate(NamedTuple):
+    """A state in which the code may be, and the way there.
+
+    The `owed` obligations were enabled all along and never met. `fair` has each automatic action
+    that was taken, after the name of its fairness. `dropped` are the bounds that were passed.
+    """
+
+    state: State
+    owed: frozenset[FairnessObligation] = frozenset()
+    fair: frozenset[tuple[str, str]] = frozenset()
+    dropped: frozenset[Guard] = frozenset()
+
+
+class TimeJudge:
+    """Follows one session at a time, by timeouts, internal steps and the `automatic` actions.
+
+    Code knows no bounds. Where the spec has no state past one, the variables of that step are no
+    longer compared.
+    """
+
+    def __init__(self, instance: Instance, automatic: Collection[str]) -> None:
+        self._bounds = InstanceBounds(instance)
+        self._unguarded = unguarded(instance, self._bounds.limits)
+        self.spec = SpecSteps(self._unguarded or observable(instance))
+        self._fairness = instance.ir.fairness
+        self._automatic = automatic
+        kinds = self.spec.semantics.actions.items()
+        self._actions = [name for name, kind in kinds if kind in _BY_ITSELF or name in automatic]
+        self._steps = lru_cache(_KEPT)(self._own_steps)
+        self._enabled = lru_cache(_KEPT)(self._fair_steps)
+        self._met = lru_cache(_KEPT)(self._obligations_met)
+        self._written: dict[str, frozenset[str]] = {}
+        self._candidates: list[_Candidate] = []
+        self._ignored = frozenset[str]()
+        self.searched = SEARCHED
+        self.tick: Callable[[], object] = lambda: None
+        """Is called for each new state of a search."""
+        self.omissions: dict[Omission, None] = {}
+        """The guesses and the limits on which the explanations of all sessions rest."""
+
+    def begin(self, history: History) -> bool:
+        """Go to the end of a history's path. False if the spec does not have it."""
+        self._candidates = list(map(_Candidate, self.spec.starts(history)))
+        self._ignored = frozenset()
+        return bool(self._candidates)
+
+    def is_at(self, state: Named) -> bool:
+        """True if the code can be in no other state than this one."""
+        return not self._ignored and all(self.spec.shows(x.state, state) for x in self._candidates)
+
+    @property
+    def fair_steps(self) -> frozenset[tuple[str, str]]:
+        """The pairs of a fairness and an automatic action that the code has surely taken."""
+        return frozenset.intersection(*(candidate.fair for candidate in self._candidates))
+
+    def follow(self, shown: Named) -> bool:
+        """Go on to the nearest states that look like the code's. False if there is none."""
+        if self._follow(shown):
+            return True
+        known = self._ignored
+        self._ignored |= self._past_bounds()
+        if self._ignored != known and self._follow(shown):
+            names = ", ".join(sorted(self._ignored))
+            subject = f"{names} once the code's timers have gone past a bound"
+            self.omissions[OmissionKind.OUT_OF_SCOPE.of(subject)] = None
+            return True
+        self._ignored = known
+        return False
+
+    def differences(self, shown: Named) -> tuple[FieldDiff, ...]:
+        """The differences from the last state that was explained."""
+        return state_differences(self.spec.named(self._candidates[0].state), self._compared(shown))
+
+    def broken(self, shown: Named, *, is_explained: bool) -> list[str]:
+        """The claims that are false in the code's state, although the spec keeps them.
+
+        Type invariants are left out, since a bound that was not recognised would break them.
+        """
+        if is_explained:
+            if not all(candidate.dropped for candidate in self._candidates):
+                return []
+            span = [self.spec.initial[0]]  # Several steps may lie between two states of the code.
+        else:
+            span = [self._candidates[0].state] * 2
+        broken = broken_claims(self.spec.semantics, span, self._compared(shown))
+        return [name for name in broken if name not in self._bounds.type_invariants]
+
+    # -- progress ----------------------------------------------------------------------------------
+
+    def expect_progress(self) -> None:
+        """From now on, the code owes the fair steps that are enabled."""
+        self._candidates = [
+            candidate._replace(owed=frozenset(self._enabled(candidate.state)))
+            for candidate in self._candidates
+        ]
+
+    @property
+    def may_owe(self) -> bool:
+        """False once each of those steps was taken or disabled."""
+        owed = (candidate.owed for candidate in self._candidates)
+        return not self._ignored and bool(frozenset.intersection(*owed))
+
+    def owed(self, shown: Named, *, has_timers: bool) -> tuple[Label, Named] | None:
+        """A step that the code surely still owes, with the state after it.
+
+        A step that cannot be seen is not owed. Nor is one that a single timer may take and undo.
+        """
+        if not self.may_owe:
+            return None
+
+        def looks_alike(state: State) -> bool:
+            return self.spec.shows(state, shown)
+
+        levels = self._levels(lambda state: has_timers or looks_alike(state))
+        owed = frozenset.intersection(
+            *(x.owed for level in levels for x in level if looks_alike(x.state))
+        )
+        enabled = self._enabled(self._candidates[0].state)
+        return next((step for obligation, step in enabled.items() if obligation in owed), None)
+
+    def _fair_steps(self, state: State) -> dict[FairnessObligation, tuple[Label, Named]]:
+        """The obligations that automatic actions enable within the bounds, each with a step."""
+        found: dict[FairnessObligation, tuple[Label, Named]] = {}
+        for label, target, dropped in self._bounded_steps(state):
+            if label.action in self._automatic and not (dropped or isinstance(target, Trap)):
+                for obligation in self._met(state, label, target):
+                    found.setdefault(obligation, (label, self.spec.named(target)))
+        return found
+
+    def _obligations_met(self, state: State, label: Label, to: State) -> list[FairnessObligation]:
+        if state == to or not self._automatic:
+            return []
+        semantics = self.spec.semantics
+        met = obligations_met(self._fairness, label)
+        for fairness in self._fairness:
+            if isinstance(semantics, FairnessSemantics) and semantics.has_formula(fairness.name):
+                with suppress(Trapped):
+                    cases = semantics.fairness_taken(fairness.name, state, to)
+                    met += (FairnessObligation(fairness, "", case) for case in cases)
+        return met
+
+    # -- the search --------------------------------------------------------------------------------
+
+    def _compared(self, shown: Named) -> Named:
+        return {name: value for name, value in shown.items() if name not in self._ignored}
+
+    def _follow(self, shown: Named) -> bool:
+        compared = self._compared(shown)
+        for level in self._levels():
+            if fitting := [x for x in level if self.spec.shows(x.state, compared)]:
+                self._candidates = fitting
+                for guard in frozenset.intersection(*(x.dropped for x in fitting)):
+                    effect = f"the code's timers go past `{guard.name}`"
+                    self.omissions |= dict.fromkeys(self._bounds.doubts_at(guard, (), effect))
+                return True
+        return False
+
+    def _levels(
+        self, is_open: Callable[[State], bool] = lambda _: True
+    ) -> Iterator[list[_Candidate]]:
+        """Yield the candidates, and those that are one step further each time."""
+        level = self._candidates
+        seen = {(candidate.state, candidate.owed) for candidate in level}
+        while level:
+            yield level
+            further = []
+            for found in (found for candidate in level for found in self._after(candidate)):
+                if len(seen) > self.searched:
+                    break
+                if (found.state, found.owed) not in seen and is_open(found.state):
+                    seen.add((found.state, found.owed))
+                    further.append(found)
+            level = further
+
+    def _after(self, candidate: _Candidate) -> Iterator[_Candidate]:
+        for label, target, dropped in self._steps(candidate.state):
+            if isinstance(target, Trap):
+                continue
+            met = self._met(candidate.state, label, target)
+            owed = candidate.owed.difference(met)
+            if owed:
+                owed = owed.intersection(self._enabled(target))
+            fair = candidate.fair
+            if label.action in self._automatic:
+                fair |= {(obligation.fairness.name, label.action) for obligation in met}
+            yield _Candidate(target, owed, fair, candidate.dropped | dropped)
+
+    def _own_steps(self, state: State) -> list[UnguardedStep]:
+        """The steps that code can take by itself, also past a `within` or a guard with a bound."""
+        self.tick()
+        allowed = self.spec.semantics.unbounded_steps(state, self._actions)
+        steps = [UnguardedStep(step.label, step.target) for step in allowed]
+        steps += (step for step in self._bounded_steps(state) if step.dropped)
+        for label, target, _ in steps:
+            if not isinstance(target, Trap):
+                known = self._written.get(label.action, frozenset())
+                self._written[label.action] = known | self.spec.changes(state, target)
+        return steps
+
+    def _bounded_steps(self, state: State) -> list[UnguardedStep]:
+        """The steps that no `within` cuts. An unguarded machine must not remember others."""
+        if (semantics := self._unguarded) is None:
+            return [UnguardedStep(step.label, step.target) for step in self.spec.successors(state)]
+        return [x for action in self._actions for x in semantics.unguarded_steps(action, state, ())]
+
+    def _past_bounds(self) -> frozenset[str]:
+        """The variables of the nearby steps that would leave a variable's type."""
+        steps = (step for level in self._levels() for x in level for step in self._steps(x.state))
+        actions = {
+            step.label.action
+            for step in steps
+            if isinstance(step.target, Trap) and step.target.kind is TrapKind.BOUND
+        }
+        every = frozenset(self.spec.semantics.variables)
+        return frozenset[str]().union(*(self._written.get(action, every) for action in actions))
