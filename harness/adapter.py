@@ -390,6 +390,10 @@ class LayeredAdapter(ABC):
     def methods_for(self, actions: Collection[str]) -> list[str]:
         """The names of the user's methods that take some actions."""
 
+    @abstractmethod
+    def timed_actions(self, actions: Collection[str]) -> dict[str, bool]:
+        """Those that a timer of the code may take, each with True if it needs no other help."""
+
 
 class LayeredSession(ABC):
     """A session of such an adapter. `glue` is the user's object."""

@@ -8,12 +8,13 @@ from dataclasses import dataclass
 
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
+from quorate.language.ir.nodes import SpecIR
 from quorate.language.roles.library import library_networks
 from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 
-from .adapter import NamesNetwork, PlayingAdapter, TrustingAdapter
+from .adapter import AutomaticAdapter, LayeredAdapter, NamesNetwork, PlayingAdapter, TrustingAdapter
 
 
 @dataclass(frozen=True)
@@ -87,9 +88,17 @@ def played_actions(adapter: object) -> dict[str, str]:
     return {str(name): str(reasons.get(name, "")) for name in _listed(plays, "plays")}
 
 
-def automatic_actions(adapter: object) -> tuple[str, ...]:
-    """The actions in an adapter's `automatic`."""
-    return tuple(map(str, _listed(getattr(adapter, "automatic", ()), "automatic")))
+def automatic_actions(adapter: object, ir: SpecIR) -> tuple[str, ...]:
+    """The actions in an adapter's `automatic`. Without that, those that only a timer takes."""
+    if isinstance(adapter, AutomaticAdapter):
+        return tuple(map(str, _listed(adapter.automatic, "automatic")))
+    return tuple(name for name, is_alone in timed_actions(adapter, ir).items() if is_alone)
+
+
+def timed_actions(adapter: object, ir: SpecIR) -> dict[str, bool]:
+    """See `LayeredAdapter`. Other adapters do not say."""
+    actions = [action.name for action in ir.actions]
+    return adapter.timed_actions(actions) if isinstance(adapter, LayeredAdapter) else {}
 
 
 def _listed(value: object, attribute: str) -> Iterable[object]:

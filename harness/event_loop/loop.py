@@ -95,7 +95,10 @@ class TimerHolder(Protocol):
         """True for a timer that is held."""
 
     def release(self) -> None:
-        """Let all timers fire at their times, and hold none again."""
+        """Let all timers fire at their times, until the next step."""
+
+    def names(self) -> set[str]:
+        """Name the kinds of timer that are held."""
 
 
 class DeterministicTask(asyncio.Task[Any]):

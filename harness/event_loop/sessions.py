@@ -218,10 +218,13 @@ class SessionDriver:
 
     def timers(self) -> set[str]:
         """Name the kinds of timer that `pass_time` would fire; none if no timer is pending."""
-        return {"a timer", *self.loop.timer_callbacks()} if self.loop.deadlines() else set()
+        held = self.loop.held_timers.names() if self.loop.held_timers else set()
+        return {"a timer", *self.loop.timer_callbacks(), *held} if self.loop.deadlines() else held
 
     async def pass_time(self, leap_to: float) -> None:
         """Let the next timer fire, however far away it is, or all those before a time at once."""
+        if self.loop.held_timers is not None:
+            self.loop.held_timers.release()
         scheduler = self.loop.scheduler
         scheduler.now = max(scheduler.now, leap_to)
         if await self.next_timer(math.inf):

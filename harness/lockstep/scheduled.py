@@ -374,7 +374,10 @@ class ScheduledSession:
         return self._now.driver.timers()
 
     def pass_time(self, leap_to: float) -> Firing:
-        """See `SessionDriver`. A time-out may only mean that the adapter has not answered."""
+        """See `SessionDriver`. Only an exception that no caller would expect is surely a mistake.
+
+        Another may be the answer to a request, or only mean that the adapter has not answered.
+        """
         now = self._now
         loop = now.loop
         errors: list[BaseException] = []
@@ -386,7 +389,8 @@ class ScheduledSession:
         raised = []
         for error in errors:
             reason = described_error("its background work", error, handled=False)
-            is_codes = raised_by_code(error, now.driver.adapter) and not reason.timed_out
+            is_bug = isinstance(error, BUGS) and not reason.timed_out
+            is_codes = is_bug and raised_by_code(error, now.driver.adapter)
             raised.append((reason.text, is_codes))
         return Firing(loop.scheduler.now, loop.deadlines(), raised)
 

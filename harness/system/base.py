@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 import random
 from collections.abc import Callable, Collection, Mapping
 from functools import lru_cache, partial
@@ -93,8 +94,14 @@ class System(LayeredAdapter):
         """
         with Host(host_behind(method).name):
             task: asyncio.Task[Any] = _loop().create_task(called(partial(method, *args, **options)))
+        task.add_done_callback(self._hear_refusal)
         self._spawned.append(task)
         return task
+
+    def _hear_refusal(self, task: Any) -> None:
+        """A refusal after the first step is the request's answer, and no unhandled exception."""
+        if isinstance(task._exception, self.refusals):
+            task.exception()
 
     # -- the interface of every adapter ------------------------------------------------------------
 
@@ -110,7 +117,18 @@ class System(LayeredAdapter):
     def methods_for(self, actions: Collection[str]) -> list[str]:
         """See `LayeredAdapter`."""
         wanted = {DELIVER, *map(folded, actions)}
-        return [name for name in declared(type(self), FunctionType) if folded(name) in wanted]
+        own = declared(type(self), FunctionType).keys() - vars(System).keys()
+        return sorted(name for name in own if folded(name) in wanted)
+
+    def timed_actions(self, actions: Collection[str]) -> dict[str, bool]:
+        """See `LayeredAdapter`."""
+        methods = declared(type(self), FunctionType)
+        used = {x: _names_used(methods, self.methods_for([x])) for x in actions}
+        return {
+            action: "fire" in names and names.isdisjoint(("calls", "advance"))
+            for action, names in used.items()
+            if not names.isdisjoint(("fire", "time_out", "advance"))
+        }
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> SystemSession:
         """See `Adapter`."""
@@ -122,6 +140,17 @@ def _plan(adapter: System, spec: AttachedSpec | None) -> SystemPlan:
     if spec is None:
         raise UsageError("a `System` can only be run against its spec")
     return SystemPlan(adapter, spec, {*vars(System), *annotations_of(System)})
+
+
+def _names_used(methods: Mapping[str, FunctionType], first: list[str]) -> set[str]:
+    """The attributes that some methods mention, also through the adapter's other methods."""
+    names = set[str]()
+    todo = list(first)
+    while todo:
+        new = set(inspect.unwrap(methods[todo.pop()]).__code__.co_names) - names
+        names |= new
+        todo += (name for name in new if name in methods and name not in vars(System))
+    return names
 
 
 def _loop() -> Any:

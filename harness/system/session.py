@@ -130,6 +130,7 @@ class SystemSession(LayeredSession):
 
         Any other step that is refused in an overlap may have come too early, and is offered again.
         """
+        self._timers.resume()
         if label.kind is Kind.REQUEST:
             return await self._attempt(label, before, after)
         try:

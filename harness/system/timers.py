@@ -35,6 +35,11 @@ class HostTimer:
     is_fired: bool = False
 
     @property
+    def name(self) -> str:
+        """The same for all timers that the same functions set."""
+        return ", ".join(sorted(code.co_qualname for code in self.functions))
+
+    @property
     def is_running(self) -> bool:
         """True until it fires, is cancelled, or dies with its host."""
         has_ended = self.is_fired or self.handle.cancelled() or self.host.dead
@@ -51,6 +56,7 @@ class HeldTimers:
         self._loop = loop
         self._max_latency = max_latency
         self.callers: set[object] = set()
+        self._is_released = False
         self._free: list[HostTimer] = []
         self._held: dict[int, HostTimer] = {}
 
@@ -76,7 +82,7 @@ class HeldTimers:
 
     def hold(self, *, short_ones: bool = False) -> None:
         """Hold the long timers that are running, unless a call is under way."""
-        if self.callers or not self._free:
+        if self.callers or self._is_released or not self._free:
             return
         running = [timer for timer in self._free if timer.is_running]
         self._free = [timer for timer in running if not (timer.is_long or short_ones)]
@@ -109,11 +115,22 @@ class HeldTimers:
 
     def release(self) -> None:
         """See `TimerHolder`."""
-        self._loop.held_timers = None
-        self._free.clear()
-        for timer in self.running():
+        self._is_released = True
+        every = (*self._held.values(), *self._free)
+        self._free = [timer for timer in every if timer.is_running]
+        for timer in self._free:
             self._let_go(timer)
         heapq.heapify(self._loop._scheduled)
+
+    def resume(self) -> None:
+        """Hold timers again, if they have been released."""
+        if self._is_released:
+            self._is_released = False
+            self.hold(short_ones=True)
+
+    def names(self) -> set[str]:
+        """See `TimerHolder`."""
+        return {timer.name for timer in self.running()}
 
     def _let_go(self, timer: HostTimer) -> None:
         self._held.pop(id(timer.handle), None)

@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import NamedTuple
 
+from quorate.harness.assumptions import automatic_actions, timed_actions
 from quorate.harness.history import History
 from quorate.language.base.kinds import Kind, TrapKind
 from quorate.language.guards import Guard, UnguardedStep
@@ -43,20 +44,25 @@ class _Candidate(NamedTuple):
 
 
 class TimeJudge:
-    """Follows one session at a time, by timeouts, internal steps and the `automatic` actions.
+    """Follows one session at a time, by timeouts, internal steps and the adapter's actions.
+
+    Those are the `automatic` ones, which the code owes, and the `timed` ones, which it may take.
 
     Code knows no bounds. Where the spec has no state past one, the variables of that step are no
     longer compared.
     """
 
-    def __init__(self, instance: Instance, automatic: Collection[str]) -> None:
+    def __init__(
+        self, instance: Instance, automatic: Collection[str], timed: Collection[str]
+    ) -> None:
         self._bounds = InstanceBounds(instance)
         self._unguarded = unguarded(instance, self._bounds.limits)
         self.spec = SpecSteps(self._unguarded or observable(instance))
         self._fairness = instance.ir.fairness
         self._automatic = automatic
         kinds = self.spec.semantics.actions.items()
-        self._actions = [name for name, kind in kinds if kind in _BY_ITSELF or name in automatic]
+        listed = {*automatic, *timed}
+        self._actions = [name for name, kind in kinds if kind in _BY_ITSELF or name in listed]
         self._steps = lru_cache(_KEPT)(self._own_steps)
         self._enabled = lru_cache(_KEPT)(self._fair_steps)
         self._met = lru_cache(_KEPT)(self._obligations_met)
@@ -68,6 +74,12 @@ class TimeJudge:
         """Is called for each new state of a search."""
         self.omissions: dict[Omission, None] = {}
         """The guesses and the limits on which the explanations of all sessions rest."""
+
+    @classmethod
+    def of(cls, instance: Instance, adapter: object) -> TimeJudge:
+        """The judge of an adapter's code."""
+        ir = instance.ir
+        return cls(instance, automatic_actions(adapter, ir), timed_actions(adapter, ir))
 
     def begin(self, history: History) -> bool:
         """Go to the end of a history's path. False if the spec does not have it."""

@@ -3,7 +3,17 @@
 import pytest
 
 from quorate.harness.system import System, host
-from quorate.language import Node, Nodes, Spec, each, request, require, timeout
+from quorate.language import (
+    Node,
+    Nodes,
+    Spec,
+    always_eventually,
+    each,
+    request,
+    require,
+    timeout,
+    weak_fairness,
+)
 from quorate.tests.harness.system.outcomes import reason, varied
 from quorate.tests.harness.system.services import Cache, CacheThatRefreshesOnce, ThreadedCache
 
@@ -65,6 +75,46 @@ def test_timers_fire_in_steps_that_overlap(tested):
 def test_a_loop_that_runs_once_fails(tested):
     result = tested(Caches, varied(Adapter, code=CacheThatRefreshesOnce), caches=1)
     assert "has set no timer in `refresh`" in reason(result)
+
+
+class FairCaches(Caches):
+    refreshing = weak_fairness(Caches.refresh, each=True)
+
+    @always_eventually
+    def gets_fresh(self, cache: Node) -> bool:
+        return self.is_fresh[cache]
+
+
+def test_time_passes_for_held_timers_and_a_fired_action_is_automatic(tested):
+    result = tested(FairCaches, Adapter, caches=1)
+    assert reason(result) == ""
+    assert result.progress == {"gets_fresh": ("refresh",)}
+    assert not [x for x in result.omissions(beyond=False) if x.is_doubt]
+
+
+class Unaware(Spec):
+    has_value: bool = False
+
+    @request
+    def put(self) -> None:
+        self.has_value = True
+
+
+class WithoutTimers(System):
+    @host
+    def cache(self):
+        return Cache()
+
+    def put(self):
+        self.cache.put()
+
+    def project(self):
+        return {"has_value": self.cache.expires is not None}
+
+
+def test_a_held_timer_that_the_spec_lacks_is_named(tested):
+    doubts = [str(x) for x in tested(Unaware, WithoutTimers).omissions(beyond=False) if x.is_doubt]
+    assert any("the code's timers change has_value" in doubt for doubt in doubts), doubts
 
 
 def test_a_timer_below_the_latency_fires_by_itself(tested):

@@ -37,7 +37,6 @@ class TransitionSearch(Search):
         self._starts = {x: StartStates(x.explored, x.instance, x.spec) for x in self.testers}
         self._waiting = list(self.testers)
         self._omissions: list[Omission] = []
-        self._automatic = automatic_actions(work.adapter)
         self._timers = TimerFindings()
         self._timed: set[tuple[TransitionTester, StopReason]] = set()
         work.small = list(self._starts.values())
@@ -86,7 +85,8 @@ class TransitionSearch(Search):
         is_due = tester.ended in (StopReason.DONE, StopReason.LATE) and not done.failures
         if not (is_due and done.covered.any()) or (tester, tester.ended) in self._timed:
             return
-        has_work = done.timers or self._automatic
+        automatic = automatic_actions(work.adapter, tester.instance.ir)
+        has_work = done.timers or automatic
         if not (has_work and work.plan.is_scheduled) or tester.instance.processes:
             return
         from .timers import TimerTester  # The scheduled loop takes long to import.
@@ -94,7 +94,7 @@ class TransitionSearch(Search):
         self._timed.add((tester, tester.ended))
         work.revise_plan()
         deadline = Deadline(max(work.deadline.remaining, _FOR_TIMERS))
-        timers = TimerTester(tester, self._automatic, self._timers)
+        timers = TimerTester(tester, automatic, self._timers)
         timers.test(deadline, is_rationed=work.plan.is_rationed)
         if (group := self._timers.failure) is not None:
             stage = CampaignStage.TRANSITIONS
@@ -167,4 +167,4 @@ class TransitionSearch(Search):
         result = replace(
             result, reasons=tuple(reasons), left_out=tuple(omissions), failed_stage=stage
         )
-        return self._timers.added_to(result, specs, self._automatic)
+        return self._timers.added_to(result, specs, automatic_actions(self.work.adapter, specs[0]))

@@ -12,7 +12,6 @@ from dataclasses import dataclass, replace
 from itertools import count
 
 from quorate.harness.adapter import AnyAdapter
-from quorate.harness.assumptions import automatic_actions
 from quorate.harness.coroutines.background import listed
 from quorate.harness.event_loop.scheduler import NEVER
 from quorate.harness.event_loop.sessions import LATE
@@ -94,7 +93,10 @@ class TimedRun:
                 break
             at += 1
             yield (tried := TriedStep(AllowedStep.of(trace, at)))
-            if tried.failure is not None:  # Time may have changed what the adapter hides.
+            if (failure := tried.failure) is not None:  # Time has changed what `project` hides.
+                self.position = at
+                reason = f"{step_text(trace.labels[at - 1])} fails afterwards: {failure.reason}"
+                self.stopped = ReplayStopped(failure.outcome, reason, failure.differences)
                 break
         yield BreakOff()
 
@@ -227,7 +229,7 @@ def replayed(
     at_once: ReplayResult,
 ) -> ReplayResult:
     """Let time pass in a saved trace, whose steps the code has followed `at_once`."""
-    judge = TimeJudge(instance, automatic_actions(adapter))
+    judge = TimeJudge.of(instance, adapter)
     setup = SessionSetup.of_trace(trace, instance.ir, instance.reference(), adapter, _STEP_LIMIT)
     with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
         run = TimedRun(runner, judge, trace, is_patient=True)

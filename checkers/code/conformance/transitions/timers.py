@@ -43,7 +43,7 @@ class TimerTester:
         self._runner = judged_runner(
             tester.instance, tester.adapter, options.flaws, options.step_limit
         )
-        self._judge = TimeJudge(tester.instance, automatic)
+        self._judge = TimeJudge.of(tester.instance, tester.adapter)
         self._judge.tick = self._runner.calls.excuse
         self._patience = 2 * PATIENT_FIRINGS
         self._runs: list[TimedRun] = []
@@ -151,6 +151,7 @@ class TimerTester:
         """The last state without an automatic step to take, and those in which the walk takes one.
 
         A daemon that ends after an idle round, or after its first work, then fails at the end.
+        Without such steps, it is the state before the last step, which may show hidden damage.
         """
         spec = self._tester.spec
 
@@ -160,7 +161,7 @@ class TimerTester:
             return any(label.action in self._automatic and to != state for label, to in steps)
 
         if not has_work(len(walk.moves)):
-            return []
+            return [len(walk.moves) - 1] if walk.moves else []
         idle = [taken for taken in range(len(walk.moves)) if not has_work(taken)]
         own = (at for at, x in enumerate(walk.moves) if spec.label(x).action in self._automatic)
         return sorted({*idle[-1:], *own})

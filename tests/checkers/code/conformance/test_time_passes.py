@@ -113,6 +113,10 @@ def test_a_change_that_the_spec_lacks_is_a_doubt_of_the_new_rules(tested, code, 
     assert ("Janitor.tidy" in doubt["text"], doubt["since"]) == (True, "0.4")
 
 
+def test_a_hidden_change_shows_in_the_next_step(tested):
+    assert "put() fails afterwards" in doubts(tested("Hidden"))["undecided_step"]["text"]
+
+
 @pytest.mark.parametrize(("strict", "status"), [("true", 0), ('"0.4"', 3)])
 def test_an_accepted_loop_hides_no_janitor_under_the_new_rules(quorate, tested, strict, status):
     tested("Janitor", MODULE)

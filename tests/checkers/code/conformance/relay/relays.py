@@ -113,6 +113,18 @@ class Janitor(Relay):
         self.sent = 0
 
 
+class Hidden(Janitor):
+    """Its janitor changes nothing that the adapter shows."""
+
+    batch = 1
+
+    def wipe(self):
+        self.batch = 2
+
+    def put(self):
+        self.stored += self.batch
+
+
 class BeatingJanitor(Janitor, Beating):
     def loops(self):
         return [self.tidy, self.pulse]
