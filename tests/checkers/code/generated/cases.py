@@ -124,12 +124,16 @@ class Case:
 
     @property
     def changes_hidden_state(self) -> bool:
-        """True if a mutation is about an effect on a variable that the adapter hides."""
+        """True if a mutation is about a hidden variable, or in a step that changes no other."""
         effects = [part for m in self.mutations for part in (m.old, m.new)]
         for mutation in self.mutations:
-            if mutation.mistake in SPLITS:
-                effects += self.subject.design.step(mutation.step).effects
-        return any(isinstance(e, Effect) and e.variable not in self.reported for e in effects)
+            own = self.subject.design.step(mutation.step).effects
+            if mutation.mistake in SPLITS or all(map(self._is_hidden, own)):
+                effects += own
+        return any(map(self._is_hidden, effects))
+
+    def _is_hidden(self, effect: object) -> bool:
+        return isinstance(effect, Effect) and effect.variable not in self.reported
 
     @property
     def is_split(self) -> bool:
