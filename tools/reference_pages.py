@@ -33,6 +33,7 @@ from .public_modules import PUBLIC, PublicModule
 PAGES = sorted(ROOT.glob("docs/reference/*.md"))
 REGION = re.compile(r"(<!-- (reference|keys|table): ([^>]*?) -->\n)(.*?)(<!-- end -->)", re.DOTALL)
 
+_Function = ast.FunctionDef | ast.AsyncFunctionDef
 _TOML_TYPES = {
     "str": "string",
     "int": "integer",
@@ -110,7 +111,7 @@ def _entry(module: ModuleType, asked: str) -> Iterator[str]:
     yield f"### `{name}`"
     if inspect.isfunction(thing):
         node = _definition(thing)
-        assert isinstance(node, ast.FunctionDef)
+        assert isinstance(node, _Function)
         if node.name == name:  # the decorators share one function, whose signature says nothing
             yield f"`{_signature(node)}`"
         yield inspect.getdoc(thing) or ""
@@ -133,17 +134,18 @@ def _definition(thing: Any) -> ast.stmt:
     return ast.parse(textwrap.dedent(inspect.getsource(thing))).body[0]
 
 
-def _signature(node: ast.FunctionDef) -> str:
+def _signature(node: _Function) -> str:
     arguments = re.sub(r"^(self|cls)(, |$)", "", ast.unparse(node.args))
     returns = ast.unparse(node.returns) if node.returns else "None"
-    return f"{node.name}({arguments})" + ("" if returns == "None" else f" -> {returns}")
+    prefix = "async " if isinstance(node, ast.AsyncFunctionDef) else ""
+    return f"{prefix}{node.name}({arguments})" + ("" if returns == "None" else f" -> {returns}")
 
 
 def _members(owner: type, node: ast.ClassDef) -> Iterator[tuple[str, str]]:
     """The public attributes and methods that the class itself defines, each with its list item."""
     lines = inspect.getsource(owner).splitlines()
     for member, text in _documented(node.body):
-        if isinstance(member, ast.FunctionDef):
+        if isinstance(member, _Function):
             marks = "".join(f"@{ast.unparse(one)} " for one in member.decorator_list)
             name = member.name
             shown = marks + _signature(member)
@@ -159,7 +161,7 @@ def _members(owner: type, node: ast.ClassDef) -> Iterator[tuple[str, str]]:
 def _documented(body: list[ast.stmt]) -> Iterator[tuple[ast.stmt, str]]:
     """The functions and assignments of a body, each with its docstring in one line."""
     for node, after in itertools.zip_longest(body, body[1:]):
-        if isinstance(node, ast.FunctionDef):
+        if isinstance(node, _Function):
             yield node, " ".join((ast.get_docstring(node) or "").split())
         elif isinstance(node, ast.Assign | ast.AnnAssign):
             match after:

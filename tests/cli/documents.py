@@ -6,7 +6,10 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-EXAMPLE = (ROOT / "docs/language.md", ROOT / "docs/attach-your-code.md")
+EXAMPLE = tuple(
+    ROOT / "docs" / page for page in ("language.md", "attach-your-code.md", "reference/adapters.md")
+)
+"""The pages with the files of the lease. A file on a later page replaces an earlier one."""
 OUTPUTS = ROOT / "tests/docs/transcripts/outputs.txt"
 """The results of the manual's examples that the manual does not show."""
 
@@ -15,6 +18,7 @@ def block(mark: str, words: str = ".*?", document: Path | None = None) -> tuple[
     """The label of a marker in a document, and the fenced block below it."""
     pattern = rf"<!-- {mark}: ({words}) -->\n```\w*\n(.*?)```"
     pages = [document] if document else EXAMPLE
-    found = re.search(pattern, "".join(one.read_text(encoding="utf-8") for one in pages), re.DOTALL)
+    text = "".join(page.read_text(encoding="utf-8") for page in reversed(pages))
+    found = re.search(pattern, text, re.DOTALL)
     assert found is not None
     return found[1], found[2]

@@ -133,7 +133,7 @@ def ample_time() -> Iterator[None]:
         yield
 
 
-LEASE = ("language.md", "attach-your-code.md")
+LEASE = ("language.md", "attach-your-code.md", "reference/adapters.md")
 PAGES = {  # each with the pages whose files it continues
     "../README.md": (),
     "start.md": (),
