@@ -45,7 +45,7 @@ def command(
     folder: Annotated[
         Path | None,
         path_argument(
-            "[FOLDER]", "A new or existing folder, or a TLA+ module. Default: this folder."
+            "[FOLDER]", "A folder, or a spec that needs an adapter. Default: this folder."
         ),
     ] = None,
     schema: Annotated[
@@ -68,10 +68,10 @@ def command(
             raise UsageError("--schema prints the schema, and takes no --nodes")
         tell(schema_text(), nl=False)
         return CommandResult(Status.HOLDS, "printed", "the schema of manifests", None)
-    if folder is not None and folder.suffix == ".tla" and not os.path.isdir(folder):
+    if folder is not None and folder.suffix in (".tla", ".py") and not os.path.isdir(folder):
         if nodes is not None:
-            raise UsageError("--nodes writes a project of its own, and takes no module")
-        return _for_module(folder)
+            raise UsageError("--nodes writes a project of its own, and takes no spec")
+        return _for_spec(folder)
     plan = plan_scaffold(folder or Path(), nodes)
     write(plan)
     into = "" if plan.folder.samefile(".") else f" into {plan.folder}"
@@ -80,21 +80,21 @@ def command(
     return result
 
 
-def _for_module(module: Path) -> CommandResult[object]:
-    from ..scaffolding.modules import plan_for_module
+def _for_spec(spec: Path) -> CommandResult[object]:
+    from ..scaffolding.specs import plan_for_spec
 
-    plan = plan_for_module(module)
+    plan = plan_for_spec(spec)
     write(plan)
-    result = CommandResult(Status.HOLDS, f"Wrote these files beside {module}:", "", plan)
-    present(result, partial(_module_details, module=module), whole=True)
+    result = CommandResult(Status.HOLDS, f"Wrote these files beside {spec}:", "", plan)
+    present(result, partial(_spec_details, spec=spec), whole=True)
     return result
 
 
-def _module_details(plan: ProjectScaffold, module: Path) -> Iterator[Line]:
+def _spec_details(plan: ProjectScaffold, spec: Path) -> Iterator[Line]:
     yield from _written(plan)
     yield heading("Fill in the adapter. This names the next step that it lacks:")
-    yield Text(f"  quorate conform {shlex.quote(str(module))}", no_wrap=True)
-    yield heading("Then check every configuration, and the code:")
+    yield Text(f"  quorate conform {shlex.quote(str(spec))}", no_wrap=True)
+    yield heading("Then check every instance, and the code:")
     words = ["quorate", "ci"]
     if (plan.folder / PROJECT).exists() and not plan.folder.samefile("."):
         words += ["--config", str(plan.folder / PROJECT)]

@@ -109,7 +109,7 @@ def _add_raft(plan: ProjectScaffold, nodes: str) -> None:
     for name, about in language.sources().items():
         plan.files.append(ScaffoldFile(f"specs/{name}", _template(f"nodes/{nodes}/{name}"), about))
     for name, (template, about) in _FILLED_IN.items():
-        text = Template(_template(template)).substitute(language.placeholders())
+        text = filled(template, **language.placeholders())
         plan.files.append(ScaffoldFile(name, text, about))
     if "adapter" in language.implementation:
         test = _template("nodes/python/test_my_raft.py")
@@ -124,6 +124,16 @@ def _add_raft(plan: ProjectScaffold, nodes: str) -> None:
 
 def _template(name: str) -> str:
     return (TEMPLATE / name).read_text(encoding="utf-8")
+
+
+def filled(template: str, **parts: str) -> str:
+    """The text of a template, with its placeholders replaced."""
+    return Template(_template(template)).substitute(parts)
+
+
+def quoted(value: object) -> str:
+    """A text, a number or a list as TOML and Python write it."""
+    return json.dumps(value, ensure_ascii=False)
 
 
 def _require_quorate(plan: ProjectScaffold) -> None:
@@ -143,17 +153,17 @@ def configure(plan: ProjectScaffold, place: str, above: Path | None = None) -> N
     """
     file = (above or plan.folder) / PROJECT
     name = os.path.relpath(file) if above else PROJECT
-    quoted = json.dumps(place, ensure_ascii=False)
-    text = f"[tool.quorate]\nmanifests = [{quoted}]\n{_STRICT}\n"
+    entry = quoted(place)
+    text = f"[tool.quorate]\nmanifests = [{entry}]\n{_STRICT}\n"
     if not os.path.lexists(file):
         plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
     elif (own := configured(file)) is not None:
         if not {Path(place), *Path(place).parents} & set(map(Path, own.manifests)):
-            plan.notes.append(f"first add {quoted} to `manifests` in {name}")
+            plan.notes.append(f"first add {entry} to `manifests` in {name}")
         if own.strict is None:
             plan.notes.append(f"with `{NEWEST_STRICT}` in {name}, no doubt passes unnoticed")
     elif not _takes_configuration(file, text):
-        settings = f"tool.quorate.manifests = [{quoted}] and tool.quorate.{NEWEST_STRICT}"
+        settings = f"tool.quorate.manifests = [{entry}] and tool.quorate.{NEWEST_STRICT}"
         plan.notes.append(f"first set {settings} in {name}")
     elif above:
         plan.to_paste[name] = text

@@ -209,7 +209,7 @@ def test_init_asks_for_no_code_for_the_step_that_pluscal_adds(quorate, claim):
     assert quorate("init", "own/Once.tla").status == 0
     adapter = Path("own/once_adapter.py").read_text(encoding="utf-8")
     assert "call your code for Set" in adapter
-    assert 'case "Terminating", {}:\n                pass' in adapter
+    assert 'def terminating(self):\n        """PlusCal adds' in adapter
 
 
 COUNTER = """
