@@ -32,6 +32,10 @@ _OF_PROGRAMS = """
     type hello version mode steps start begin apply project close action parameters arguments
     state result refuse error flaws before after
 """
+_OF_SYSTEMS = """
+    each crash restart folder payload choices deliver intercept automatic bag where
+    args options has_run result
+"""
 _TAKING_FIELDS = "dict", "replace", "_replace", "SimpleNamespace"
 
 
@@ -129,6 +133,8 @@ class Vocabulary:
                 continue
             self._imported.add(alias.asname or alias.name)
             self.foreign.update(module.split("."), [alias.name])
+            if module == "quorate.harness.system":
+                self.foreign.update(_of_system())
             if package in sys.stdlib_module_names:
                 members = vars(importlib.import_module(module)).values()
                 self._library += (member for member in members if isinstance(member, type))
@@ -197,6 +203,19 @@ def _contract() -> Iterator[str]:
     """Yield the members that adapters and sessions may have."""
     for protocol in _classes("harness/adapter.py").values():
         yield from (member.name for member in protocol.body if hasattr(member, "name"))
+
+
+def _of_system() -> Iterator[str]:
+    """Yield the words that a `System` is given, or by which it is called."""
+    yield from _OF_SYSTEMS.split()
+    classes = _classes("harness/system/*.py")
+    for name in ("System", "HostGroup", "Network", "Calls", "Call"):
+        for member in classes[name].body:
+            match member:
+                case ast.FunctionDef(word) | ast.AsyncFunctionDef(word):
+                    yield word
+                case ast.AnnAssign(ast.Name(word)) | ast.Assign([ast.Name(word)]):
+                    yield word
 
 
 def _of_mixin(name: str) -> Iterator[str]:
