@@ -142,14 +142,18 @@ class SessionDriver:
             self._record.applying(label, is_overlapping=self.applying > 0)
         self.have_steps_overlapped |= self.applying > 0
         self.applying += 1
-        self._progressed = self.loop.scheduler.now
+        self.note_progress()
         try:
             yield
             if self._record is not None:
                 self._record.applied(label)
         finally:
             self.applying -= 1
-            self._progressed = self.loop.scheduler.now
+            self.note_progress()
+
+    def note_progress(self) -> None:
+        """Hear that a step has moved, so that none counts as blocked yet."""
+        self._progressed = self.loop.scheduler.now
 
     async def begin(self, initial: Named) -> None:
         """Put the session into its initial state."""

@@ -10,7 +10,6 @@ from functools import lru_cache, partial
 from types import FunctionType
 from typing import Any, ClassVar
 
-from quorate.language.spellings.table import folded
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting
@@ -21,7 +20,7 @@ from ..host import Host
 from .calls import Calls
 from .hosts import HostMethod, called, host_behind, impossible
 from .network import Network
-from .plan import DELIVER, SystemPlan, declared
+from .plan import DELIVER, SystemPlan, declared, method_key
 from .session import SystemSession
 
 __tracebackhide__ = True  # for pytest
@@ -71,13 +70,16 @@ class System(LayeredAdapter):
     def fire(self, target: object) -> None:
         """Fire a host's next timer. The step is refused if there is none.
 
-        Give the host, or a method of it that has set the timer or that the timer calls.
+        Give the host, or a method of it that has set the timer or that the timer calls. The time
+        limit of an open call is left to `time_out`.
         """
         host = host_behind(target)
         timers = _loop().held_timers
+        of_calls = self.calls.time_limits()
         for timer in timers.running():
             is_its = not isinstance(target, HostMethod) or target.code in timer.functions
-            if is_its and timer.host.name == host.name:
+            is_ready = not timer.is_fresh and timer not in of_calls
+            if is_its and is_ready and timer.host.name == host.name:
                 timers.fire(timer)
                 return
         place = f" in `{target.name}`" if isinstance(target, HostMethod) else ""
@@ -116,9 +118,9 @@ class System(LayeredAdapter):
 
     def methods_for(self, actions: Collection[str]) -> list[str]:
         """See `LayeredAdapter`."""
-        wanted = {DELIVER, *map(folded, actions)}
+        wanted = {DELIVER, *map(method_key, actions)}
         own = declared(type(self), FunctionType).keys() - vars(System).keys()
-        return sorted(name for name in own if folded(name) in wanted)
+        return sorted(name for name in own if method_key(name) in wanted)
 
     def timed_actions(self, actions: Collection[str]) -> dict[str, bool]:
         """See `LayeredAdapter`."""

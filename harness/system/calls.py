@@ -11,7 +11,7 @@ from ..adapter import StepRefused
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.threaded.threads import current_group, local, wait
 from .hosts import HostDown, called, impossible
-from .timers import HeldTimers, time_limits
+from .timers import HeldTimers, HostTimer, time_limits
 
 __tracebackhide__ = True  # for pytest
 
@@ -127,6 +127,10 @@ class Calls:
         for call in self.open(target, method, where):
             return call
         raise impossible(StepRefused(f"the code has no such open call of `{method}`"))
+
+    def time_limits(self) -> list[HostTimer]:
+        """The timers that the code has set around the open calls."""
+        return [timer for call in self._made if call.is_open for timer in call._timers]
 
     def _begin(self, target: object, method: str, /, *args: Any, **options: Any) -> Call:
         self._made.append(Call(self, target, method, args, options))

@@ -6,12 +6,12 @@ import inspect
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 from types import FunctionType
-from typing import Any
+from typing import Any, NamedTuple
 
 from quorate.language.base.kinds import Kind
 from quorate.language.declare.processes import ALL_ENDED
-from quorate.language.ir.nodes import Action
 from quorate.language.spellings.table import folded
+from quorate.language.values.labels import Label
 from quorate.support.annotations import signature_of
 from quorate.support.errors import UsageError
 from quorate.support.suggestions import suggestion
@@ -58,6 +58,17 @@ def declared(adapter: type, kind: type) -> dict[str, Any]:
     return {name: value for name, value in attributes.items() if isinstance(value, kind)}
 
 
+def method_key(name: str) -> str:
+    """The same for an action and its method: `Inner!OnAck` and `inner_on_ack_`."""
+    return folded(name.replace("!", "_"))
+
+
+class _Action(NamedTuple):
+    name: str
+    kind: Kind
+    parameters: tuple[str, ...]
+
+
 class SystemPlan:
     """The plan for one class and one instance. Raises UsageError with all that does not fit.
 
@@ -73,7 +84,12 @@ class SystemPlan:
             for name, function in declared(type(adapter), FunctionType).items()
             if name not in reserved and not name.startswith("_")
         }
-        self._actions = {x.name: x for x in spec.ir.actions if x.name != ALL_ENDED}
+        self._spec_name = spec.ir.name
+        self._actions = {
+            action.name: _Action(action.name, action.kind, tuple(x.name for x in action.parameters))
+            for action in spec.ir.actions
+            if action.name != ALL_ENDED
+        }
         self.values = values_of(spec.semantics)
         self.variables = [variable.name for variable in spec.ir.variables]
         self.hosts: dict[str, HostDeclaration[Any]] = declared(type(adapter), HostDeclaration)
@@ -83,10 +99,27 @@ class SystemPlan:
             for name, host in self.hosts.items()
         }
         self._check_declarations(spec)
-        self.steps = {name: self._step(action) for name, action in self._actions.items()}
-        if self._problems:
-            lines = "".join(f"\n  {problem}" for problem in dict.fromkeys(self._problems))
-            raise UsageError(f"{type(adapter).__name__} does not fit {spec.ir.name}:{lines}")
+        self._steps = {name: self._step(action) for name, action in self._actions.items()}
+        self._raise_problems()
+
+    def step(self, label: Label) -> StepPlan:
+        """The plan for a step. A trace may have one of an action that only a flaw adds."""
+        if label.action not in self._steps:
+            step = self._step(_Action(label.action, label.kind, tuple(dict(label.parameters))))
+            self._raise_problems()
+            self._steps[label.action] = step
+        return self._steps[label.action]
+
+    def _raise_problems(self) -> None:
+        """An action that a host names may be another instance's, so alone it is no problem."""
+        if not self._problems:
+            return
+        for name, host in self.hosts.items():
+            for action in (*host.crash, *host.restart):
+                self._require(action, self._actions, f"`{name}` names `{action}`, no action")
+        lines = "".join(f"\n  {problem}" for problem in dict.fromkeys(self._problems))
+        self._problems = []
+        raise UsageError(f"{type(self._adapter).__name__} does not fit {self._spec_name}:{lines}")
 
     def has(self, method: str) -> bool:
         """True if the adapter defines a method."""
@@ -102,15 +135,13 @@ class SystemPlan:
             if host.each:
                 among = [*sets, *self.variables]
                 self._require(host.each, among, f"`{name}` is for each of `{host.each}`, no set")
-            for action in (*host.crash, *host.restart):
-                self._require(action, self._actions, f"`{name}` names `{action}`, no action")
 
     def _require(self, name: str, among: Collection[str], problem: str) -> None:
         if name not in among:
             hint = suggestion(name, among) or f"there are {', '.join(among) or 'none'}"
             self._problems.append(f"{problem} of the spec; {hint}")
 
-    def _step(self, action: Action) -> StepPlan:
+    def _step(self, action: _Action) -> StepPlan:
         crashes = self._hosts_of(action, Kind.CRASH)
         restarts = self._hosts_of(action, Kind.RESTART)
         if not restarts:  # A host that no action restarts comes back within its crash.
@@ -120,13 +151,13 @@ class SystemPlan:
             restarts = tuple(name for name in crashes if name not in restarted)
         name = self._method_name(action)
         if name is not None:
-            offered = [*(parameter.name for parameter in action.parameters), PAYLOAD, CHOICES]
+            offered = [*action.parameters, PAYLOAD, CHOICES]
             return StepPlan(self._method(name, self._methods[name], offered), crashes, restarts)
         if not (crashes or restarts or self._needs_no_method(action)):
             self._problems.append(self._missing(action))
         return StepPlan(None, crashes, restarts)
 
-    def _hosts_of(self, action: Action, kind: Kind) -> tuple[str, ...]:
+    def _hosts_of(self, action: _Action, kind: Kind) -> tuple[str, ...]:
         """The hosts that name an action. Without any, those to which its arguments can refer."""
         hosts = self.hosts.items()
         if any(action.name in (*host.crash, *host.restart) for _, host in hosts):
@@ -140,35 +171,34 @@ class SystemPlan:
             return tuple(groups)
         return tuple(free.keys() - groups) if len(free) - len(groups) == 1 else ()
 
-    def _method_name(self, action: Action) -> str | None:
+    def _method_name(self, action: _Action) -> str | None:
         """A method may spell its action in snake case, and may end in an underscore."""
-        alike = (name for name in self._methods if folded(name) == folded(action.name))
+        alike = (name for name in self._methods if method_key(name) == method_key(action.name))
         others = (name for name in alike if name not in self._actions)
         own = action.name if action.name in self._methods else next(others, None)
         if own is None and action.kind is Kind.DELIVER and self.has(DELIVER):
             return DELIVER
         return own
 
-    def _needs_no_method(self, action: Action) -> bool:
+    def _needs_no_method(self, action: _Action) -> bool:
         if self.networks and action.kind in _OF_NETWORKS:
             return True
         is_by_socket = action.kind is Kind.DELIVER and self.has(INTERCEPT)
         return is_by_socket or action.name in played_actions(self._adapter)
 
-    def _missing(self, action: Action) -> str:
+    def _missing(self, action: _Action) -> str:
         is_taken = action.name in (*self._reserved, *self.hosts, *self.networks)
-        parameters = ", ".join(["self", *(parameter.name for parameter in action.parameters)])
-        text = (
-            f"`{action.name}` has no method: add `def {action.name}{'_' * is_taken}({parameters})`"
-        )
+        parameters = ", ".join(["self", *action.parameters])
+        name = action.name.replace("!", "_") + ("_" if is_taken else "")
+        text = f"`{action.name}` has no method: add `def {name}({parameters})`"
         if action.kind in _OF_HOSTS:
             return f'{text}, or `{action.kind.value}="{action.name}"` to a `@host`'
         hint = suggestion(action.name, self._unused_methods())
         return f"{text}; {hint}" if hint else text
 
     def _unused_methods(self) -> Iterator[str]:
-        used = set(map(folded, self._actions))
-        return (name for name in self._methods if folded(name) not in used)
+        used = set(map(method_key, self._actions))
+        return (name for name in self._methods if method_key(name) not in used)
 
     def _method(self, name: str, function: Callable[..., Any], offered: list[str]) -> Method:
         arguments = {}

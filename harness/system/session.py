@@ -17,6 +17,7 @@ from quorate.traces.partial_states import IGNORE, Named
 
 from ..adapter import AttachedSpec, LayeredSession, StepRefused
 from ..assumptions import played_actions
+from ..event_loop.hosts import task_of
 from ..event_loop.scheduler import unscheduled
 from ..event_loop.sessions import LATE, SessionDriver
 from ..lockstep.session_run import BY_ENVIRONMENT
@@ -131,6 +132,8 @@ class SystemSession(LayeredSession):
         Any other step that is refused in an overlap may have come too early, and is offered again.
         """
         self._timers.resume()
+        if self._driver.applying == 1 and not any(map(task_of, self._driver.loop._ready)):
+            self._timers.note_rest()
         if label.kind is Kind.REQUEST:
             return await self._attempt(label, before, after)
         try:
@@ -144,7 +147,7 @@ class SystemSession(LayeredSession):
         return result
 
     async def _attempt(self, label: Label, before: Named, after: Named) -> object:
-        step = self._plan.steps[label.action]
+        step = self._plan.step(label)
         taken = self._take_messages(label, before, after)
         try:
             result = await self._holding_timers(self._perform(step, label, taken))
@@ -251,11 +254,13 @@ class SystemSession(LayeredSession):
     async def _wait_for_work(self) -> None:
         """Wait until only held timers are left. Short ones that never end are held too."""
         loop = self._driver.loop
+        self._driver.note_progress()
         await loop.idle()
         limit = loop.scheduler.now + LATE
-        while await self._driver.next_timer(limit):
+        while self._timers.has_short_ones and await self._driver.next_timer(limit):
             pass
         self._timers.hold(short_ones=True)
+        self._timers.note_rest()
 
     # -- the state ---------------------------------------------------------------------------------
 

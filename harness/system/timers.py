@@ -33,6 +33,8 @@ class HostTimer:
     functions: frozenset[CodeType]
     is_long: bool
     is_fired: bool = False
+    is_fresh: bool = False
+    """True while the work that has set it is under way, so that it may yet guard a call."""
 
     @property
     def name(self) -> str:
@@ -76,6 +78,7 @@ class HeldTimers:
         self._free.append(timer)
         if not is_long:
             return
+        timer.is_fresh = not self.callers
         if not any(is_own(code.co_filename) for code in _callees(handle._callback)):
             _limits.set((*time_limits(), timer))
         self.hold()
@@ -91,6 +94,16 @@ class HeldTimers:
                 timer.handle._when = timer.due + _HELD
                 self._held[id(timer.handle)] = timer
         heapq.heapify(self._loop._scheduled)
+
+    @property
+    def has_short_ones(self) -> bool:
+        """True if a host waits for a timer that is only a delay within a step."""
+        return any(timer.is_running and not timer.is_long for timer in self._free)
+
+    def note_rest(self) -> None:
+        """Hear that no work is under way."""
+        for timer in (*self._held.values(), *self._free):
+            timer.is_fresh = False
 
     def holds(self, handle: object) -> bool:
         """See `TimerHolder`."""

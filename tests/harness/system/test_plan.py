@@ -60,7 +60,7 @@ def test_methods_get_names_and_choices(tested):
         ({"setup_": None}, "`setup` has no method: add `def setup_(self)`"),
         ({"turn_up": lambda self, usr: None}, "parameter `usr`, but can get only user, payload"),
         ({"fuse": host(never)}, 'or `crash="blackout"` to a `@host`'),
-        ({"fuse": host(crash="black_out")(never)}, "did you mean 'blackout'?"),
+        ({"lamp": host(crash="black_out")(never)}, "did you mean 'blackout'?"),
         ({"fuse": host(each="user")(never)}, "no set of the spec; did you mean 'users'?"),
         ({"fuse": host(each="users")(lambda self, nmae: 0)}, "`nmae`, but can get only name"),
         ({"wire": Network()}, "no variable of the spec"),

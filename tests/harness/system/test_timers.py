@@ -2,7 +2,8 @@
 
 import pytest
 
-from quorate.harness.system import System, host
+from quorate.harness.event_loop.patience import PATIENCE
+from quorate.harness.system import System, host, latency
 from quorate.language import (
     Node,
     Nodes,
@@ -120,3 +121,24 @@ def test_a_held_timer_that_the_spec_lacks_is_named(tested):
 def test_a_timer_below_the_latency_fires_by_itself(tested):
     result = tested(Caches, varied(Adapter, max_latency=100), caches=1)
     assert "has set no timer in `expire`" in reason(result)
+
+
+class Waiting(Unaware):
+    @timeout
+    def wait(self) -> None:
+        pass
+
+
+class Advancing(WithoutTimers):
+    concurrent = True
+
+    async def put(self):
+        await latency()
+        super().put()
+
+    async def wait(self):
+        await self.advance(PATIENCE)
+
+
+def test_a_step_that_ends_as_patience_does_is_not_blocked(tested):
+    assert reason(tested(Waiting, Advancing, stages=["overlaps"], options={"schedules": 20})) == ""

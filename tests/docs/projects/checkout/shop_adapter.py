@@ -5,7 +5,6 @@ from quorate.harness.system import System, host
 
 class Adapter(System):
     concurrent = True
-    trusted = ("collect",)  # The loop finishes a round before it begins the next.
 
     @host(crash="reboot")
     def shop(self, folder):
