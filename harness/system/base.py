@@ -87,7 +87,8 @@ class System(LayeredAdapter):
 
     async def advance(self, seconds: float) -> None:
         """Move the clock of all hosts, as for a lease that runs out. No held timer fires."""
-        await asyncio.sleep(seconds)
+        with _loop().held_timers.calling(is_calling=False):
+            await asyncio.sleep(seconds)
 
     def spawn(self, method: Callable[..., Any], /, *args: Any, **options: Any) -> asyncio.Task[Any]:
         """Call a host's method in a task of that host, for work that lasts for several steps.

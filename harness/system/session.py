@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import shutil
 import tempfile
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -76,7 +77,8 @@ class SystemSession(LayeredSession):
             self._declare(name)
         if self._plan.has(INTERCEPT):
             HeldTraffic(loop.network, glue.intercept)
-        await self._holding_timers(self._start_all())
+        with self._timers.calling():
+            await self._start_all()
         await self._wait_for_work()
 
     def _declare(self, name: str) -> None:
@@ -150,7 +152,8 @@ class SystemSession(LayeredSession):
         step = self._plan.step(label)
         taken = self._take_messages(label, before, after)
         try:
-            result = await self._holding_timers(self._perform(step, label, taken))
+            with self._timers.calling():
+                result = await self._perform(step, label, taken)
             if self.glue._spawned:
                 await self._follow_spawned()
         except StepRefused:
@@ -189,7 +192,8 @@ class SystemSession(LayeredSession):
 
     async def _perform(self, step: StepPlan, label: Label, taken: list[Taken]) -> object:
         if crashing := self._hosts_in(step.crashes, label):
-            self._timers.callers.clear()  # The crash may have struck a step, which never ends.
+            # The crash may have struck a step, which then never ends.
+            self._timers.callers &= {asyncio.current_task()}
             self.glue.crashes += 1
         for host in crashing:
             host.crash()
@@ -205,7 +209,7 @@ class SystemSession(LayeredSession):
             result = await self._call(step.method, label, taken)
         for host in self._hosts_in(step.restarts, label):
             if not host.is_up:
-                await self._holding_timers(host.start())
+                await host.start()
         return result
 
     def _require_bytes(self, label: Label, taken: list[Taken]) -> None:
@@ -241,15 +245,6 @@ class SystemSession(LayeredSession):
             return taken[0].held.payload
 
         return await called(partial(getattr(self.glue, method.name), **method.given(value)))
-
-    async def _holding_timers(self, work: Coroutine[Any, Any, Any]) -> Any:
-        """Do some work, and then hold the long timers that it has set and not waited for."""
-        self._timers.callers.add(work)
-        try:
-            return await work
-        finally:
-            self._timers.callers.discard(work)
-            self._timers.hold()
 
     async def _wait_for_work(self) -> None:
         """Wait until only held timers are left. Short ones that never end are held too."""

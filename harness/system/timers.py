@@ -5,9 +5,12 @@ All hosts share one clock. A held timer is only late, as the timer of a busy pro
 
 from __future__ import annotations
 
+import asyncio
 import heapq
 import inspect
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
@@ -58,6 +61,7 @@ class HeldTimers:
         self._loop = loop
         self._max_latency = max_latency
         self.callers: set[object] = set()
+        """The tasks that are in a method of the adapter."""
         self._is_released = False
         self._free: list[HostTimer] = []
         self._held: dict[int, HostTimer] = {}
@@ -81,6 +85,24 @@ class HeldTimers:
         timer.is_fresh = not self.callers
         if not any(is_own(code.co_filename) for code in _callees(handle._callback)):
             _limits.set((*time_limits(), timer))
+        self.hold()
+
+    @contextmanager
+    def calling(self, *, is_calling: bool = True) -> Iterator[None]:
+        """Count the running task among the `callers` within a block, or leave it out."""
+        task = asyncio.current_task()
+        was_calling = task in self.callers
+        self._set_calling(task, is_calling)
+        try:
+            yield
+        finally:
+            self._set_calling(task, was_calling)
+
+    def _set_calling(self, task: object, is_calling: bool) -> None:
+        if is_calling:
+            self.callers.add(task)
+        else:
+            self.callers.discard(task)
         self.hold()
 
     def hold(self, *, short_ones: bool = False) -> None:
