@@ -9,13 +9,17 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from quorate.language.base.diagnostics import CompilerObstacle
 from quorate.language.declare.processes import ALL_ENDED
-from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.earlier_arguments import (
+    WITH_MOVED_FIELDS,
+    MovedField,
+    convert_texts,
+    earlier_arguments,
+)
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.trace import Trace
 
-from .earlier_fields import ARGUMENT_ORDER, EarlierCheckFields
 from .growing_parts import GrowingPart
 
 if TYPE_CHECKING:
@@ -419,6 +423,66 @@ class ResourceUse:
     """The size of the states that went from one actor of a cluster to another."""
 
 
+class _EarlierFields:
+    """The names under which `CheckResult` also offers the fields of its parts."""
+
+    if WITH_MOVED_FIELDS:
+        witnesses = MovedField[Mapping[str, int]]("claims.witnesses")
+        witness_traces = MovedField[Mapping[str, Trace]]("claims.witness_traces")
+        progress_assumptions = MovedField[Mapping[str, tuple["ProgressAssumption", ...]]](
+            "claims.progress_assumptions"
+        )
+        fair_runs = MovedField[Mapping[str, bool]]("claims.fair_runs")
+        remarks = MovedField[tuple[tuple[str, str], ...]]("claims.remarks")
+        open_for = MovedField[tuple[str, ...]]("claims.undecided")
+        unrefuted = MovedField[tuple[str, ...]]("claims.passed_by_tlc")
+        unconfirmed = MovedField[tuple[Violation, ...]]("claims.possible_violations")
+        levels = MovedField[tuple[int, ...]]("search.levels")
+        coverage = MovedField[Mapping[str, int]]("search.coverage")
+        found_by = MovedField[Mapping[str, int] | None]("search.found_by")
+        switched_off = MovedField[tuple[str, ...]]("search.switched_off")
+        shortest_runs = MovedField[tuple[ShortestRun | None, ...]]("search.shortest_runs")
+        symmetry_obstacles = MovedField[tuple[SymmetryObstacle, ...]]("search.symmetry_obstacles")
+        skipped_steps = MovedField[int | None]("search.skipped_steps")
+        unskipped = MovedField[str]("search.partial_order_obstacle")
+        recounted = MovedField[str]("search.recounted")
+        resumable = MovedField[str]("search.checkpoint")
+        left_out = MovedField[Mapping[str, int]]("bounds.cut_steps")
+        proposed_bounds = MovedField[Mapping[str, str]]("bounds.proposed")
+        growing = MovedField[tuple[str, ...]]("bounds.growing")
+        growth_limits = MovedField[Mapping[str, str]]("bounds.growth_limits")
+        growth = MovedField[tuple[GrowingPart, ...]]("bounds.growth")
+        queries = MovedField[tuple[SolverQuery, ...]]("proof.queries")
+        obligations = MovedField[tuple[ProofObligation, ...]]("proof.obligations")
+        unproved = MovedField[tuple[Violation, ...]]("proof.counterexamples")
+        any_value = MovedField[tuple[str, ...]]("proof.any_value")
+        other_sizes = MovedField[tuple[OtherSizeCheck, ...]]("proof.other_sizes")
+        events = MovedField[int | None]("random_runs.events")
+        reach = MovedField[RandomSearchCoverage | None]("random_runs.reach")
+        walked = MovedField[RandomSearchCoverage | None]("random_runs.long_walks")
+        not_compiled = MovedField[str]("compilation.refusal")
+        compiler_obstacles = MovedField[tuple[CompilerObstacle, ...]]("compilation.obstacles")
+        at_capacity = MovedField[bool]("compilation.at_capacity")
+        second_opinion = MovedField[SecondOpinion | None]("compilation.second_opinion")
+        coroutines = MovedField[CoroutineOpinion | None]("compilation.coroutines")
+        workers = MovedField[int]("resources.workers")
+        engine_bytes = MovedField[int]("resources.engine_bytes")
+        state_bits = MovedField[int]("resources.state_bits")
+        disk_bytes = MovedField[int]("resources.disk_bytes")
+        exchanged_bytes = MovedField[int]("resources.exchanged_bytes")
+
+
+_ARGUMENT_ORDER = """
+    engine verdict reason depth seconds peak_memory_bytes properties violations distinct_states
+    generated_states levels engine_bytes coverage omissions witnesses witness_traces covered
+    assumptions any_value queries events obligations unproved reach other_sizes
+    symmetry_obstacles left_out proposed_bounds growing fair_runs progress_assumptions
+    skipped_steps unskipped growth_limits at_capacity not_compiled second_opinion cut_short
+    resumable workers disk_bytes exchanged_bytes walked remarks stopped_by open_for would_help
+    coroutines shortest_runs state_bits growth recounted switched_off total_seconds found_by
+"""
+
+
 def _from_texts(arguments: dict[str, Any]) -> None:
     convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
     convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
@@ -432,13 +496,13 @@ def _from_texts(arguments: dict[str, Any]) -> None:
 
 @earlier_arguments(
     _from_texts,
-    ARGUMENT_ORDER,
+    _ARGUMENT_ORDER,
     not_checked="omissions",
     unreduced="symmetry_obstacles",
     assumed="progress_assumptions",
 )
 @dataclass(frozen=True)
-class CheckResult(EarlierCheckFields):
+class CheckResult(_EarlierFields):
     """The result of a check. A part that does not concern the engine is empty."""
 
     engine: str
