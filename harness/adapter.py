@@ -379,6 +379,14 @@ class AttachedSpec:
     has_processes: bool
 
 
+class Timing(Enum):
+    """The way in which an adapter's method for an action uses time."""
+
+    FIRES = "it only fires a timer"
+    MAY_FIRE = "it may fire a timer, and handles calls"
+    ADVANCES = "it moves the clock"
+
+
 class LayeredAdapter(ABC):
     """An adapter whose sessions are Quorate's, and call the methods of an object of the user's."""
 
@@ -387,12 +395,12 @@ class LayeredAdapter(ABC):
         """Called before the first run. Raises UsageError if the adapter does not fit the spec."""
 
     @abstractmethod
-    def methods_for(self, actions: Collection[str]) -> list[str]:
+    def methods_for(self, actions: Mapping[str, Kind]) -> list[str]:
         """The names of the user's methods that take some actions."""
 
     @abstractmethod
-    def timed_actions(self, actions: Collection[str]) -> dict[str, bool]:
-        """Those that a timer of the code may take, each with True if it needs no other help."""
+    def timed_actions(self, actions: Mapping[str, Kind]) -> dict[str, Timing]:
+        """Those of the actions whose methods use time."""
 
 
 class LayeredSession(ABC):

@@ -1,8 +1,8 @@
 """An adapter with one method for each action, for which Quorate owns hosts, network and timers.
 
-`base.py` has the class that users extend. `plan.py` matches its methods and hosts with the actions
-of a spec, and `session.py` is the `Session` that follows that plan. `hosts.py`, `network.py`,
-`sockets.py`, `calls.py` and `timers.py` surround the code, and `values.py` translates its values.
+`base.py` has the class that users extend. `methods.py` and `plan.py` match its methods and hosts
+with the actions of a spec, and `session.py` is the `Session` that follows that plan. The other
+files surround the code with hosts, network, calls and timers, or translate its values.
 """
 
 from quorate.traces.partial_states import IGNORE, any_of

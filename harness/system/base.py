@@ -3,31 +3,33 @@
 from __future__ import annotations
 
 import asyncio
-import inspect
 import random
 from collections.abc import Callable, Collection, Mapping
-from functools import lru_cache, partial
-from types import FunctionType
+from copy import copy
+from functools import partial
 from typing import Any, ClassVar
+from weakref import WeakKeyDictionary
 
+from quorate.language.base.kinds import Kind
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting
 
-from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused
+from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused, Timing
 from ..event_loop.scheduler import here
 from ..host import Host
 from .calls import Calls
 from .hosts import HostMethod, called, host_behind, impossible
+from .methods import declared, method_name, own_methods, timing_of
 from .network import Network
-from .plan import DELIVER, SystemPlan, declared, method_key
+from .plan import SystemPlan
 from .session import SystemSession
 
 __tracebackhide__ = True  # for pytest
 
 
 class System(LayeredAdapter):
-    """An adapter with one method for each action of the spec. Each run gets a new object of it.
+    """An adapter with one method for each action of the spec. Each run gets a shallow copy of it.
 
     A method has the action's name, or that name in snake case. It takes any of the action's
     parameters, as plain values, and returns the code's result.
@@ -117,43 +119,34 @@ class System(LayeredAdapter):
         """See `LayeredAdapter`."""
         _plan(self, spec)
 
-    def methods_for(self, actions: Collection[str]) -> list[str]:
+    def methods_for(self, actions: Mapping[str, Kind]) -> list[str]:
         """See `LayeredAdapter`."""
-        wanted = {DELIVER, *map(method_key, actions)}
-        own = declared(type(self), FunctionType).keys() - vars(System).keys()
-        return sorted(name for name in own if method_key(name) in wanted)
+        methods = own_methods(type(self), _RESERVED)
+        names = (method_name(methods, actions, action) for action in actions)
+        return sorted(set(filter(None, names)))
 
-    def timed_actions(self, actions: Collection[str]) -> dict[str, bool]:
+    def timed_actions(self, actions: Mapping[str, Kind]) -> dict[str, Timing]:
         """See `LayeredAdapter`."""
-        methods = declared(type(self), FunctionType)
-        used = {x: _names_used(methods, self.methods_for([x])) for x in actions}
-        return {
-            action: "fire" in names and names.isdisjoint(("calls", "advance"))
-            for action, names in used.items()
-            if not names.isdisjoint(("fire", "time_out", "advance"))
-        }
+        methods = own_methods(type(self), _RESERVED)
+        names = {action: method_name(methods, actions, action) for action in actions}
+        timings = {action: timing_of(methods, name) for action, name in names.items() if name}
+        return {action: timing for action, timing in timings.items() if timing is not None}
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> SystemSession:
         """See `Adapter`."""
-        return SystemSession(type(self)(), partial(_plan, self), flaws)
+        return SystemSession(copy(self), partial(_plan, self), flaws)
 
 
-@lru_cache(maxsize=16)
+_RESERVED = {*vars(System), *annotations_of(System)}
+_plans = WeakKeyDictionary[AttachedSpec, SystemPlan]()
+
+
 def _plan(adapter: System, spec: AttachedSpec | None) -> SystemPlan:
     if spec is None:
         raise UsageError("a `System` can only be run against its spec")
-    return SystemPlan(adapter, spec, {*vars(System), *annotations_of(System)})
-
-
-def _names_used(methods: Mapping[str, FunctionType], first: list[str]) -> set[str]:
-    """The attributes that some methods mention, also through the adapter's other methods."""
-    names = set[str]()
-    todo = list(first)
-    while todo:
-        new = set(inspect.unwrap(methods[todo.pop()]).__code__.co_names) - names
-        names |= new
-        todo += (name for name in new if name in methods and name not in vars(System))
-    return names
+    if spec not in _plans:
+        _plans[spec] = SystemPlan(adapter, spec, _RESERVED)
+    return _plans[spec]
 
 
 def _loop() -> Any:

@@ -11,7 +11,7 @@ from ..adapter import StepRefused
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.threaded.threads import current_group, local, wait
 from .hosts import HostDown, called, impossible
-from .timers import HeldTimers, HostTimer, time_limits
+from .timers import HeldTimers, HostTimer, enclosing_limits
 
 __tracebackhide__ = True  # for pytest
 
@@ -38,7 +38,8 @@ class Call:
         self._is_busy = False
         self._error: Exception | None = None
         self._caller = current_group()
-        self._timers = time_limits()
+        self._began = calls._loop.scheduler.now
+        self._enclosing = enclosing_limits()
         self._answer: asyncio.Future[Any] = calls._loop.create_future()
 
     def __repr__(self) -> str:
@@ -83,11 +84,19 @@ class Call:
     def time_out(self) -> None:
         """Fire the timer that the caller has set around the call, as with `asyncio.wait_for`."""
         self._require_open()
-        timers = [timer for timer in self._timers if timer.is_running]
-        if not timers:
+        if not (timers := self._time_limits()):
             raise impossible(StepRefused(f"the code waits for {self} without a time-out"))
         self._is_busy = True
         self._calls._timers.fire(timers[-1])
+
+    def _time_limits(self) -> list[HostTimer]:
+        """A caller may also start a task for the call first, and then wait for it with a limit."""
+        enclosing = [timer for timer in self._enclosing if timer.is_running]
+        if enclosing:
+            return enclosing
+        taken = [timer for call in self._calls._made for timer in call._enclosing]
+        beside = self._calls._timers.limits_set_at(self._caller, self._began)
+        return [timer for timer in beside if timer not in taken]
 
     def _require_open(self) -> None:
         """Two steps that overlap must not both end it."""
@@ -130,7 +139,7 @@ class Calls:
 
     def time_limits(self) -> list[HostTimer]:
         """The timers that the code has set around the open calls."""
-        return [timer for call in self._made if call.is_open for timer in call._timers]
+        return [timer for call in self._made if call.is_open for timer in call._time_limits()]
 
     def _begin(self, target: object, method: str, /, *args: Any, **options: Any) -> Call:
         self._made.append(Call(self, target, method, args, options))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
-from types import FunctionType
 from typing import Any, NamedTuple
 
 from quorate.language.base.kinds import Kind
@@ -19,10 +18,10 @@ from quorate.support.suggestions import suggestion
 from ..adapter import AttachedSpec
 from ..assumptions import played_actions
 from .hosts import HostDeclaration
+from .methods import declared, method_key, method_name, own_methods
 from .network import Network
 from .values import values_of
 
-DELIVER = "deliver"
 INTERCEPT = "intercept"
 PAYLOAD = "payload"
 CHOICES = "choices"
@@ -52,17 +51,6 @@ class StepPlan:
     restarts: tuple[str, ...] = ()
 
 
-def declared(adapter: type, kind: type) -> dict[str, Any]:
-    """The attributes of a class that are of some type, in the order of their definition."""
-    attributes = {name: x for base in reversed(adapter.__mro__) for name, x in vars(base).items()}
-    return {name: value for name, value in attributes.items() if isinstance(value, kind)}
-
-
-def method_key(name: str) -> str:
-    """The same for an action and its method: `Inner!OnAck` and `inner_on_ack_`."""
-    return folded(name.replace("!", "_"))
-
-
 class _Action(NamedTuple):
     name: str
     kind: Kind
@@ -79,11 +67,7 @@ class SystemPlan:
         self._adapter = adapter
         self._reserved = reserved
         self._problems: list[str] = []
-        self._methods = {
-            name: function
-            for name, function in declared(type(adapter), FunctionType).items()
-            if name not in reserved and not name.startswith("_")
-        }
+        self._methods = own_methods(type(adapter), reserved)
         self._spec_name = spec.ir.name
         self._actions = {
             action.name: _Action(action.name, action.kind, tuple(x.name for x in action.parameters))
@@ -149,7 +133,8 @@ class SystemPlan:
                 x for one in self._actions.values() for x in self._hosts_of(one, Kind.RESTART)
             }
             restarts = tuple(name for name in crashes if name not in restarted)
-        name = self._method_name(action)
+        kinds = {other.name: other.kind for other in (*self._actions.values(), action)}
+        name = method_name(self._methods, kinds, action.name)
         if name is not None:
             offered = [*action.parameters, PAYLOAD, CHOICES]
             return StepPlan(self._method(name, self._methods[name], offered), crashes, restarts)
@@ -170,15 +155,6 @@ class SystemPlan:
         if groups and action.parameters:
             return tuple(groups)
         return tuple(free.keys() - groups) if len(free) - len(groups) == 1 else ()
-
-    def _method_name(self, action: _Action) -> str | None:
-        """A method may spell its action in snake case, and may end in an underscore."""
-        alike = (name for name in self._methods if method_key(name) == method_key(action.name))
-        others = (name for name in alike if name not in self._actions)
-        own = action.name if action.name in self._methods else next(others, None)
-        if own is None and action.kind is Kind.DELIVER and self.has(DELIVER):
-            return DELIVER
-        return own
 
     def _needs_no_method(self, action: _Action) -> bool:
         if self.networks and action.kind in _OF_NETWORKS:

@@ -20,7 +20,7 @@ from ..adapter import AttachedSpec, LayeredSession, StepRefused
 from ..assumptions import played_actions
 from ..event_loop.hosts import task_of
 from ..event_loop.scheduler import unscheduled
-from ..event_loop.sessions import LATE, SessionDriver
+from ..event_loop.sessions import LATE, SessionDriver, quick_copy
 from ..lockstep.session_run import BY_ENVIRONMENT
 from ..user_errors import raised_by_code
 from .calls import Calls
@@ -67,7 +67,7 @@ class SystemSession(LayeredSession):
         glue = self.glue
         loop = self._driver.loop
         self._initial = initial
-        glue.parameters = dict(self._values.parameters)
+        glue.parameters = quick_copy(self._values.parameters)
         glue.initial = {name: self._values.plain(value) for name, value in initial.items()}
         glue.calls = Calls(loop, self._timers)
         for name, network in self._plan.networks.items():
@@ -85,8 +85,10 @@ class SystemSession(LayeredSession):
         each = self._plan.hosts[name].each
         members = self.glue.parameters.get(each, self.glue.initial.get(each)) if each else [name]
         hosts = self._groups[name] = {}
+        taken = {host.name for group in self._groups.values() for host in group.values()}
         for member in members:
-            host_name = member if isinstance(member, str) else f"{name} {member}"
+            is_free = isinstance(member, str) and member not in taken
+            host_name = member if is_free else f"{name} {member}"
             hosts[member] = RunningHost(host_name, self._maker(name, member))
         vars(self.glue)[name] = HostGroup(hosts) if each else hosts[name].proxy
 
@@ -247,14 +249,13 @@ class SystemSession(LayeredSession):
         return await called(partial(getattr(self.glue, method.name), **method.given(value)))
 
     async def _wait_for_work(self) -> None:
-        """Wait until only held timers are left. Short ones that never end are held too."""
+        """Wait until only held timers and polling loops are left."""
         loop = self._driver.loop
         self._driver.note_progress()
         await loop.idle()
         limit = loop.scheduler.now + LATE
         while self._timers.has_short_ones and await self._driver.next_timer(limit):
             pass
-        self._timers.hold(short_ones=True)
         self._timers.note_rest()
 
     # -- the state ---------------------------------------------------------------------------------

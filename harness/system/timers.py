@@ -9,6 +9,7 @@ import asyncio
 import heapq
 import inspect
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -23,6 +24,8 @@ from ..event_loop.threaded.threads import current_group, local
 from ..user_errors import is_own
 
 _HELD = 4 * NEVER
+_POLLING = 10  # short timers from the same functions, after which they count as a polling loop
+_INSTANT = 0.001  # seconds
 _limits: ContextVar[tuple[HostTimer, ...]] = ContextVar("time limits", default=())
 
 
@@ -35,6 +38,9 @@ class HostTimer:
     host: TaskGroup
     functions: frozenset[CodeType]
     is_long: bool
+    began: float
+    is_limit: bool = False
+    """True if a library has set it around a wait, as `asyncio.wait_for` does."""
     is_fired: bool = False
     is_fresh: bool = False
     """True while the work that has set it is under way, so that it may yet guard a call."""
@@ -63,6 +69,7 @@ class HeldTimers:
         self.callers: set[object] = set()
         """The tasks that are in a method of the adapter."""
         self._is_released = False
+        self._rounds = Counter[frozenset[CodeType]]()
         self._free: list[HostTimer] = []
         self._held: dict[int, HostTimer] = {}
 
@@ -70,7 +77,8 @@ class HeldTimers:
         """See `TimerHolder`."""
         if (host := current_group()) is None:
             return
-        delay = handle.when() - self._loop.scheduler.now
+        now = self._loop.scheduler.now
+        delay = handle.when() - now
         if delay >= NEVER:
             return
         functions = {frame.f_code for frame in program_frames(sys._getframe())}
@@ -78,13 +86,15 @@ class HeldTimers:
         if local.thread is not None:  # A `threading.Timer` waits in no function of the program.
             functions.update(_callees(getattr(local.thread.real, "function", None)))
         is_long = delay > self._max_latency
-        timer = HostTimer(handle, handle.when(), host, frozenset(functions), is_long)
+        timer = HostTimer(handle, handle.when(), host, frozenset(functions), is_long, now)
         self._free.append(timer)
         if not is_long:
+            self._rounds[timer.functions] += 1
             return
         timer.is_fresh = not self.callers
-        if not any(is_own(code.co_filename) for code in _callees(handle._callback)):
-            _limits.set((*time_limits(), timer))
+        timer.is_limit = _is_time_limit(handle._callback)
+        if timer.is_limit:
+            _limits.set((*enclosing_limits(), timer))
         self.hold()
 
     @contextmanager
@@ -105,22 +115,23 @@ class HeldTimers:
             self.callers.discard(task)
         self.hold()
 
-    def hold(self, *, short_ones: bool = False) -> None:
+    def hold(self) -> None:
         """Hold the long timers that are running, unless a call is under way."""
         if self.callers or self._is_released or not self._free:
             return
         running = [timer for timer in self._free if timer.is_running]
-        self._free = [timer for timer in running if not (timer.is_long or short_ones)]
+        self._free = [timer for timer in running if not timer.is_long]
         for timer in running:
-            if timer.is_long or short_ones:
+            if timer.is_long:
                 timer.handle._when = timer.due + _HELD
                 self._held[id(timer.handle)] = timer
         heapq.heapify(self._loop._scheduled)
 
     @property
     def has_short_ones(self) -> bool:
-        """True if a host waits for a timer that is only a delay within a step."""
-        return any(timer.is_running and not timer.is_long for timer in self._free)
+        """True if a host waits for a timer that is a delay within a step, and does not poll."""
+        short = (timer for timer in self._free if timer.is_running and not timer.is_long)
+        return any(self._rounds[timer.functions] <= _POLLING for timer in short)
 
     def note_rest(self) -> None:
         """Hear that no work is under way."""
@@ -158,10 +169,15 @@ class HeldTimers:
         heapq.heapify(self._loop._scheduled)
 
     def resume(self) -> None:
-        """Hold timers again, if they have been released."""
-        if self._is_released:
-            self._is_released = False
-            self.hold(short_ones=True)
+        """Begin a step, in which timers are held even if they have been released."""
+        self._rounds.clear()
+        self._is_released = False
+        self.hold()
+
+    def limits_set_at(self, host: TaskGroup | None, time: float) -> list[HostTimer]:
+        """The time limits that a host has set at some moment."""
+        limits = (timer for timer in self.running() if timer.is_limit and timer.host is host)
+        return [timer for timer in limits if abs(timer.began - time) < _INSTANT]
 
     def names(self) -> set[str]:
         """See `TimerHolder`."""
@@ -172,9 +188,16 @@ class HeldTimers:
         timer.handle._when = timer.due
 
 
-def time_limits() -> list[HostTimer]:
-    """The long timers that a library has set for this task, or for the one that started it."""
+def enclosing_limits() -> list[HostTimer]:
+    """The time limits of this task, and of the one that started it."""
     return [timer for timer in _limits.get() if timer.is_running]
+
+
+def _is_time_limit(callback: object) -> bool:
+    """False for a sleep, for the wait of a thread, and for a function of the program."""
+    is_sleep = getattr(callback, "__module__", "") == "asyncio.futures"
+    files = [code.co_filename for code in _callees(callback)]
+    return bool(files) and not (is_sleep or any(map(is_own, files)))
 
 
 def _callees(callback: object) -> list[CodeType]:

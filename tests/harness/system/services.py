@@ -145,9 +145,12 @@ class Shop:
         self.status = "paying"
         self.attempts += 1
         try:
-            self.status = await asyncio.wait_for(self.bank.charge(self.key()), self.time_limit)
+            self.status = await self.charge()
         except (TimeoutError, ConnectionError):
             self.status = "new"
+
+    async def charge(self):
+        return await asyncio.wait_for(self.bank.charge(self.key()), self.time_limit)
 
 
 class ShopWithFreshKeys(Shop):
@@ -180,3 +183,27 @@ class Peer:
         writer.write(b"\1")
         writer.write(b"%d" % self.sent)
         writer.close()
+
+
+class GatheringShop(Shop):
+    async def charge(self):
+        (status,) = await asyncio.wait_for(asyncio.gather(self.bank.charge(self.key())), 3)
+        return status
+
+
+class GroupCommit:
+    def __init__(self):
+        self.has_value = False
+        self.waiting = []
+        self.task = asyncio.create_task(self.flush())
+
+    async def put(self):
+        self.waiting.append(asyncio.Event())
+        await self.waiting[-1].wait()
+
+    async def flush(self):
+        while True:
+            await asyncio.sleep(0.01)
+            while self.waiting:
+                self.has_value = True
+                self.waiting.pop().set()

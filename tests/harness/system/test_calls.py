@@ -6,6 +6,7 @@ from quorate.tests.harness.system.outcomes import reason, varied
 from quorate.tests.harness.system.services import (
     Bank,
     FullError,
+    GatheringShop,
     PatientShop,
     Shop,
     ShopWithFreshKeys,
@@ -112,3 +113,7 @@ def test_a_retry_after_a_lost_answer_must_not_charge_again(tested):
 def test_code_without_a_time_limit_cannot_time_out(tested):
     result = tested(Payment, varied(Adapter, code=PatientShop))
     assert "the code waits for charge('order') without a time-out" in reason(result)
+
+
+def test_a_time_limit_may_be_set_after_the_calls_task_has_been_made(tested):
+    assert reason(tested(Payment, varied(Adapter, code=GatheringShop))) == ""

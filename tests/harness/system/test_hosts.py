@@ -2,6 +2,7 @@
 
 import importlib
 import shutil
+from dataclasses import dataclass
 
 import pytest
 
@@ -71,6 +72,19 @@ def test_only_the_listed_exceptions_refuse_a_step(tested):
     assert "FullError" in reason(
         tested(Counts, varied(Tills, refusals=()), tills=1, options=beyond)
     )
+
+
+@dataclass
+class Configured(Tills):
+    code: type
+
+    def setup(self):
+        self.parameters["tills"].pop()
+
+
+def test_each_run_gets_the_adapters_settings_and_parameters_of_its_own(tested):
+    assert reason(tested(Counts, lambda: Configured(Counter), tills=1)) == ""
+    assert "count" in reason(tested(Counts, lambda: Configured(ForgetfulCounter), tills=1))
 
 
 class Rebooting(Spec):

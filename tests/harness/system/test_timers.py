@@ -2,6 +2,7 @@
 
 import pytest
 
+from quorate.harness.adapter import Timing
 from quorate.harness.event_loop.patience import PATIENCE
 from quorate.harness.system import System, host, latency
 from quorate.language import (
@@ -9,14 +10,21 @@ from quorate.language import (
     Nodes,
     Spec,
     always_eventually,
+    crash,
     each,
     request,
     require,
     timeout,
     weak_fairness,
 )
+from quorate.language.base.kinds import Kind
 from quorate.tests.harness.system.outcomes import reason, varied
-from quorate.tests.harness.system.services import Cache, CacheThatRefreshesOnce, ThreadedCache
+from quorate.tests.harness.system.services import (
+    Cache,
+    CacheThatRefreshesOnce,
+    GroupCommit,
+    ThreadedCache,
+)
 
 
 class Caches(Spec):
@@ -120,7 +128,7 @@ def test_a_held_timer_that_the_spec_lacks_is_named(tested):
 
 def test_a_timer_below_the_latency_fires_by_itself(tested):
     result = tested(Caches, varied(Adapter, max_latency=100), caches=1)
-    assert "has set no timer in `expire`" in reason(result)
+    assert "has set no timer" in reason(result)
 
 
 class Waiting(Unaware):
@@ -142,3 +150,60 @@ class Advancing(WithoutTimers):
 
 def test_a_step_that_ends_as_patience_does_is_not_blocked(tested):
     assert reason(tested(Waiting, Advancing, stages=["overlaps"], options={"schedules": 20})) == ""
+
+
+class Committing(System):
+    @host
+    def journal(self):
+        return GroupCommit()
+
+    async def put(self):
+        await self.journal.put()
+
+    def project(self):
+        return {"has_value": self.journal.has_value}
+
+
+def test_a_request_can_wait_for_a_loop_that_polls(tested):
+    assert reason(tested(Unaware, Committing)) == ""
+
+
+class Uses(System):
+    def own(self):
+        self.helper()
+
+    def helper(self):
+        return lambda: self.fire(self.node)
+
+    def of_code(self):
+        self.node.fire()
+        self.node.advance()
+        self.node.time_out()
+
+    def deliver(self):
+        self.calls.first(self.node, "get").time_out()
+
+    async def tick(self):
+        await self.advance(1)
+
+
+def test_only_the_adapters_own_calls_make_an_action_timed():
+    kinds = dict.fromkeys(["own", "of_code", "tick"], Kind.INTERNAL) | {"hear": Kind.DELIVER}
+    wanted = {"own": Timing.FIRES, "hear": Timing.MAY_FIRE, "tick": Timing.ADVANCES}
+    assert Uses().timed_actions(kinds) == wanted
+
+
+class TwoOnEach(Adapter):
+    @host(each="caches", crash="kill")
+    def sidecars(self):
+        return Cache()
+
+
+class Killing(Caches):
+    @crash
+    def kill(self, cache: Node) -> None:
+        pass
+
+
+def test_two_hosts_of_one_node_crash_apart(tested):
+    assert reason(tested(Killing, TwoOnEach, caches=1)) == ""
