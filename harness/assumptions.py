@@ -14,7 +14,14 @@ from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 
-from .adapter import AutomaticAdapter, LayeredAdapter, NamesNetwork, PlayingAdapter, TrustingAdapter
+from .adapter import (
+    AutomaticAdapter,
+    LayeredAdapter,
+    NamesNetwork,
+    PlayingAdapter,
+    Timing,
+    TrustingAdapter,
+)
 
 
 @dataclass(frozen=True)
@@ -92,12 +99,23 @@ def automatic_actions(adapter: object, ir: SpecIR) -> tuple[str, ...]:
     """The actions in an adapter's `automatic`. Without that, those that only a timer takes."""
     if isinstance(adapter, AutomaticAdapter):
         return tuple(map(str, _listed(adapter.automatic, "automatic")))
-    return tuple(name for name, is_alone in timed_actions(adapter, ir).items() if is_alone)
+    return tuple(name for name, x in timed_actions(adapter, ir).items() if x is Timing.FIRES)
 
 
-def timed_actions(adapter: object, ir: SpecIR) -> dict[str, bool]:
+def leaves_time_to_code(adapter: object, ir: SpecIR) -> bool:
+    """True if the code's timers are known to be meant to fire as they are.
+
+    Any other adapter may keep a clock for the spec, or call a timer's handler in its place.
+    """
+    if isinstance(adapter, AutomaticAdapter):
+        return True
+    has_clock = played_actions(adapter) or Timing.ADVANCES in timed_actions(adapter, ir).values()
+    return isinstance(adapter, LayeredAdapter) and not has_clock
+
+
+def timed_actions(adapter: object, ir: SpecIR) -> dict[str, Timing]:
     """See `LayeredAdapter`. Other adapters do not say."""
-    actions = [action.name for action in ir.actions]
+    actions = {action.name: action.kind for action in ir.actions}
     return adapter.timed_actions(actions) if isinstance(adapter, LayeredAdapter) else {}
 
 

@@ -333,4 +333,6 @@ class Trace:
             raise TraceError(
                 f"steps overlap from state {self.meta.overlap.start}, which does not exist"
             )
+        if (last := max(self.meta.time_passes, default=0)) >= len(self.states):
+            raise TraceError(f"time passes in state {last}, which does not exist")
         self.meta.validate()

@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import NamedTuple
 
-from quorate.harness.assumptions import automatic_actions, timed_actions
+from quorate.harness.assumptions import automatic_actions, leaves_time_to_code, timed_actions
 from quorate.harness.history import History
 from quorate.language.base.kinds import Kind, TrapKind
 from quorate.language.guards import Guard, UnguardedStep
@@ -69,6 +69,8 @@ class TimeJudge:
         self._written: dict[str, frozenset[str]] = {}
         self._candidates: list[_Candidate] = []
         self._ignored = frozenset[str]()
+        self.is_conclusive = True
+        """False if the adapter may be to blame for a broken claim or an exception."""
         self.searched = SEARCHED
         self.tick: Callable[[], object] = lambda: None
         """Is called for each new state of a search."""
@@ -79,7 +81,9 @@ class TimeJudge:
     def of(cls, instance: Instance, adapter: object) -> TimeJudge:
         """The judge of an adapter's code."""
         ir = instance.ir
-        return cls(instance, automatic_actions(adapter, ir), timed_actions(adapter, ir))
+        judge = cls(instance, automatic_actions(adapter, ir), timed_actions(adapter, ir))
+        judge.is_conclusive = leaves_time_to_code(adapter, ir)
+        return judge
 
     def begin(self, history: History) -> bool:
         """Go to the end of a history's path. False if the spec does not have it."""

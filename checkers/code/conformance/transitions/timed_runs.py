@@ -127,6 +127,10 @@ class TimedRun:
         return is_open and (self._has_leapt or self.lacks_progress)
 
     @property
+    def _is_conclusive(self) -> bool:
+        return self.judge.is_conclusive and not self._has_leapt
+
+    @property
     def _has_timers(self) -> bool:
         """Years add up, and dates have an end."""
         return bool(self._last.deadlines) and self._last.now < 2 * NEVER
@@ -184,7 +188,7 @@ class TimedRun:
         differences = self.judge.differences(self._shown)
         if broken:
             self.broken_in = self._shown
-            self.is_failure = not self._has_leapt
+            self.is_failure = self._is_conclusive
             reason = f"it breaks {', '.join(broken)}"
         else:
             reason = "no timeout or internal step of the spec leads to the code's state"
@@ -197,7 +201,7 @@ class TimedRun:
         self._last = self.runner.session.pass_time(leap_to)
         for raised, is_codes in self._last.raised:
             stopped = ReplayStopped(Outcome.RAISED, self._with_leap(raised))
-            if is_codes and not self._has_leapt:
+            if is_codes and self._is_conclusive:
                 self.is_failure = True
                 raise stopped
             self.stopped = self.stopped or stopped  # It may yet lead to a lack of progress.

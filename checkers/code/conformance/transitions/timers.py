@@ -68,8 +68,8 @@ class TimerTester:
                 break
             run = self._taken(trace, is_patient=False)
             if run.is_hasty or run.is_failure:
-                if not self._is_worth_patience(run):
-                    self._found.unexplained |= run.pending
+                if run.stopped and not self._is_worth_patience(run):
+                    self._doubt(run, run.stopped)
                     continue
                 quick = run
                 run = self._taken(trace, is_patient=True)
@@ -82,7 +82,8 @@ class TimerTester:
     def _is_worth_patience(self, run: TimedRun) -> bool:
         """False if the patience is used up, or if it could only confirm a known doubt."""
         assert run.stopped is not None
-        may_fail = run.broken_in is not None or run.stopped.outcome is Outcome.RAISED
+        is_harmful = run.broken_in is not None or run.stopped.outcome is Outcome.RAISED
+        may_fail = is_harmful and self._judge.is_conclusive
         is_new = _subject(_group(run, run.stopped)) not in self._found.doubts
         must_know = run.is_failure or run.lacks_progress
         return must_know or (self._patience > 0 and (may_fail or is_new))
@@ -105,13 +106,15 @@ class TimerTester:
             found.fair_steps |= run.fair_steps
 
     def _doubt(self, run: TimedRun, stopped: ReplayStopped) -> None:
-        """Keep one doubt for each set of variables, with the first run that shows it."""
+        """Keep one doubt for each set of variables, if possible of a run that breaks a claim."""
         self._found.unexplained |= run.pending
         group = _group(run, stopped)
         subject = _subject(group)
         doubt = OmissionKind.UNDECIDED_STEP.of(subject, stopped.reason, cause=Cause.GUESSED)
         doubt = replace(doubt, own_remedy=_REMEDY, since=_RULES)
-        self._found.doubts.setdefault(subject, replace(group, doubt=doubt))
+        known = self._found.doubts.get(subject)
+        if known is None or (group.shown is not None and known.shown is None):
+            self._found.doubts[subject] = replace(group, doubt=doubt)
 
     # -- the sample --------------------------------------------------------------------------------
 

@@ -38,7 +38,7 @@ SEND = ("send",)
 def tested(quorate):
     shutil.copytree(Path(__file__).parent / "relay", ".", dirs_exist_ok=True)
 
-    def run(code, spec=CLASS, automatic=(), stages="transitions"):
+    def run(code, spec=CLASS, automatic=None, stages="transitions"):
         kinds = KINDS if spec == MODULE else ""
         Path("manifest.toml").write_text(MANIFEST.format(spec=spec, kinds=kinds))
         Path("made.py").write_text(
@@ -134,7 +134,7 @@ def test_an_accepted_loop_hides_no_janitor_under_the_new_rules(quorate, tested, 
     [("Harmful", CLASS), ("Harmful", MODULE), ("HarmfulLater", CLASS), ("Callback", CLASS)],
 )
 def test_a_timer_that_breaks_a_claim_fails(quorate, tested, code, spec):
-    found = tested(code, spec)
+    found = tested(code, spec, ())
     assert failure(quorate, found).startswith("it breaks only_stored")
     assert found["claims"]["broken"] == ["only_stored"]
 
@@ -149,7 +149,17 @@ def test_a_fair_step_must_be_taken_each_time(quorate, tested, code, spec):
 
 
 def test_a_task_that_dies_fails(quorate, tested):
-    assert "raised KeyError: 'no such row' (relays.py:" in failure(quorate, tested("Dying"))
+    assert "raised KeyError: 'no such row' (relays.py:" in failure(
+        quorate, tested("Dying", CLASS, ())
+    )
+
+
+@pytest.mark.parametrize(
+    ("code", "harm"), [("Harmful", "breaks only_stored"), ("Dying", "KeyError")]
+)
+def test_without_automatic_the_adapter_may_be_to_blame(tested, code, harm):
+    doubt = doubts(tested(code))["undecided_step"]
+    assert (harm in doubt["text"], doubt["since"]) == (True, "0.4")
 
 
 @pytest.mark.parametrize("code", ["NoRetry", "Once", "TimingOut"])

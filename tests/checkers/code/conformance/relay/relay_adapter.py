@@ -27,7 +27,7 @@ class Adapter:
     def __init__(self, name, automatic):
         self.code = getattr(relays, name)
         self.threaded = name == "Threaded"
-        if automatic:
+        if automatic is not None:
             self.automatic = automatic
 
     def start(self, parameters, flaws):
