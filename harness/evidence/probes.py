@@ -85,7 +85,7 @@ class ProbedSource:
         self.imports = set(syntax.imported_names(tree))
         self._is_adapters = is_adapters
         self._codes = {(code.co_firstlineno, code.co_name): code for code in plain}
-        self._on_import = set(syntax.called_on_import(tree, self.imports))
+        self._on_import = syntax.called_on_import(tree)
         self._order: dict[int, int] = {}
         for parent in list(ast.walk(tree)):
             if isinstance(parent, ast.Module | ast.stmt | ast.ExceptHandler | ast.match_case):
@@ -103,6 +103,7 @@ class ProbedSource:
     def _probe_members(self, parent: ast.AST) -> None:
         members = [node for node in ast.iter_child_nodes(parent) if isinstance(node, Definition)]
         names = {member.name for member in members}
+        is_method = isinstance(parent, ast.ClassDef)
         has_memory = isinstance(parent, ast.ClassDef) and syntax.has_memory(parent)
         for node in members:
             code = self._codes.get((_first_line(node), node.name))
@@ -112,8 +113,8 @@ class ProbedSource:
                 code=code,
                 line=node.lineno,
                 work=syntax.work_of(node, names),
-                is_expected=node.name not in self._on_import and not syntax.is_stub(node),
-                is_method=isinstance(parent, ast.ClassDef),
+                is_expected=not ((node.name, is_method) in self._on_import or syntax.is_stub(node)),
+                is_method=is_method,
                 has_memory=has_memory,
             )
             lines = dict.fromkeys(line for _, _, line in code.co_lines())

@@ -158,14 +158,34 @@ def imported_names(tree: ast.Module) -> Iterator[str]:
             yield node.module.partition(".")[0]
 
 
-def called_on_import(node: ast.AST, imported: set[str]) -> Iterator[str]:
-    """Yield the names of a file's own decorators, and of its functions that its import calls."""
+def called_on_import(tree: ast.Module) -> set[tuple[str, bool]]:
+    """The names of the functions that a file's import uses, each with True for a method.
+
+    A method counts only on an object of the file's own classes, since others share its name.
+    """
+    classes = {node.name for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
+    owners = set(classes)
+    for node in tree.body:
+        if isinstance(node, ast.Assign) and called_name(node.value) in classes:
+            owners.update(map(ast.unparse, node.targets))
+    found = set()
+    for used in _used_on_import(tree):
+        match used:
+            case ast.Name(name):
+                found.add((name, False))
+            case ast.Attribute(ast.Name(owner) | ast.Call(ast.Name(owner)), name) if (
+                owner in owners
+            ):
+                found.add((name, True))
+    return found
+
+
+def _used_on_import(node: ast.AST) -> Iterator[ast.expr]:
     used = [node.func] if isinstance(node, ast.Call) else getattr(node, "decorator_list", [])
-    paths = (ast.unparse(one).split(".") for one in used)
-    yield from (path[-1] for path in paths if path[0] not in imported)
+    yield from used
     for child in used if isinstance(node, Definition) else ast.iter_child_nodes(node):
         if not (isinstance(child, ast.If) and "__main__" in ast.unparse(child.test)):
-            yield from called_on_import(child, imported)
+            yield from _used_on_import(child)
 
 
 def is_stub(function: Definition) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import importlib
 import sys
 from contextlib import closing
@@ -10,6 +11,7 @@ import pytest
 
 from quorate.harness.event_loop.threaded import switching
 from quorate.harness.evidence.lines import LineRecorder, functions_of
+from quorate.harness.evidence.syntax import called_on_import
 from quorate.tests.imports import forgetting
 
 SOURCE = '''
@@ -98,3 +100,21 @@ def test_probes_agree_with_a_tracer_and_are_hidden_from_it(tmp_path, monkeypatch
     without_instruction = {SOURCE.splitlines().index("        if (") + 1}
     assert file.missed
     assert {*file.ran} - without_instruction == seen & {*file.executable} - without_instruction
+
+
+def test_only_the_files_own_methods_count_as_called_on_import():
+    source = """
+class Registry:
+    def add(self): ...
+    def get(self): ...
+    def open(self): ...
+def wrap(function): ...
+REGISTRY = Registry()
+REGISTRY.add()
+LIMIT = {}.get("limit") or DEFAULTS.get("limit") or open("limit")
+@wrap
+def serve(): ...
+"""
+    found = called_on_import(ast.parse(source))
+    assert {name for name, is_method in found if is_method} == {"add"}
+    assert ("wrap", False) in found
