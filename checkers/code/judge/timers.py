@@ -71,6 +71,8 @@ class TimeJudge:
         self._ignored = frozenset[str]()
         self.is_conclusive = True
         """False if the adapter may be to blame for a broken claim or an exception."""
+        self.untested: set[tuple[str, str]] = set()
+        """The pairs of a fairness and an action that were enabled, and could not be demanded."""
         self.searched = SEARCHED
         self.tick: Callable[[], object] = lambda: None
         """Is called for each new state of a search."""
@@ -135,7 +137,11 @@ class TimeJudge:
     # -- progress ----------------------------------------------------------------------------------
 
     def expect_progress(self) -> None:
-        """From now on, the code owes the fair steps that are enabled."""
+        """From now on, the code owes the fair steps that are enabled, if they are automatic."""
+        state = self._candidates[0].state
+        for label, target, _ in self._steps(state):
+            if label.action not in self._automatic and not isinstance(target, Trap):
+                self._note_untested(self._met(state, label, target), label)
         self._candidates = [
             candidate._replace(owed=frozenset(self._enabled(candidate.state)))
             for candidate in self._candidates
@@ -163,7 +169,12 @@ class TimeJudge:
             *(x.owed for level in levels for x in level if looks_alike(x.state))
         )
         enabled = self._enabled(self._candidates[0].state)
+        for obligation in self._candidates[0].owed - owed:
+            self._note_untested([obligation], enabled[obligation][0])
         return next((step for obligation, step in enabled.items() if obligation in owed), None)
+
+    def _note_untested(self, obligations: list[FairnessObligation], label: Label) -> None:
+        self.untested.update((x.fairness.name, label.action) for x in obligations)
 
     def _fair_steps(self, state: State) -> dict[FairnessObligation, tuple[Label, Named]]:
         """The obligations that automatic actions enable within the bounds, each with a step."""

@@ -38,7 +38,7 @@ _STEADY = 4  # firings of each round before the clock may leap
 _MOST = 100  # further firings of a round, or of a step that is under way
 PATIENT_FIRINGS = 10_000  # of a patient run before the clock may leap
 _ROUNDS_FOR_PROGRESS = 20
-_PATIENT_ROUNDS_FOR_PROGRESS = 2_000
+_PATIENT_ROUNDS_FOR_PROGRESS = 10_000
 _LEAPS_FOR_PROGRESS = 26  # They double from a second to a year.
 _STEP_LIMIT = 10.0  # seconds for a call of the session
 
@@ -168,8 +168,8 @@ class TimedRun:
         label, after = owed
         self.lacks_progress = True
         self.is_failure = self.is_patient or not (has_timers or self._has_leapt)
-        reason = f"it never takes {step_text(label)}, which is fair and stays enabled"
-        reason += "" if has_timers else "; no timer is left"
+        reason = f"it does not take {step_text(label)}, which is fair and stays enabled"
+        reason += f", in {self.firings:,} firings of timers" if has_timers else "; no timer is left"
         reason += f"; {self.stopped.reason}" if self.stopped else ""
         raise ReplayStopped(Outcome.STATE_MISMATCH, reason, state_differences(after, self._shown))
 

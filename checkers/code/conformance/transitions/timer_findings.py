@@ -18,7 +18,8 @@ class TimerFindings:
     """The outcome of the runs in which time has passed, in all instances.
 
     `explained` names the pending work of the runs in which all went well, and `unexplained` that
-    of the others. `fair_steps` has the pairs of a fairness and an action that the code has taken.
+    of the others. `fair_steps` has the pairs of a fairness and an action that the code has taken,
+    and `untested` those that could not be demanded of it.
     """
 
     failure: DivergenceGroup | None = None
@@ -27,6 +28,7 @@ class TimerFindings:
     explained: set[str] = field(default_factory=set)
     unexplained: set[str] = field(default_factory=set)
     fair_steps: set[tuple[str, str]] = field(default_factory=set)
+    untested: set[tuple[str, str]] = field(default_factory=set)
 
     def added_to(
         self, result: Conformance, specs: Sequence[SpecIR], automatic: Collection[str]
@@ -35,7 +37,7 @@ class TimerFindings:
         settled = set(map(_function, self.explained)) - set(map(_function, self.unexplained))
         pending = tuple(x for x in result.comparison.pending if _function(x) not in settled)
         progress = {
-            claim.name: tuple(sorted({x for name, x in self.fair_steps if name in claim.fairness}))
+            claim.name: self._steps_towards(claim.fairness)
             for spec in specs
             for claim in spec.properties
             if claim.kind.of_runs
@@ -54,8 +56,21 @@ class TimerFindings:
             tolerated=tuple(self.doubts.values()),
             progress=progress,
             unjudged=tuple(dict.fromkeys(unjudged)),
-            left_out=(*result.left_out, *self.omissions, *misspelt),
+            left_out=(*result.left_out, *self.omissions, *misspelt, *self._assumed()),
         )
+
+    def _steps_towards(self, fairness: Collection[str]) -> tuple[str, ...]:
+        """The fair steps that the code has taken for a claim; none if another may be missing."""
+        if any(name in fairness for name, _ in self.untested):
+            return ()
+        return tuple(sorted({action for name, action in self.fair_steps if name in fairness}))
+
+    def _assumed(self) -> list[Omission]:
+        if not (actions := ", ".join(sorted({action for _, action in self.untested}))):
+            return []
+        limit = OmissionKind.OUT_OF_SCOPE.of(f"that the code always takes {actions} by itself")
+        remedy = "list it in `automatic`, and let `project` show a lasting effect of it"
+        return [replace(limit, own_remedy=remedy)]
 
 
 def _function(name: str) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from random import Random
 
 import numpy as np
 
@@ -16,6 +17,7 @@ from quorate.traces.trace import Outcome, Trace
 
 from ...judge.timers import SEARCHED, TimeJudge
 from ..campaign_work import lack_of_time
+from ..moves import Mask
 from ..planning import ShortestPathTree
 from ..result import DivergenceGroup, divergence_of
 from ..runner.lockstep import judged_runner
@@ -59,6 +61,7 @@ class TimerTester:
             self._found.omissions.append(lack_of_time("the code's timers", len(self._runs)))
         elif ended is StopReason.STUCK:
             self._doubt(self._runs[-1], runner.stuck())
+        self._found.untested |= self._judge.untested
         omissions = *record.doubts(), *self._judge.omissions
         self._found.omissions += (replace(x, since=_RULES) if x.is_doubt else x for x in omissions)
 
@@ -128,7 +131,7 @@ class TimerTester:
                 yield with_pauses(trace, [*earlier, last])
 
     def _walks(self, amount: int) -> Iterator[PlannedWalk]:
-        """Yield short walks for each action, and then one for each timer that those have missed."""
+        """Yield short walks for each action, random ones, and one for each timer that is left."""
         tester = self._tester
         moves = tester.moves
         tree = ShortestPathTree.of(moves, tester.done.covered, moves.initial)
@@ -146,9 +149,27 @@ class TimerTester:
         for move in sorted({move for chosen in spread for move in chosen.tolist()}):
             path = [*tree.path(int(moves.source[move])), move]
             yield PlannedWalk(int(moves.source[path[0]]), path)
+        yield from self._random_walks(usable, amount // 2)
         for timer, walk in sorted(tester.done.timers.items()):
             if all(timer not in run.timers for run in self._runs):
                 yield walk
+
+    def _random_walks(self, usable: Mask, amount: int) -> Iterator[PlannedWalk]:
+        """Yield walks that may go round cycles, since code has a history that the spec lacks."""
+        moves = self._tester.moves
+        random = Random(0)
+        for number in range(amount):
+            start = position = int(random.choice(moves.initial))
+            path: list[int] = []
+            for _ in range(3 + number):
+                first = int(moves.first[position])
+                ways = first + np.flatnonzero(usable[first : moves.first[position + 1]])
+                onward = [move for move in ways.tolist() if moves.target[move] != position]
+                if not len(ways):
+                    break
+                path.append(random.choice([*onward, *ways.tolist()]))
+                position = int(moves.target[path[-1]])
+            yield PlannedWalk(start, path)
 
     def _earlier_pauses(self, walk: PlannedWalk) -> Sequence[int]:
         """The last state without an automatic step to take, and those in which the walk takes one.

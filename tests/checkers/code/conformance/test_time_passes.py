@@ -144,7 +144,7 @@ def test_a_timer_that_breaks_a_claim_fails(quorate, tested, code, spec):
 def test_a_fair_step_must_be_taken_each_time(quorate, tested, code, spec):
     reason = failure(quorate, tested(code, spec, SEND))
     assert reason.replace("()", "").startswith(
-        "it never takes send, which is fair and stays enabled"
+        "it does not take send, which is fair and stays enabled"
     )
 
 
@@ -167,6 +167,10 @@ def test_progress_is_only_demanded_of_automatic_actions(tested, code):
     found = tested(code)
     assert (found["verdict"], found["progress"]) == ("conforms", {"all_sent": []})
     assert "all_sent" in found["not_checked"][0]
+
+
+def test_a_fair_step_that_cannot_be_demanded_is_named(tested):
+    assert any("always takes send by itself" in x["text"] for x in tested("Relay")["limits"])
 
 
 def test_a_timer_that_never_gets_to_fire_is_named(tested):
