@@ -82,12 +82,13 @@ class Call:
         self._answer.set_exception(error or ConnectionError(f"{self} has failed"))
 
     def time_out(self) -> None:
-        """Fire the timer that the caller has set around the call, as with `asyncio.wait_for`."""
+        """Fire the first time limit that the caller has set, as with `asyncio.wait_for`."""
         self._require_open()
         if not (timers := self._time_limits()):
-            raise impossible(StepRefused(f"the code waits for {self} without a time-out"))
+            text = f"no time limit of asyncio is set around {self}"
+            raise impossible(StepRefused(f"{text}; for a timer of the code's own, use `fire`"))
         self._is_busy = True
-        self._calls._timers.fire(timers[-1])
+        self._calls._timers.fire(min(timers, key=lambda timer: timer.due))
 
     def _time_limits(self) -> list[HostTimer]:
         """A caller may also start a task for the call first, and then wait for it with a limit."""

@@ -8,6 +8,7 @@ import shutil
 import tempfile
 from collections.abc import Callable, Mapping
 from functools import partial
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +32,8 @@ from .sockets import HeldTraffic, Packet
 from .timers import HeldTimers
 
 __tracebackhide__ = True  # for pytest
+
+_ATTEMPTS = 5  # of a step in an overlap, since each of the others may go first
 
 
 class SystemSession(LayeredSession):
@@ -136,19 +139,25 @@ class SystemSession(LayeredSession):
         Any other step that is refused in an overlap may have come too early, and is offered again.
         """
         self._timers.resume()
-        if self._driver.applying == 1 and not any(map(task_of, self._driver.loop._ready)):
+        if self._is_alone():
             self._timers.note_rest()
         if label.kind is Kind.REQUEST:
             return await self._attempt(label, before, after)
-        try:
-            result = await self._attempt(label, before, after)
-        except StepRefused as refusal:
-            if refusal.partly or self._driver.applying < 2:
-                raise
+        for attempt in count(1):
+            try:
+                result = await self._attempt(label, before, after)
+            except StepRefused as refusal:
+                if refusal.partly or self._is_alone() or attempt == _ATTEMPTS:
+                    raise
+            else:
+                break
             await self._wait_for_work()
-            result = await self._attempt(label, before, after)
         await self._wait_for_work()
         return result
+
+    def _is_alone(self) -> bool:
+        """True if no other step is under way, and no task is about to run."""
+        return self._driver.applying == 1 and not any(map(task_of, self._driver.loop._ready))
 
     async def _attempt(self, label: Label, before: Named, after: Named) -> object:
         step = self._plan.step(label)

@@ -207,3 +207,29 @@ class GroupCommit:
             while self.waiting:
                 self.has_value = True
                 self.waiting.pop().set()
+
+
+class Seat:
+    status = "free"
+    is_paid = False
+
+    def hold(self):
+        self.status = "held"
+        self.timer = asyncio.get_running_loop().call_later(60, self.expire)
+
+    def cancel(self):
+        self.status = "free"
+        self.timer.cancel()
+
+    def pay(self):
+        self.status = "sold"
+        self.is_paid = True
+        self.timer.cancel()
+
+    def expire(self):
+        self.status = "free"
+
+
+class SeatWithStaleTimer(Seat):
+    def cancel(self):
+        self.status = "free"

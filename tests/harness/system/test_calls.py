@@ -112,7 +112,7 @@ def test_a_retry_after_a_lost_answer_must_not_charge_again(tested):
 
 def test_code_without_a_time_limit_cannot_time_out(tested):
     result = tested(Payment, varied(Adapter, code=PatientShop))
-    assert "the code waits for charge('order') without a time-out" in reason(result)
+    assert "no time limit of asyncio is set around charge('order')" in reason(result)
 
 
 def test_a_time_limit_may_be_set_after_the_calls_task_has_been_made(tested):

@@ -12,6 +12,7 @@ from quorate.language import (
     always_eventually,
     crash,
     each,
+    invariant,
     request,
     require,
     timeout,
@@ -23,6 +24,8 @@ from quorate.tests.harness.system.services import (
     Cache,
     CacheThatRefreshesOnce,
     GroupCommit,
+    Seat,
+    SeatWithStaleTimer,
     ThreadedCache,
 )
 
@@ -79,6 +82,53 @@ def test_timers_fire_in_steps_that_overlap(tested):
     options = {"schedules": 30}
     adapter = varied(Adapter, concurrent=True)
     assert reason(tested(Caches, adapter, caches=2, stages=["overlaps"], options=options)) == ""
+
+
+class StartedByPut(Cache):
+    """Its first timer is still fresh when the steps after a `put` begin."""
+
+    def start(self): ...
+
+    def put(self):
+        super().put()
+        super().start()
+
+
+class Started(Spec):
+    is_on: bool = False
+    is_fresh: bool = False
+
+    @request
+    def put(self) -> None:
+        require(not self.is_on)
+        self.is_on = True
+
+    @timeout
+    def refresh(self) -> None:
+        require(self.is_on)
+        self.is_fresh = True
+
+
+class OneCache(System):
+    concurrent = True
+
+    @host
+    def cache(self):
+        return StartedByPut()
+
+    def put(self):
+        if self.cache.expires is None:
+            self.cache.put()
+
+    def refresh(self):
+        self.fire(self.cache.refresh)
+
+    def project(self):
+        return {"is_on": self.cache.expires is not None, "is_fresh": self.cache.is_fresh}
+
+
+def test_overlapping_steps_wait_for_the_next_round_of_one_timer(tested):
+    assert reason(tested(Started, OneCache, stages=["overlaps"], options={"schedules": 30})) == ""
 
 
 def test_a_loop_that_runs_once_fails(tested):
@@ -207,3 +257,61 @@ class Killing(Caches):
 
 def test_two_hosts_of_one_node_crash_apart(tested):
     assert reason(tested(Killing, TwoOnEach, caches=1)) == ""
+
+
+class Seats(Spec):
+    status: str = "free"
+    is_paid: bool = False
+
+    @request
+    def hold(self) -> None:
+        require(self.status == "free")
+        self.status = "held"
+
+    @request
+    def cancel(self) -> None:
+        require(self.status == "held")
+        self.status = "free"
+
+    @request
+    def pay(self) -> None:
+        require(self.status == "held")
+        self.status = "sold"
+        self.is_paid = True
+
+    @timeout
+    def expire(self) -> None:
+        require(self.status == "held")
+        self.status = "free"
+
+    @invariant
+    def paid_is_sold(self) -> bool:
+        return not self.is_paid or self.status == "sold"
+
+
+class OneSeat(System):
+    code = Seat
+
+    @host
+    def seat(self):
+        return self.code()
+
+    def hold(self):
+        self.seat.hold()
+
+    def cancel(self):
+        self.seat.cancel()
+
+    def pay(self):
+        self.seat.pay()
+
+    def expire(self):
+        self.fire(self.seat)
+
+    def project(self):
+        return {"status": self.seat.status, "is_paid": self.seat.is_paid}
+
+
+def test_a_timer_that_an_earlier_round_has_left_is_found(tested):
+    assert reason(tested(Seats, OneSeat)) == ""
+    assert "paid_is_sold" in reason(tested(Seats, varied(OneSeat, code=SeatWithStaleTimer)))
