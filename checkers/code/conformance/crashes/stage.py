@@ -119,7 +119,8 @@ def _unmet(every: Sequence[CrashCoverage]) -> Iterator[Omission]:
         OmissionKind.UNOWNED_STEP: {action for found in every for action in found.struck},
     }
     for note in {(note.kind, note.subject, note.since): note for note in notes}.values():
-        if note.subject not in met.get(note.kind, ()):
+        action = note.subject.partition(",")[0]
+        if action not in met.get(note.kind, ()):
             yield note
 
 
