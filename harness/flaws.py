@@ -205,7 +205,7 @@ class FlawTester:
         """The trace's steps in another design, with its claim if that is true there as well."""
         design = self.design(flaws)
         run = _on(design, partial(retaken, trace))
-        if run.meta.property and _claim_is_true(run, design):
+        if run.meta.property and claim_is_true(run, design):
             return run
         return replace(_without_claim(run), loop=None)
 
@@ -299,10 +299,11 @@ def lacks(design: Instance, trace: Trace) -> bool:
     """True if a design lacks a step of a trace, or its violation."""
     if _on(design, partial(retaken, trace)).states != trace.states:
         return True
-    return bool(trace.meta.property) and not _claim_is_true(trace, design)
+    return bool(trace.meta.property) and not claim_is_true(trace, design)
 
 
-def _claim_is_true(trace: Trace, design: Instance) -> bool | None:
+def claim_is_true(trace: Trace, design: Instance) -> bool | None:
+    """True if a trace shows in a design what it claims to show; None if that is undecided."""
     return _on(design, lambda own: verify_claim(trace, own, design.ir, design.universe).answer)
 
 
@@ -522,7 +523,7 @@ class _DesignPair:
             return _with(result, FlawEvidence.CORRECT, result.reason)
         if result.outcome is not Outcome.REPRODUCED or about.property_kind not in _OF_STATES:
             return result
-        if _claim_is_true(self.trace, self.correct) is not False:
+        if claim_is_true(self.trace, self.correct) is not False:
             return replace(result, allowed=True)
         if result.is_judged_by_code:
             return _with(result, FlawEvidence.FLAWED, result.reason)

@@ -30,7 +30,7 @@ from .assumptions import Assumptions
 from .designs import compare, extended, is_cut, state_like
 from .false_guards import GuardTrials, compound_arguments
 from .flaw_findings import FlawEvidence, FlawFinding
-from .flaws import FlawTester
+from .flaws import FlawTester, claim_is_true
 from .replay import ANYWHERE, IMPLEMENTATION, PARTED, ReplayResult, omitting, replay_on_code
 
 T = TypeVar("T")
@@ -118,8 +118,11 @@ class RepairTester:
         return GuardTrials(self.design, self.trace.states)
 
     def _excused(self) -> ReplayResult | None:
-        """The result for a trace that needs the world to do what the design rules out."""
+        """The result for a trace that needs what the design rules out, or does no harm now."""
         ended = replace(self.on_spec, differences=())
+        if self._has_become_harmless():
+            detail = f"{self.trace.meta.property}, as the spec now states it, holds in the trace"
+            return replace(ended, finding=FlawFinding(FlawEvidence.ASSUMED, detail))
         assumed = Assumptions.of(self.adapter)
         for step in self._refused:
             if self._trials.is_assumed(assumed, step.state, step.label):
@@ -139,6 +142,15 @@ class RepairTester:
                 reason = f"step {number}, {step_text(label)}, fails in the spec or exceeds a bound"
                 return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
         return None
+
+    def _has_become_harmless(self) -> bool:
+        """True for a run of code that has failed only by a claim which has since been changed."""
+        trace = self.trace
+        semantics = observable(self.design)
+        is_alike = trace.variables == tuple(semantics.variables)
+        if not (self._is_of_code and is_alike and trace.meta.property in semantics.safety):
+            return False
+        return claim_is_true(trace, self.design) is False
 
     def _is_unsent(self, step: _RefusedStep) -> bool:
         """True for a delivery that waits in the network for a message which is nowhere."""

@@ -382,6 +382,18 @@ def test_a_missing_guard_is_one_doubt_however_often_ci_runs(quorate, monkeypatch
         assert quorate(*command).out.count("doubt: ") == 1
 
 
+def test_a_missing_guard_is_no_mistake_once_its_claim_allows_the_run(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    saved(quorate, GUARD).unlink()
+    server("False")
+    quorate("conform", "journal")
+    (trace,) = Path().rglob("*.itf.json")
+    assert replay(quorate, trace, "--fixed") == (1, "flawed")
+    weaker = "self.local or self.shipped or not self.written", "self.written or not self.shipped"
+    write(Path(), "journal.py", edited(JOURNAL, GUARD, weaker))
+    assert replay(quorate, trace, "--fixed") == (0, "assumed")
+
+
 def test_code_may_end_its_process_on_a_forbidden_step(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
