@@ -5,12 +5,13 @@
    two of which either would do.
 3. Wherever it has left the design, it is led on towards a violation, and then asked for every step.
 4. Code has a history that the spec lacks. So it is asked again for the steps that it has refused:
-   at once, after other refusals, after loops, and on other ways to the same state.
+   at once, after other refusals, after loops, on other ways to the same state, and in a long run.
 5. It is given the messages that only the name of a field has kept from it.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Generator, Hashable, Iterable, Iterator
 from random import Random
 
@@ -26,6 +27,7 @@ from .record import GuardRecord
 _UNNEEDED_STEPS = 1000  # for guards that no claim needs alone
 _AFTER_REFUSALS = 300  # steps of the runs that go on after refusals
 _WALK = 8  # allowed steps of each such run
+_LONG_RUN = 200  # steps
 _ATTEMPTS = 4  # at one refused step, in a row
 _DETOUR_STEPS = 1000  # for each guard
 _DETOUR_ENDS = 200  # forbidden steps to which detours are looked for
@@ -69,6 +71,7 @@ class GuardProposer:
             yield from self._after_detours(detours.with_loops_to, share=0.3)
             yield from self._retried()
             yield from self._misrouted()
+            yield from self._in_long_run()
 
     def _in_design(self) -> Runs:
         """Ask for forbidden steps in the design's states: for all, or for each guard alike."""
@@ -203,6 +206,30 @@ class GuardProposer:
             step, state = self._random.choice(allowed)
             run = [*run, step]
             yield run
+
+    def _in_long_run(self) -> Runs:
+        """Take one run in which rare actions go first, and ask on the way for refused steps."""
+        graph = self._graph
+        if not (starts := [edges[0].source for edges, _ in self._needed.values() if edges]):
+            return
+        state = starts[0]
+        run = graph.run_to(state)
+        taken = Counter[str]()
+        yield []
+        end = self._record.steps + min(_LONG_RUN, self._steps // 10)
+        while self._record.steps < end and len(run) < _LONG_RUN:
+            if not (allowed := graph.allowed.get(state)):
+                return
+            weights = [1 / (1 + taken[edge.label.action]) for edge, _ in allowed]
+            step, state = self._random.choices(allowed, weights)[0]
+            taken[step.label.action] += 1
+            run = [*run, step]
+            kept = filter(self._is_kept, graph.edges(state))
+            if refused := [edge for edge in kept if not edge.dropped.isdisjoint(self._needed)]:
+                yield [*run, (edge := self._random.choice(refused))]
+                if self._was_taken(edge):
+                    yield from self._lead_on(self._was_taken)
+                    return
 
     def _retried(self) -> Runs:
         """Ask for the refused step of each guard's counterexample several times in a row."""

@@ -25,6 +25,7 @@ VARIED = [
     (6421,),  # Right code whose work begins with a sleep is not accused of a flaw.
     (5770,),  # A refused step is taken when it is retried.
     (5836, *when_deep(5826, 5833)),  # A guard yields after a loop away from the shortest run.
+    (11134,),  # It yields after a loop that lies before a crash.
     *when_deep((5076, 5079, 5086), (5801,), (6256,), (6884,), (7047,), (7105,)),
 ]
 
