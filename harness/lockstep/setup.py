@@ -37,7 +37,7 @@ class SessionSetup:
     semantics: Semantics | None
     results: SpecResults | None
     is_passive: bool
-    spec: AttachedSpec
+    spec: AttachedSpec | None = None
 
     @classmethod
     def of(cls, instance: Instance, adapter: AnyAdapter, patience: float) -> SessionSetup:
