@@ -49,6 +49,7 @@ class TimerTester:
         self._judge.tick = self._runner.calls.excuse
         self._patience = 2 * PATIENT_FIRINGS
         self._runs: list[TimedRun] = []
+        self._due_to_leaps: set[tuple[str, str]] = set()
 
     def test(self, deadline: Deadline, *, is_rationed: bool) -> None:
         """Take the runs, up to the first failure. Raises KeyboardInterrupt."""
@@ -72,12 +73,15 @@ class TimerTester:
             run = self._taken(trace, is_patient=False)
             if run.is_hasty or run.is_failure:
                 if run.stopped and not self._is_worth_patience(run):
-                    self._doubt(run, run.stopped)
+                    if _symptom(run, run.stopped) not in self._due_to_leaps:
+                        self._doubt(run, run.stopped)
                     continue
                 quick = run
                 run = self._taken(trace, is_patient=True)
                 if quick.stopped and quick.is_failure and not run.is_failure:
                     self._doubt(quick, quick.stopped)  # It does not repeat.
+                elif quick.stopped and run.stopped is None:
+                    self._due_to_leaps.add(_symptom(quick, quick.stopped))
                 self._patience -= run.firings
             if not self._runner.given_up:
                 self._note(run)
@@ -189,6 +193,11 @@ class TimerTester:
         idle = [taken for taken in range(len(walk.moves)) if not has_work(taken)]
         own = (at for at, x in enumerate(walk.moves) if spec.label(x).action in self._automatic)
         return sorted({*idle[-1:], *own})
+
+
+def _symptom(run: TimedRun, stopped: ReplayStopped) -> tuple[str, str]:
+    """The same for runs that go wrong in the same way."""
+    return _subject(_group(run, stopped)), stopped.reason
 
 
 def _subject(group: DivergenceGroup) -> str:

@@ -170,7 +170,8 @@ def test_progress_is_only_demanded_of_automatic_actions(tested, code):
 
 
 def test_a_fair_step_that_cannot_be_demanded_is_named(tested):
-    assert any("always takes send by itself" in x["text"] for x in tested("Relay")["limits"])
+    limits = tested("NoRetry", automatic=("lose",))["limits"]
+    assert any("always takes send by itself" in limit["text"] for limit in limits)
 
 
 def test_a_timer_that_never_gets_to_fire_is_named(tested):
