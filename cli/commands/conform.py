@@ -50,7 +50,7 @@ _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 
 _WORKERS_HELP = "Number of parallel workers. Default: the cores for scheduled code, else 1."
 _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
     (None, "instance control stage claims least_steps overlaps larger command evidence"),
-    ({}, "parameters actions excused refused compared refused_halfway crash_points"),
+    ({}, "parameters actions excused refused compared refused_halfway crash_points progress"),
     ([], "flaws groups not_driven never_shown effects_not_looked_at not_checked pending"),
     ([], "about_the_spec stages instances never_ran places statements guards tested_files"),
     ([], "switched_off"),
