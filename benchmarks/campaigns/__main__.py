@@ -23,7 +23,7 @@ from quorate.api.catalog.registry import find
 from quorate.support import programs
 from quorate.support.processes import ProcessPool
 
-from ..mistakes.planting import EXAMPLES, planted
+from ..mistakes.planting import planted
 from .stages import metering, plain_rate, processor_seconds
 
 COUNTERS = Path(__file__).with_name("counters")
@@ -102,7 +102,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--only", default="", help="a part of project/implementation")
     parser.add_argument("--beside", type=Path, metavar="QUORATE", help="another such command")
     given = parser.parse_args(arguments)
-    every = cases_in(given.folders or [COUNTERS, EXAMPLES / "tickets"])
+    every = cases_in(given.folders or [COUNTERS])
     cases = [case for case in every if given.only in str(case)]
     if not cases:
         parser.error("no implementation is chosen")

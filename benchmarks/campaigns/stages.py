@@ -17,6 +17,7 @@ from unittest.mock import patch
 from quorate.checkers.code.conformance.campaign_work import Turn
 from quorate.checkers.code.conformance.turns import Task, Turns
 from quorate.checkers.code.stages import CampaignStage
+from quorate.harness.adapter import LayeredAdapter
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.servers import leases
 from quorate.support.limits import Deadline
@@ -67,10 +68,11 @@ def metering() -> Iterator[StageCosts]:
         costs.seconds[stage] = costs.seconds.get(stage, 0) + processor_seconds() - began
         costs.steps[stage] += applied[0]
 
-    def start(driver: SessionDriver, adapter: Any, parameters: Any, flaws: Any) -> Any:
-        if stage is CampaignStage.TRANSITIONS:
+    def start(driver: SessionDriver, adapter: Any, parameters: Any, *rest: Any) -> Any:
+        can_run_plainly = not isinstance(adapter, LayeredAdapter)
+        if stage is CampaignStage.TRANSITIONS and can_run_plainly:
             costs.sessions[driver] = RecordedSession(adapter, parameters)
-        return real_start(driver, adapter, parameters, flaws)
+        return real_start(driver, adapter, parameters, *rest)
 
     def call(driver: SessionDriver, method: str, *args: object) -> Any:
         applied[0] += method == "apply"
