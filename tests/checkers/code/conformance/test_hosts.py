@@ -8,7 +8,10 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
+from quorate.checkers.code.conformance.crashes.stage import _unmet
+from quorate.checkers.code.conformance.result import CrashCoverage
 from quorate.language.instance import Instance, instantiate
+from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving.conftest import folders_in_memory, intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
@@ -124,6 +127,13 @@ def test_a_crash_frees_what_a_declared_host_owns_and_spares_the_others(tested, s
 def test_a_step_that_no_crash_struck_is_a_doubt(tested, options, doubt):
     _, found, _ = tested("TwoWrites", **options)
     assert doubt in kinds(found), found
+
+
+def test_a_crash_that_struck_in_another_instance_leaves_no_doubt():
+    doubt = OmissionKind.UNCRASHED_HOST.of("reboot, which crashes `till`")
+    unstruck = CrashCoverage(omissions=(doubt,))
+    assert list(_unmet([unstruck, CrashCoverage(striking=frozenset({"kill"}))])) == [doubt]
+    assert not list(_unmet([unstruck, CrashCoverage(striking=frozenset({"reboot"}))]))
 
 
 @shallow_cases("OneCommit-*", "TwoCommits-*")
