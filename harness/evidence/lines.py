@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import gc
+import inspect
 import sys
 import threading
 import traceback
@@ -20,6 +21,7 @@ from quorate.language.base.diagnostics import read_source
 from quorate.language.cpython.reachable_code import nested
 from quorate.support.files import from_here
 
+from ..event_loop.scheduler import RunAborted
 from ..user_errors import is_own
 from .modules import OURS
 from .ownership import reachable_functions
@@ -61,12 +63,15 @@ class ProbedFile(Switch):
         self.armed = self.usual
 
     def fire(self, number: int) -> None:
-        """See `Switch`."""
+        """See `Switch`. Lines that only a simulated crash runs do not count."""
+        frame = sys._getframe(1)
+        if _is_unwound(frame):
+            return
         if self._is_new[number]:
             for line in self.sites[number].lines:
                 self._recorder.table.add(_RAN, self._file, line)
             self._is_new[number] = False
-        self._recorder.reached(self, number, sys._getframe(1))
+        self._recorder.reached(self, number, frame)
 
     def gathered(self, results: object) -> object:
         """See `Switch`."""
@@ -178,6 +183,13 @@ class LineRecorder:
         """Give the functions their own code again."""
         for function, code in self._originals.items():
             function.__code__ = code
+
+
+def _is_unwound(frame: FrameType) -> bool:
+    """True in an `except` or `finally` block of code that is dead, or whose run is over."""
+    error = sys.exception()
+    is_coroutine = bool(frame.f_code.co_flags & inspect.CO_COROUTINE)
+    return isinstance(error, RunAborted) or (is_coroutine and isinstance(error, GeneratorExit))
 
 
 def _sources(files: Iterable[str], *, is_adapters: bool) -> Iterator[tuple[str, ProbedSource]]:

@@ -9,6 +9,7 @@ from contextlib import closing
 
 import pytest
 
+from quorate.harness.event_loop.scheduler import HostDied
 from quorate.harness.event_loop.threaded import switching
 from quorate.harness.evidence.lines import LineRecorder, functions_of
 from quorate.harness.evidence.syntax import called_on_import
@@ -100,6 +101,38 @@ def test_probes_agree_with_a_tracer_and_are_hidden_from_it(tmp_path, monkeypatch
     without_instruction = {SOURCE.splitlines().index("        if (") + 1}
     assert file.missed
     assert {*file.ran} - without_instruction == seen & {*file.executable} - without_instruction
+
+
+CAREFUL = """
+import types
+
+@types.coroutine
+def wait():
+    yield
+
+async def save():
+    try:
+        await wait()
+    except BaseException:
+        raise
+"""
+
+
+@pytest.mark.parametrize(
+    ("error", "missed"), [(OSError, []), (HostDied, [11, 12]), (GeneratorExit, [11, 12])]
+)
+def test_a_handler_does_not_count_in_dead_code(tmp_path, monkeypatch, error, missed):
+    (tmp_path / "probed.py").write_text(CAREFUL)
+    monkeypatch.syspath_prepend(tmp_path)
+    with forgetting(tmp_path), closing(LineRecorder()) as recorder:
+        module = importlib.import_module("probed")
+        recorder.watch(functions_of([module]))
+        saving = module.save()
+        saving.send(None)
+        with pytest.raises(error):
+            saving.throw(error())
+    (file,) = recorder.files()
+    assert list(file.missed) == missed
 
 
 def test_only_the_files_own_methods_count_as_called_on_import():
