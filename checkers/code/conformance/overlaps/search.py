@@ -16,13 +16,16 @@ from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER
 from quorate.harness.evidence.record import Fact, count_trial
+from quorate.harness.false_guards import GuardTrials
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.lockstep.steps import AllowedStep
 from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
+from quorate.language.instance_bounds import InstanceBounds
 from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
+from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
@@ -64,6 +67,8 @@ class _Skipped:
     step: Label
     words: str
     kind: OmissionKind = OmissionKind.UNGUARDED_OVERLAP
+    is_past_bound: bool = False
+    """True if the step only leaves the instance, as any code may."""
 
     def __bool__(self) -> Literal[False]:
         return False
@@ -96,6 +101,8 @@ class OverlapTester(CaseRunner):
         self._sampler = lru_cache(1)(
             partial(OverlapSampler, trusted=self._trusted, concurrent=self._concurrent)
         )
+        self._guards = GuardTrials(self.instance)
+        self._bounds = InstanceBounds(self.instance)
         self._delayed: dict[tuple[OverlapCase, ...], Interleaving] = {}
 
     def searched(
@@ -430,6 +437,7 @@ class OverlapTester(CaseRunner):
         unguarded = {
             (case.states[-1], case.lanes): self._doubt(case, why)
             for case, why in left_out
+            if not why.is_past_bound
             if why.step.kind not in BY_ENVIRONMENT or why.kind is OmissionKind.SEQUENTIAL_FAILURE
             if self._begin_together(case) or case.steps[-1].kind is not Kind.DELIVER
             if why.step.kind is not Kind.DELIVER or self._paths.taken(case.states[-1], [why.step])
@@ -466,8 +474,12 @@ class OverlapTester(CaseRunner):
             else:
                 when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
                 words = f"`{label.action}` {when} `{other.action}`"
-                found = _Skipped(label, words)
+                found = _Skipped(label, words, is_past_bound=self._is_past_bound(state, label))
         return found
+
+    def _is_past_bound(self, state: State, label: Label) -> bool:
+        false = self._guards.false(state, label)
+        return bool(false) and all(map(self._bounds.is_declared_limit, false or ()))
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""

@@ -7,6 +7,7 @@ from enum import Enum
 import pytest
 
 from quorate import api
+from quorate.harness.system import System, latency
 from quorate.tests.cli.conftest import own_imports
 
 from .test_guards import Server, attached, variant, with_guards
@@ -40,7 +41,8 @@ def conform(tmp_path, monkeypatch):
         settings = '[tool.quorate]\nmanifests = ["manifest.toml"]\nstrict = true'
         (folder / "pyproject.toml").write_text(settings)
         options.setdefault("stages", ["transitions", "guards"])
-        return api.conform("m", against=attached(session), **options)
+        adapter = session() if issubclass(session, System) else attached(session)
+        return api.conform("m", against=adapter, **options)
 
     return run
 
@@ -90,6 +92,28 @@ def test_a_bound_and_a_type_invariant_are_named(conform):
     assert not guesses(conform(SEATS, Hall, "\n".join(right for right, _ in found.values())))
     assert [conform(SEATS, Hall, wrong).status for _, wrong in found.values()] == [1, 1]
     assert not guesses(conform(SEATS, variant(Hall, seats=2)))
+
+
+class SlowHall(System):
+    concurrent = True
+    sold = 0
+
+    async def sell(self):
+        await latency()
+        self.sold += 1
+
+    def reset(self):
+        self.sold = 0
+
+    def project(self):
+        return {"sold": self.sold}
+
+
+@pytest.mark.parametrize(("bounds", "is_doubted"), [('["MaxSeats"]', False), ("[]", True)])
+def test_an_overlap_past_a_declared_bound_is_no_doubt(conform, monkeypatch, bounds, is_doubted):
+    monkeypatch.setenv("QUORATE_COUNTS", "schedules=30")
+    result = conform(SEATS, SlowHall, f"bounds = {bounds}", stages=["overlaps"])
+    assert any(x.kind.name == "UNGUARDED_OVERLAP" for x in result.doubts) is is_doubted
 
 
 def test_a_bound_of_any_name_can_be_declared(conform):
