@@ -80,7 +80,8 @@ class RecordReader:
             return "the code runs in other processes"
         if self._table.is_full:
             return "the code has more files than the record can hold"
-        unseen = [x for x in actions if x.steps and x.needs_code and x.ran is CodeRan.UNSEEN]
+        expected = (x for x in actions if x.steps and x.needs_code and not x.is_declared)
+        unseen = [x for x in expected if x.ran is CodeRan.UNSEEN]
         if not unseen:
             return ""
         names = ", ".join(one.action for one in unseen)

@@ -370,7 +370,9 @@ class Conformance(EarlierConformanceFields):
             if all(x.kind is not OmissionKind.BLOCKING_REQUEST for x in self.left_out):
                 yield OmissionKind.UNINTERRUPTED.of()
         elif overlaps is None or not overlaps.cases:
-            yield OmissionKind.NO_OVERLAP.of()
+            never = OmissionKind.NO_OVERLAP.of()
+            is_unselected = overlaps is None and self.control is Control.SCHEDULED
+            yield replace(never, own_remedy="run the stage `overlaps`") if is_unselected else never
         else:
             yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")
             yield OmissionKind.FIXED_SLEEPS.of()
