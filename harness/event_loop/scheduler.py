@@ -6,7 +6,7 @@ import math
 import threading
 import time
 from collections.abc import Callable, Hashable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum
@@ -169,14 +169,19 @@ here = _CurrentScheduler()
 
 
 @contextmanager
-def unscheduled() -> Iterator[None]:
-    """Let the intercepted calls of this thread be real."""
-    scheduler = here.scheduler
-    here.scheduler = None
+def scheduled_by(scheduler: Scheduler | None) -> Iterator[None]:
+    """Let the intercepted calls of this thread go to a scheduler."""
+    outer = here.scheduler
+    here.scheduler = scheduler
     try:
         yield
     finally:
-        here.scheduler = scheduler
+        here.scheduler = outer
+
+
+def unscheduled() -> AbstractContextManager[None]:
+    """Let the intercepted calls of this thread be real."""
+    return scheduled_by(None)
 
 
 class Scheduler:

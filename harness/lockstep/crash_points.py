@@ -146,8 +146,10 @@ class CrashPoints:
             for resource in loop.hosts.resources:
                 if host.is_called or resource.name == point.resource:
                     resource.abort(host)
-            then = partial(unwound, look(), set(map(id, self._under_way())))
+            last = look()
             host.dead = True
+            last |= look()  # The death itself ends some things, such as the host's open calls.
+            then = partial(unwound, last, set(map(id, self._under_way())))
             self.struck_at = point
             self.unwound = running_actor()
             loop._ready.appendleft(asyncio.Handle(then, (), loop, Context()))

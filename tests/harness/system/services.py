@@ -46,6 +46,37 @@ class ForgetfulCounter(Counter):
         super().save("")
 
 
+def pause():
+    for _ in range(4):
+        len("a")
+        len("b")
+
+
+def dawdle():
+    """Run more lines than a step has moments, from places of their own."""
+    pause()
+    pause()
+    pause()
+    pause()
+    pause()
+
+
+class WordyCounter(Counter):
+    def add(self):
+        dawdle()
+        return super().add()
+
+
+class WordyCounterThatOvershoots:
+    def __init__(self, disk):
+        self.disk = disk
+
+    def add(self):
+        dawdle()
+        self.disk["count"] += 2
+        self.disk["count"] -= 1
+
+
 class Sender:
     def __init__(self, send):
         self.send = send

@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import sys
 from collections import defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Container, Sequence
 from contextlib import ExitStack, nullcontext
 from types import FrameType
 from typing import Any, NamedTuple
@@ -19,7 +19,7 @@ from quorate.harness.event_loop.scheduler import TaskGroup
 from quorate.harness.event_loop.threaded.threads import ScheduledThread, current_group
 from quorate.harness.history import CallerVariables
 from quorate.harness.lockstep.crash_points import CrashPoints
-from quorate.harness.user_errors import is_adapters_frame, is_foreign
+from quorate.harness.user_errors import is_adapters_frame, is_foreign, is_own
 from quorate.support.omissions import Omission
 
 from ..probes.probes import (
@@ -133,6 +133,8 @@ class _Await(NamedTuple):
     have_run: frozenset[str]
     sender: str | None
     """The host that makes the round trip, if the moment lies at one."""
+    is_next_line: bool
+    """True if threads have only gone on since the last moment, with no effect that can be seen."""
 
     def can_crash(self, hosts: frozenset[str]) -> bool:
         """True if the hosts are at work, or have run and the step is in no other host."""
@@ -168,7 +170,10 @@ class HostProber:
         self._step = step
         self._lone = LoneStep(driver, step, self._at_await)
         self._changes = StateChanges(driver)
+        self._unsplit = UnsplitWaits(driver, self._lone)
         self._awaits: list[_Await] = []
+        self._effects = 0
+        self._last_seen: tuple[object, ...] = ()
         self._points: list[tuple[StepMoment, str]] = []
         self._stretches: list[_Stretch] = []
         self._have_run: set[str] = set()
@@ -182,7 +187,6 @@ class HostProber:
         driver = self._driver
         points: CrashPoints | None = driver.points
         watching = points.watching(self._at_point) if points else nullcontext()
-        unsplit = UnsplitWaits(driver, self._lone)
         self._lone.moments.slows_jobs = case.has_slow_jobs
         with watching, profiling(driver, self._profile):
             await self._lone.run()
@@ -202,7 +206,8 @@ class HostProber:
             is_theirs = not hosts.isdisjoint(self._hosts.crashed[earlier:])
             hosts = frozenset(self._hosts.crashed[earlier:])
         awaits, others = self._moments(case, hosts)
-        plain = [moment for moment in awaits if not moment.is_at_server]
+        spare = {seen.moment for seen in self._awaits if seen.is_next_line}
+        plain = _fitted([moment for moment in awaits if not moment.is_at_server], spare)
         trips = [moment for moment in awaits if moment.is_at_server]
         return StepProbe(
             moments=(*plain[:MOST_AWAITS], *trips[:MOST_AWAITS], *others),
@@ -212,7 +217,7 @@ class HostProber:
             is_theirs=is_theirs,
             has_unowned_work=self._has_unowned_work,
             has_too_many_points=too_many or len(trips or plain) > MOST_AWAITS,
-            has_unsplit_wait=unsplit.are_found,
+            has_unsplit_wait=self._unsplit.are_found,
             can_overtake_job=can_overtake_job(case, self._lone),
         )
 
@@ -265,13 +270,17 @@ class HostProber:
         actors = tuple(self._actor(running, running.group) for running in working)
         moment = await_moment(self._lone, at, last)
         sender = moments.stop and self._actor(moments.stop.user, moments.stop.host).host
-        self._awaits.append(_Await(moment, actors, frozenset(self._have_run), sender))
+        seen = actors, moment.is_answered, self._effects, self._unsplit.looks_with_changes
+        is_next_line = moments.is_at_line and seen == self._last_seen
+        self._last_seen = seen
+        self._awaits.append(_Await(moment, actors, frozenset(self._have_run), sender, is_next_line))
         for actor, stack in zip(actors, moments.stacks(), strict=True):
             frames = (frame for frame, _ in program_lines(stack))
             if actor.host == _NO_HOST and not all(map(is_adapters_frame, frames)):
                 self._has_unowned_work = True
 
     def _at_point(self, moment: Moment, host: TaskGroup, point: Point) -> None:
+        self._effects += 1
         if host.is_called:
             self._points.append((point_moment(moment, point), host.name))
         elif not all(map(is_adapters_frame, program_frames(sys._getframe()))):
@@ -285,6 +294,7 @@ class HostProber:
             return
         if is_foreign(frame.f_code.co_filename):
             self._is_session = self._is_sessions(frame if event == "call" else frame.f_back)
+            self._effects += is_adapters_frame(frame) or not is_own(frame.f_code.co_filename)
         running = running_actor()
         host = current_group()
         position = running, host, self._is_session
@@ -304,6 +314,14 @@ class HostProber:
 
     def _end_stretch(self) -> None:
         self._stretches.append(self._current._replace(changed=self._changes.since_last()))
+
+
+def _fitted(moments: Sequence[StepMoment], spare: Container[StepMoment]) -> list[StepMoment]:
+    """The moments, with only as many of the `spare` ones as there is room for, evenly spread."""
+    optional = [moment for moment in moments if moment in spare]
+    room = max(MOST_AWAITS - len(moments) + len(optional), 0)
+    kept = {optional[at * len(optional) // room] for at in range(room)} if optional else set()
+    return [moment for moment in moments if moment in kept or moment not in spare]
 
 
 def _thinned(moments: Sequence[StepMoment]) -> list[StepMoment]:

@@ -57,6 +57,7 @@ from .trials import CrashInStep, FaultTrial
 _WEIGHING = 10.0  # seconds, at least, to search the spec for the harm of half a step
 _IN_GROUP = 4  # crashes in a group of moments, roughly
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
+_CUT_SHORT = OmissionKind.STOPPED.of("some faults within a step, for lack of time")
 
 
 class _FaultRun(NamedTuple):
@@ -379,6 +380,8 @@ class CrashTester(CaseRunner):
             assert ending is not None
             if ending.signature == BLOCKS or case.is_forced:
                 return struck
+            if self._is_cut_short(ending):
+                return struck._replace(doubts=[_CUT_SHORT])
             why = f"it fails even without that fault: {self._worded(ending)}"
             struck.doubts.append(OmissionKind.UNJUDGED_FAULT.of(case.steps[0].action, why))
         elif probe.is_theirs and probe.moments and self._relies_on_guard(case):
@@ -427,6 +430,9 @@ class CrashTester(CaseRunner):
             half = ending.data.half if ending and ending.data else None
             if ending is not None and ending.signature == BLOCKS:
                 return  # The campaign names the line.
+            if ending is not None and self._is_cut_short(ending):
+                struck.doubts.append(_CUT_SHORT)
+                return
             if ending is not None or is_judged:
                 run = _FaultRun(
                     moment=case.moment,

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple, cast
 from quorate.harness.event_loop.frames import innermost_line, is_database_frame, program_lines
 from quorate.harness.event_loop.moments import COMMITTED, REQUESTS
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
+from quorate.harness.event_loop.scheduler import scheduled_by
 from quorate.harness.event_loop.servers.connections import SERVERS
 from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.event_loop.threaded import threads
@@ -190,6 +191,7 @@ class UnsplitWaits:
         self._changes = StateChanges(driver)
         self._changed_after: int | None = None
         self.are_found = False
+        self.looks_with_changes = 0
         if not lone.is_on_server:  # There, each write has its moments, and looks are costly.
             lone.moments.after_work = self._look
 
@@ -197,6 +199,7 @@ class UnsplitWaits:
         with unprofiled():
             changed = self._changes.since_last()
         if changed:
+            self.looks_with_changes += 1
             self.are_found |= self._changed_after == moment
             self._changed_after = moment
 
@@ -245,10 +248,14 @@ def _set_profile(profile: Any) -> None:
 
 
 def projected(session: Any) -> Named:
-    """The state in the middle of a turn of the loop; empty if the session has none to show."""
+    """The state in the middle of a turn of the loop; empty if the session has none to show.
+
+    It is read with the run's clock, even within a call of a file, which has the real one.
+    """
     scheduled = threads.local.threads
+    peeking = scheduled.peeking() if scheduled.service or scheduled.jobs else nullcontext()
     try:
-        with scheduled.peeking() if scheduled.service or scheduled.jobs else nullcontext():
+        with peeking, scheduled_by(scheduled.scheduler):
             return cast(Named, quick_copy(dict(projection_now(session))))
     except Exception:  # noqa: BLE001 - whatever the adapter raises
         return {}

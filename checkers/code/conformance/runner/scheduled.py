@@ -231,9 +231,13 @@ class CaseRunner(ABC):
             self._failed[0] = True
             if ending.kind is not AbortKind.ESCAPED:
                 announce_finding(self._worded(ending))
-            self._cut[0] |= ending.kind is AbortKind.OUT_OF_TIME and self._deadline.is_over
+            self._cut[0] |= self._is_cut_short(ending)
         _raise_if_ours(ending)
         return next(iter(found), None), ending
+
+    def _is_cut_short(self, ending: AbortReason) -> bool:
+        """True if a run may have ended only because the search has no time left."""
+        return ending.kind is AbortKind.OUT_OF_TIME and self._deadline.is_over
 
     def _watch_way(self, case: OverlapCase) -> None:
         """Have the way to a case judged, which its runs under random delays cannot do."""

@@ -1,0 +1,106 @@
+"""Right code of a `System` gets no doubt from the way in which its crashes are simulated."""
+
+import time
+
+import pytest
+
+from quorate.checkers.code.conformance.crashes.search import CrashTester
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
+from quorate.harness.system import System, host
+from quorate.language import Spec, crash, request, require
+from quorate.support.limits import Deadline
+from quorate.support.omissions import OmissionKind
+from quorate.tests.harness.system import services
+from quorate.tests.harness.system.outcomes import reason, varied
+
+
+@pytest.fixture(autouse=True)
+def few_runs(monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=9")
+
+
+class Once(Spec):
+    count: int = 0
+
+    @request
+    def add(self) -> None:
+        require(self.count == 0)
+        self.count += 1
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+
+class Till(System):
+    code = services.Counter
+
+    @host
+    def till(self, folder):
+        return self.code(folder)
+
+    def add(self):
+        self.till.add()
+
+    def project(self):
+        return {"count": self.till.count}
+
+
+def doubts(result):
+    return {omission.kind for omission in result.omissions(beyond=False) if omission.is_doubt}
+
+
+def crashed(tested, adapter):
+    return tested(Once, adapter, stages=["crashes"])
+
+
+def test_a_thread_that_runs_many_lines_without_an_effect_is_struck_up_to_its_end(tested):
+    result = crashed(tested, varied(Till, threaded=True, code=services.WordyCounter))
+    assert (reason(result), OmissionKind.TOO_MANY_POINTS in doubts(result)) == ("", False)
+
+
+class Ledger(System):
+    threaded = True
+
+    def setup(self):
+        self.disk = {"count": 0}
+
+    @host
+    def till(self):
+        return services.WordyCounterThatOvershoots(self.disk)
+
+    def add(self):
+        self.till.add()
+
+    def project(self):
+        return self.disk
+
+
+def test_half_a_step_after_many_lines_is_found(tested):
+    assert "half done" in reason(crashed(tested, Ledger))
+
+
+class Clocked(Till):
+    async def setup(self):
+        await self.advance(1e6)
+        self.began = time.time()
+
+    def project(self):
+        return {"count": self.till.count if time.time() >= self.began else -1}
+
+
+def test_the_state_at_a_write_is_read_with_the_clock_of_the_run(tested):
+    result = crashed(tested, Clocked)
+    assert (reason(result), OmissionKind.UNJUDGED_FAULT in doubts(result)) == ("", False)
+
+
+def test_a_run_that_the_time_limit_ends_is_not_blamed_on_the_code(tested, monkeypatch):
+    ending = AbortReason(AbortKind.OUT_OF_TIME, "it was still running")
+
+    def too_late(self, case, work, **_):
+        self._deadline = Deadline(0)
+        return None, ending
+
+    monkeypatch.setattr(CrashTester, "run_case", too_late)
+    kinds = {omission.kind for omission in crashed(tested, Till).omissions(beyond=False)}
+    assert kinds & {OmissionKind.STOPPED, OmissionKind.UNJUDGED_FAULT} == {OmissionKind.STOPPED}
