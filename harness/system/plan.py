@@ -17,6 +17,7 @@ from quorate.support.suggestions import suggestion
 
 from ..adapter import AttachedSpec
 from ..assumptions import played_actions
+from ..evidence.record import REBOOTS
 from .hosts import HostDeclaration
 from .methods import declared, method_key, method_name, own_methods
 from .network import Network
@@ -25,7 +26,6 @@ from .values import values_of
 INTERCEPT = "intercept"
 PAYLOAD = "payload"
 CHOICES = "choices"
-_OF_HOSTS = Kind.CRASH, Kind.RESTART
 _OF_NETWORKS = Kind.DROP, Kind.DUPLICATE
 _VARIADIC = inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD
 
@@ -167,7 +167,7 @@ class SystemPlan:
         parameters = ", ".join(["self", *action.parameters])
         name = action.name.replace("!", "_") + ("_" if is_taken else "")
         text = f"`{action.name}` has no method: add `def {name}({parameters})`"
-        if action.kind in _OF_HOSTS:
+        if action.kind in REBOOTS:
             return f'{text}, or `{action.kind.value}="{action.name}"` to a `@host`'
         hint = suggestion(action.name, self._unused_methods())
         return f"{text}; {hint}" if hint else text

@@ -22,6 +22,7 @@ from ..assumptions import played_actions
 from ..event_loop.hosts import task_of
 from ..event_loop.scheduler import unscheduled
 from ..event_loop.sessions import LATE, SessionDriver, quick_copy
+from ..evidence.record import REBOOTS
 from ..lockstep.session_run import BY_ENVIRONMENT
 from ..user_errors import raised_by_code
 from .calls import Calls
@@ -171,7 +172,7 @@ class SystemSession(LayeredSession):
             put_back(taken)
             raise
         except self.glue.refusals as error:
-            if not raised_by_code(error, self.glue):
+            if step.restarts or label.kind in REBOOTS or not raised_by_code(error, self.glue):
                 raise
             put_back(taken)
             raise StepRefused(f"{type(error).__name__}: {error}") from error

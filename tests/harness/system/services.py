@@ -46,6 +46,13 @@ class ForgetfulCounter(Counter):
         super().save("")
 
 
+class CounterThatCannotRecover(Counter):
+    def __init__(self, folder):
+        super().__init__(folder)
+        if self.count:
+            raise FullError
+
+
 def pause():
     for _ in range(4):
         len("a")

@@ -19,6 +19,7 @@ from quorate.tests.harness.system.services import (
     UnsyncedCounter,
 )
 from quorate.tests.imports import forgetting
+from quorate.traces.trace import Outcome
 
 
 class Counts(CrashRestart):
@@ -64,6 +65,12 @@ def test_a_crash_loses_what_was_not_synced_in_the_folder(tested):
     adapter = varied(Tills, code=UnsyncedCounter)
     assert reason(tested(Counts, adapter, tills=1)) == ""
     assert "is lost" in reason(tested(Counts, adapter, tills=1, stages=["crashes"]))
+
+
+def test_a_restart_that_raises_a_listed_exception_has_failed(tested):
+    adapter = varied(Tills, code=services.CounterThatCannotRecover)
+    (first, *_) = tested(Counts, adapter, tills=1).divergences
+    assert (first.label.action, first.outcome) == ("restart_node", Outcome.RAISED)
 
 
 def test_only_the_listed_exceptions_refuse_a_step(tested):
