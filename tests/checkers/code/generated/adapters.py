@@ -97,6 +97,31 @@ class Adapter:
     def start(self, parameters, flaws):
         return Session()
 """
+_SYSTEM = """\
+from collections import Counter
+from types import SimpleNamespace
+
+from quorate.harness.system import IGNORE, System, host
+from {server} import Refused, Server
+{values}
+
+class Adapter(System):
+    concurrent = True
+    refusals = (Refused,)
+{network}
+    def setup(self):
+        self.disk = SimpleNamespace()
+        self.empty = self.initial.get("network")
+
+    @host
+    def server(self):
+        server = Server(self.disk)
+        if self.crashes:
+            server.reboot()
+        return server
+
+{methods}
+"""
 _SERVING = """
 if __name__ == "__main__":
     import collections, json, sys
@@ -168,6 +193,8 @@ def sources_of(case: Case, spec: str) -> dict[str, str]:
             result="result" if RESULTS in case.reported else '{"#ignore": True}',
             order="list" if case.code.network is QUEUE else "sorted",
         )
+    elif case.adapter is AdapterStyle.SYSTEM:
+        text = _system(case, spec, server)
     elif case.adapter is AdapterStyle.SOCKET:
         code += _SERVING
         text = _adapter(case, spec, _CONNECTING.format(server=server))
@@ -225,8 +252,46 @@ def _adapter(case: Case, spec: str, code: str) -> str:
         methods=indent("\n\n".join(methods), "    "),
         control=case.attachment,
         concurrent=is_async,
-        network='    message_variables = ("network",)\n' if case.names_network else "",
+        network=_network_line(case),
     )
+
+
+def _system(case: Case, spec: str, server: str) -> str:
+    steps = (step for step in case.subject.design.steps if step.name != CRASH)
+    methods = [
+        *(_method(case, step) for step in steps),
+        block("def project(self):", _project(case)),
+    ]
+    values = _MODULE_VALUES if case.subject.is_module else _CLASS_VALUES
+    return _SYSTEM.format(
+        server=server,
+        values=values.format(spec=spec),
+        network=_network_line(case),
+        methods=indent("\n\n".join(methods), "    "),
+    )
+
+
+def _method(case: Case, step: Step) -> str:
+    """The method of a `System` for a step."""
+    subject = case.subject
+    lines = []
+    if step.takes_message and not subject.is_module:
+        lines = ["item = message.to"]
+    elif step.takes_message and subject.picks_messages and subject.design.network.is_set:
+        lines = ['item = message["to"]']
+    head = f"async def {step.name}(self, {'message' if lines else 'item'}):"
+    if step.name == LOSE:
+        return block(head, [*lines, *_played(case, step)])
+    lines.append(f"result = await self.server.{step.name}(item)")
+    return block(head, [*lines, _returning(case)])
+
+
+def _network_line(case: Case) -> str:
+    return '    message_variables = ("network",)\n' if case.names_network else ""
+
+
+def _returning(case: Case) -> str:
+    return "return result" if RESULTS in case.reported else "return IGNORE"
 
 
 def _start(case: Case) -> list[str]:
@@ -270,7 +335,7 @@ def _apply(case: Case) -> list[str]:
     ]
     if case.adapter is AdapterMistake.SWALLOWS:
         lines.append(block("except Exception:", ["result = None"]))
-    return [*lines, "return result" if RESULTS in case.reported else "return IGNORE"]
+    return [*lines, _returning(case)]
 
 
 def _call(case: Case) -> str:

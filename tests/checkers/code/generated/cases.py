@@ -20,7 +20,7 @@ from .designs import (
 from .drawing import (
     Subject,
 )
-from .search import RESULTS, Machine, Run, Truth, is_atomic, truth_about
+from .search import RESULTS, Machine, Run, Truth, is_atomic, truth_about, unexplained_wipe
 from .servers import Background, Style
 
 PROGRAM = "PROGRAM"
@@ -51,6 +51,7 @@ class AdapterStyle(Enum):
     FORKS = "copies its sessions"
     READS_AFTER = "reads `after` to learn the step"
     IGNORES_REFUSALS = "drops the code's refusals"
+    SYSTEM = "is a System"
 
 
 class Restart(Enum):
@@ -102,11 +103,18 @@ class Case:
         found = [f"network: {design.network.name}"] if design.has_network else []
         if self.style.background:
             found.append(f"background: {self.style.background.value}")
+        if self.style.patrol is not None:
+            found.append(f"timer: {'wipes a variable' if self.wiped else 'changes nothing'}")
         if self.adapter:
             found.append(
                 f"{'wrong' if self.has_wrong_adapter else 'right'} adapter: {self.adapter.value}"
             )
         return found
+
+    @property
+    def wiped(self) -> set[str]:
+        """The variables that a timer of the code empties."""
+        return {effect.variable for effect in self.style.patrol or ()}
 
     @property
     def has_wrong_adapter(self) -> bool:
@@ -116,7 +124,7 @@ class Case:
     def is_faultless(self) -> bool:
         """True if neither the code nor the adapter has a mistake, not even a harmless one."""
         is_exact = all(mutation.mistake in INVISIBLE for mutation in self.mutations)
-        return is_exact and not self.has_wrong_adapter
+        return is_exact and not (self.has_wrong_adapter or self.wiped)
 
     @property
     def hides_something(self) -> bool:
@@ -145,11 +153,16 @@ class Case:
 
     @cached_property
     def truth(self) -> Truth:
+        for variable in self.wiped:
+            spec = Machine(self.subject.design)
+            return Truth(None, unexplained_wipe(spec, variable, self.reported))
         return self._truth(self.mutations)
 
     @cached_property
     def culprits(self) -> set[str]:
         """The steps to blame: of each mutation that does harm alone, or else of all."""
+        if self.wiped:
+            return self.wiped
         harmful = self.mutations
         if len(harmful) > 1:
             harmful = [m for m in harmful if self._truth([m]).is_harmful] or harmful

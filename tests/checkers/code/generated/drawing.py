@@ -55,6 +55,11 @@ class Subject:
     lists_flaw: bool
     """True if the manifest has an instance with the flaw, so that `ci` replays it."""
 
+    @property
+    def picks_messages(self) -> bool:
+        """See `module_text`."""
+        return self.seed % 2 == 0
+
 
 def subject_of(seed: int) -> Subject:
     random = Random(f"subject {seed}")

@@ -24,7 +24,7 @@ def write_spec(folder: Path, subject: Subject, design: Design) -> None:
     name = model_name(subject)
     claims = [claim.name for claim in design.claims]
     if subject.is_module:
-        picks_messages = subject.seed % 2 == 0
+        picks_messages = subject.picks_messages
         files = {
             f"{name}.tla": module_text(name, design, subject.flaw, picks_messages=picks_messages),
             f"{name}.cfg": configuration_text(design, claims, is_flawed=False),

@@ -1,7 +1,8 @@
 """Runs `ci`, `conform` and `replay --fixed` on a case, and holds their results to these rules.
 
 1. Code that can break a claim in the instance, or whose allowed steps visibly differ there, fails
-   or has a doubt that names the step. A doubt about time does not count.
+   or has a doubt that names the step, or the variable that a timer wipes. A doubt about the time
+   limit does not count.
 2. Right code never fails.
 3. Code that has a flaw is never cleared of it.
 4. A campaign during which the code has logged a state that breaks a claim never passes in silence.

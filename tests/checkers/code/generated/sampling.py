@@ -53,6 +53,7 @@ CASES_PER_SUBJECT = 25
 """Neighbouring seeds share a spec, which is then compiled once."""
 _ATTACHMENT_WEIGHTS = (4, 1, 2, 2, 2)  # Scheduled code costs ten times as much as the rest.
 _FIRST_EARLY_SEND = 8000
+_FIRST_TIMED = 20_000
 _SHADOWS = Mistake.FLAW_ON_DISK, Mistake.FLAW_IN_RESULT
 
 _subject_of = lru_cache(maxsize=4)(subject_of)
@@ -63,7 +64,9 @@ def case_of(seed: int, attachment: str | None = None) -> Case:
     subject = _subject_of(seed // CASES_PER_SUBJECT)
     random = Random(f"case {seed}")
     case = _plain_case(random, seed, subject, attachment)
-    return _varied(random, case) if subject.seed >= FIRST_VARIED else case
+    if subject.seed >= FIRST_VARIED:
+        case = _varied(random, case)
+    return _with_timers(random, case) if seed >= _FIRST_TIMED else case
 
 
 def _plain_case(random: Random, seed: int, subject: Subject, attachment: str | None) -> Case:
@@ -231,7 +234,7 @@ def _hidden_by_adapters(subject: Subject) -> dict[AdapterMistake, list[tuple]]:
 
 
 def _with_unusual_adapter(random: Random, case: Case) -> Case:
-    adapter = random.choice(list(AdapterStyle))
+    adapter = random.choice([style for style in AdapterStyle if style is not AdapterStyle.SYSTEM])
     attachment = SCHEDULED if case.attachment == SCHEDULED else "IN_PROCESS"
     if adapter is AdapterStyle.SOCKET:
         attachment = random.choice(["PROCESS_NETWORK", "CLIENT_ONLY", "IN_PROCESS"])
@@ -243,6 +246,23 @@ def _with_unusual_adapter(random: Random, case: Case) -> Case:
         case = replace(case, style=style, mutations=(case.subject.unrepaired,))
     mutations = () if case.is_split or random.random() < 0.6 else case.mutations
     return replace(case, adapter=adapter, attachment=attachment, mutations=mutations)
+
+
+def _with_timers(random: Random, case: Case) -> Case:
+    """Scheduled code with a background loop, behind a `System` or a plain session."""
+    is_system = random.random() < 0.6
+    case = replace(
+        case,
+        attachment=SCHEDULED,
+        adapter=AdapterStyle.SYSTEM if is_system else None,
+        target="",
+        restart=Restart.SHARED_DISK if is_system else case.restart,
+        style=replace(case.style, is_async=True, checks_network=True, patrol=()),
+    )
+    wipe = Effect(Verb.CLEAR, random.choice(case.subject.design.sets))
+    wiping = replace(case, mutations=(), style=replace(case.style, patrol=(wipe,)))
+    is_visible = wipe.variable in case.reported and wiping.truth.is_harmful
+    return wiping if is_visible and random.random() < 0.4 else case
 
 
 def _mutations(random: Random, subject: Subject) -> tuple[Mutation, ...]:

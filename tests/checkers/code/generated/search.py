@@ -52,7 +52,7 @@ class Machine:
 
     def __init__(self, design: Design, style: Style = _AS_DESIGNED) -> None:
         module = {}
-        exec(server_text(design, replace(style, background=None)), module)
+        exec(server_text(design, replace(style, background=None, patrol=None)), module)
         module["sleep"] = _wait
         self.design = design
         self.is_async = style.is_async
@@ -227,6 +227,21 @@ class Truth:
 
 def truth_about(code: Machine, spec: Machine, reported: Collection[str]) -> Truth:
     return Truth(code.counterexample(spec.design.claims), _difference(code, spec, reported))
+
+
+def unexplained_wipe(spec: Machine, variable: str, reported: Collection[str]) -> Run | None:
+    """A run after which no steps of time or of the system itself could empty just one variable."""
+    by_itself = {step.name for step in spec.design.own_steps if step.kind != "request"} | {LOSE}
+    empty = spec.shown(spec.initial, [variable])
+    for start, run in spec.reachable():
+        states = [start]
+        for state in states:
+            ends = {after for move, after, _ in spec.allowed(state) if move.step in by_itself}
+            states += ends.difference(states)
+        wiped = spec.shown(start, reported) | empty
+        if all(spec.shown(state, reported) != wiped for state in states):
+            return run
+    return None
 
 
 def is_atomic(code: Machine) -> bool:

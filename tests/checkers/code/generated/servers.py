@@ -73,7 +73,7 @@ class Background(Enum):
 
 @dataclass(frozen=True)
 class Style:
-    """Ways to write a server that are all right."""
+    """Ways to write a server. All but a `patrol` with effects are right."""
 
     is_async: bool = False
     raises: bool = True
@@ -85,6 +85,8 @@ class Style:
     background: Background | None = None
     catches: bool = False
     """If true, each step raises an exception and handles it."""
+    patrol: tuple[Effect, ...] | None = None
+    """The effects of a loop that wakes every ten seconds. Only one without any is right."""
 
 
 def server_text(design: Design, style: Style, failing: str = "") -> str:
@@ -100,6 +102,10 @@ def server_text(design: Design, style: Style, failing: str = "") -> str:
         methods.append(f"{method}\n    len(None)" if step.name == failing else method)
     if style.background is Background.WORKER:
         methods.append(_WORKER)
+    if style.patrol is not None:
+        work = block("async with self.lock:", [*map(_assignment, style.patrol), END_OF_STEP])
+        loop = block("while True:", ["await sleep(10)", work])
+        methods.append(block("async def patrol(self):", [loop]))
     return _HEAD + indent("\n\n".join(methods), "    ") + "\n"
 
 
@@ -131,7 +137,8 @@ def answer_text(answer: Answer) -> str:
 
 def _fresh(style: Style) -> list[str]:
     jobs = ["self.jobs = None"] if style.background is Background.WORKER else []
-    return ["self.lock = Lock()", *jobs]
+    loops = [] if style.patrol is None else ["self.loop = create_task(self.patrol())"]
+    return ["self.lock = Lock()", *jobs, *loops]
 
 
 def _method(step: Step, style: Style, network: InServer) -> str:
