@@ -40,6 +40,7 @@ class CopySearch:
         self._functions = functions
         self._places = cache(self._places_in)  # The search comes to a node in each of its rounds.
         self._parts = cache(_parts)
+        self._calls = cache(_calls)
         self._names = {function.name for function in functions}
         self._handlers = set(_handlers(trees))
         applies = (function for function in functions if function.name == "apply")
@@ -149,7 +150,7 @@ class CopySearch:
         return not is_builtin or bool(self._places(node.func) & self._influenced)
 
     def _is_influenced(self, value: ast.AST) -> bool:
-        calls_code = any(map(self._may_call_code, ast.walk(value)))
+        calls_code = any(map(self._may_call_code, self._calls(value)))
         return calls_code or bool(self._places(value) & self._influenced)
 
     def _owners(self, target: ast.expr) -> set[str]:
@@ -184,6 +185,10 @@ def _parts(node: ast.AST) -> list[ast.AST]:
     """The children of a node that may have an effect."""
     leaves = ast.Name | ast.Constant | ast.expr_context
     return [part for part in ast.iter_child_nodes(node) if not isinstance(part, leaves)]
+
+
+def _calls(node: ast.AST) -> list[ast.Call]:
+    return [part for part in ast.walk(node) if isinstance(part, ast.Call)]
 
 
 def _recomputed(node: ast.AST) -> Iterator[ast.expr]:
@@ -241,9 +246,12 @@ def _is_lookup(node: ast.AST) -> bool:
 def _handlers(trees: Iterable[ast.Module]) -> Iterator[str]:
     """Yield the methods that only `getattr(self, ...)` reaches, as the code is not given them."""
     for owner in (node for node in nodes_in(trees) if isinstance(node, ast.ClassDef)):
+        nodes = list(ast.walk(owner))
+        if not any(map(_is_lookup, nodes)):
+            continue
         uses = [
             node
-            for node in ast.walk(owner)
+            for node in nodes
             if any(isinstance(x, ast.Name) and x.id == "self" for x in ast.iter_child_nodes(node))
         ]
         named = {use.attr for use in uses if isinstance(use, ast.Attribute)}

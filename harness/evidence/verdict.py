@@ -25,7 +25,7 @@ from .survivors import survivors
 from .syntax import Work, called_name, nodes_in
 
 _ONLY_PERIODIC = "a loop that sleeps did run, but its lines count for no step"
-NO_CODE = "no step ran any of the code, apart from its constructors: let `apply` call it"
+NO_CODE = "no step ran any of the code, apart from its constructors: let the adapter call it"
 _RULES = "0.4"
 
 
@@ -160,8 +160,8 @@ class RecordReader:
         declared = [name for name in self._record.declared if name in self._kinds]
         line = f"plays = {(*declared, *names)}".replace("'", '"')
         remedy = (
-            "none of the code ran in these steps, so let `apply` call it, or add "
-            f"`{line}` to the adapter if it is meant to play them"
+            "none of the code ran in these steps, so let the adapter call it, or add "
+            f"`{line}` if it is meant to play them"
         )
         for name in names:
             has_beaten = self._table.has(Fact.HEARTBEAT, name)
@@ -240,7 +240,7 @@ class RecordReader:
             )
             yield replace(
                 OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED),
-                own_remedy="let them leave `apply`",
+                own_remedy="let the adapter pass them on",
             )
 
     def _echoes(self) -> Iterator[Omission]:
@@ -261,7 +261,7 @@ class RecordReader:
             place = SourceLine(from_here(file), int(line), function)
             doubt = OmissionKind.STORED_EXCEPTION.of(f"{error} in {function}", detail, place)
             remedy = (
-                "let it leave `apply`; if it is the code's answer, write "
+                "let the adapter pass it on; if it is the code's answer, write "
                 f"`except {error}: return ...` with the spec's result"
             )
             yield replace(doubt, own_remedy=remedy, since=_RULES)
