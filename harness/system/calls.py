@@ -22,7 +22,8 @@ Condition = Callable[..., object]
 class Call:
     """One call that the code has made through a stub.
 
-    `args` and `options` are its arguments. Once it `has_run`, `result` is what the callee returned.
+    It has the name of its `method`, and the arguments `args` and `options`. Once it `has_run`,
+    `result` is what the callee returned. It stays open if the callee crashes.
     """
 
     def __init__(
@@ -51,9 +52,13 @@ class Call:
         return not (self._answer.done() or (self._caller is not None and self._caller.dead))
 
     async def run(self) -> None:
-        """Let the callee do its work, and keep the answer back. The call need not be open."""
+        """Let the callee do its work, and keep the answer back.
+
+        The call need not be open, and may run again, as a duplicated request does.
+        """
         method = partial(getattr(self.target, self.method), *self.args, **self.options)
         self._is_busy = True
+        self._error = None
         try:
             self.result = await called(method)
         except HostDown:
@@ -123,20 +128,21 @@ class Calls:
         """An object to give to the code in place of a host or a fake. Its calls stay open."""
         return cast(T, _Stub(self, target))
 
-    def all(self, target: object, method: str, where: Condition | None = None) -> list[Call]:
-        """The calls of a method so far, oldest first. `where` selects by their arguments."""
-        calls = [x for x in self._made if x.target is target and x.method == method]
+    def all(self, target: object, method: str = "", where: Condition | None = None) -> list[Call]:
+        """The calls so far, oldest first. Select by a `method`, and by arguments with `where`."""
+        calls = [x for x in self._made if x.target is target and method in ("", x.method)]
         return [x for x in calls if where is None or where(*x.args, **x.options)]
 
-    def open(self, target: object, method: str, where: Condition | None = None) -> list[Call]:
+    def open(self, target: object, method: str = "", where: Condition | None = None) -> list[Call]:
         """Those of them that are open."""
         return [call for call in self.all(target, method, where) if call.is_open]
 
-    def first(self, target: object, method: str, where: Condition | None = None) -> Call:
+    def first(self, target: object, method: str = "", where: Condition | None = None) -> Call:
         """The oldest open one. If there is none, the step is refused."""
         for call in self.open(target, method, where):
             return call
-        raise impossible(StepRefused(f"the code has no such open call of `{method}`"))
+        named = f" of `{method}`" if method else ""
+        raise impossible(StepRefused(f"the code has no such open call{named}"))
 
     def time_limits(self) -> list[HostTimer]:
         """The timers that the code has set around the open calls."""

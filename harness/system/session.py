@@ -176,7 +176,7 @@ class SystemSession(LayeredSession):
                 raise
             put_back(taken)
             raise StepRefused(f"{type(error).__name__}: {error}") from error
-        return result
+        return self._values.result(label.action, result)
 
     async def _follow_spawned(self) -> None:
         """Let new tasks run until they wait, and raise the exception of one that has failed."""

@@ -53,6 +53,9 @@ class SpecValues(Protocol):
     def message(self, variable: str, depth: int, item: Any) -> Value:
         """The same for an element of a collection that lies behind so many keys."""
 
+    def result(self, action: str, item: Any) -> Value:
+        """The same for the result of a step."""
+
     def agrees(self, shown: Value, value: Value) -> bool:
         """True if a result of `shown` or `message` is a value of the spec."""
 
@@ -86,6 +89,10 @@ class ModuleValues:
         """See `SpecValues`."""
         return item
 
+    def result(self, action: str, item: Any) -> Value:
+        """See `SpecValues`."""
+        return item
+
     def agrees(self, shown: Value, value: Value) -> bool:
         """See `SpecValues`."""
         return stands_for(shown, value)
@@ -97,6 +104,8 @@ class ClassValues:
     def __init__(self, machine: SpecMachine) -> None:
         program = machine.program
         self._types = {name: variable.declared for name, variable in program.variables.items()}
+        actions = machine.rules.actions.values()
+        self._results = {x.name: x.declared_result(program) for x in actions if not x.is_silent}
         self._nodes = {node.name: node for node in program.hints.nodes}
         self.inherited = frozenset(library_variables(program.spec)) & self._types.keys()
         self.parameters: dict[str, Any] = {
@@ -133,6 +142,11 @@ class ClassValues:
         for _ in range(depth):
             declared = declared.inner(None)
         return freeze(self._value(item, getattr(declared, "element", ANYTHING)))
+
+    def result(self, action: str, item: Any) -> Value:
+        """See `SpecValues`."""
+        declared = self._results.get(action, ANYTHING)
+        return item if declared is ANYTHING else self._value(item, declared)
 
     def agrees(self, shown: Value, value: Value) -> bool:
         """See `SpecValues`."""

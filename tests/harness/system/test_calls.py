@@ -86,7 +86,7 @@ class Adapter(System):
         self.call().time_out()
 
     def project(self):
-        calls = self.calls.open(self.bank, "charge")
+        calls = self.calls.open(self.bank)
         return {
             "status": self.shop.status,
             "has_arrived": any(call.has_run for call in calls),
