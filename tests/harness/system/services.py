@@ -53,6 +53,30 @@ class CounterThatCannotRecover(Counter):
             raise FullError
 
 
+class Board:
+    """Shows a post before it is stored, and lets readers wait for that."""
+
+    def __init__(self, disk):
+        self.disk = disk
+        self.posts = list(disk)
+        self.storing = asyncio.Lock()
+
+    async def post(self, text):
+        async with self.storing:
+            self.posts.append(text)
+            await asyncio.sleep(0.001)
+            self.disk.append(text)
+
+    async def read(self):
+        async with self.storing:
+            return list(enumerate(self.posts))
+
+
+class BoardWithDirtyReads(Board):
+    async def read(self):
+        return list(enumerate(self.posts))
+
+
 def pause():
     for _ in range(4):
         len("a")

@@ -1,6 +1,7 @@
 """Right code of a `System` gets no doubt from the way in which its crashes are simulated."""
 
 import time
+from dataclasses import dataclass
 
 import pytest
 
@@ -104,3 +105,63 @@ def test_a_run_that_the_time_limit_ends_is_not_blamed_on_the_code(tested, monkey
     monkeypatch.setattr(CrashTester, "run_case", too_late)
     kinds = {omission.kind for omission in crashed(tested, Till).omissions(beyond=False)}
     assert kinds & {OmissionKind.STOPPED, OmissionKind.UNJUDGED_FAULT} == {OmissionKind.STOPPED}
+
+
+@dataclass(frozen=True)
+class Post:
+    number: int
+    text: str
+
+
+class Posts(Spec):
+    posts: tuple[str, ...] = ()
+
+    @request
+    def post(self) -> None:
+        require(len(self.posts) < 2)
+        self.posts += ("news",)
+
+    @request
+    def ping(self) -> None:
+        pass
+
+    @request
+    def read(self) -> list[Post]:
+        return [Post(number, text) for number, text in enumerate(self.posts)]
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+
+class Forum(System):
+    concurrent = True
+    code = services.Board
+
+    def setup(self):
+        self.disk = []
+
+    @host
+    def board(self):
+        return self.code(self.disk)
+
+    async def post(self):
+        await self.board.post("news")
+
+    def ping(self):
+        pass
+
+    async def read(self):
+        return await self.board.read()
+
+    def project(self):
+        return {"posts": self.board.posts}
+
+
+def test_a_result_may_give_a_record_as_a_tuple(tested):
+    assert reason(tested(Posts, Forum, stages=["transitions", "crashes"])) == ""
+
+
+def test_a_read_of_what_a_crash_undoes_is_among_the_first_cases(tested):
+    result = tested(Posts, varied(Forum, code=services.BoardWithDirtyReads), stages=["crashes"])
+    assert "Meanwhile read() has run" in reason(result)

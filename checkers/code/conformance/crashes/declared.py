@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import sys
 from collections import defaultdict
-from collections.abc import Collection, Container, Sequence
+from collections.abc import Collection, Sequence
 from contextlib import ExitStack, nullcontext
 from types import FrameType
 from typing import Any, NamedTuple
@@ -34,6 +34,7 @@ from ..probes.probes import (
     is_programs_call,
     point_moment,
     profiling,
+    with_few_lines,
 )
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.scheduled import LoneStep
@@ -133,8 +134,6 @@ class _Await(NamedTuple):
     have_run: frozenset[str]
     sender: str | None
     """The host that makes the round trip, if the moment lies at one."""
-    is_next_line: bool
-    """True if threads have only gone on since the last moment, with no effect that can be seen."""
 
     def can_crash(self, hosts: frozenset[str]) -> bool:
         """True if the hosts are at work, or have run and the step is in no other host."""
@@ -206,8 +205,8 @@ class HostProber:
             is_theirs = not hosts.isdisjoint(self._hosts.crashed[earlier:])
             hosts = frozenset(self._hosts.crashed[earlier:])
         awaits, others = self._moments(case, hosts)
-        spare = {seen.moment for seen in self._awaits if seen.is_next_line}
-        plain = _fitted([moment for moment in awaits if not moment.is_at_server], spare)
+        plain = [moment for moment in awaits if not moment.is_at_server]
+        plain = with_few_lines(plain, MOST_AWAITS - sum(not x.is_next_line for x in plain))
         trips = [moment for moment in awaits if moment.is_at_server]
         return StepProbe(
             moments=(*plain[:MOST_AWAITS], *trips[:MOST_AWAITS], *others),
@@ -271,9 +270,9 @@ class HostProber:
         moment = await_moment(self._lone, at, last)
         sender = moments.stop and self._actor(moments.stop.user, moments.stop.host).host
         seen = actors, moment.is_answered, self._effects, self._unsplit.looks_with_changes
-        is_next_line = moments.is_at_line and seen == self._last_seen
+        moment = moment._replace(is_next_line=moments.is_at_line and seen == self._last_seen)
         self._last_seen = seen
-        self._awaits.append(_Await(moment, actors, frozenset(self._have_run), sender, is_next_line))
+        self._awaits.append(_Await(moment, actors, frozenset(self._have_run), sender))
         for actor, stack in zip(actors, moments.stacks(), strict=True):
             frames = (frame for frame, _ in program_lines(stack))
             if actor.host == _NO_HOST and not all(map(is_adapters_frame, frames)):
@@ -314,14 +313,6 @@ class HostProber:
 
     def _end_stretch(self) -> None:
         self._stretches.append(self._current._replace(changed=self._changes.since_last()))
-
-
-def _fitted(moments: Sequence[StepMoment], spare: Container[StepMoment]) -> list[StepMoment]:
-    """The moments, with only as many of the `spare` ones as there is room for, evenly spread."""
-    optional = [moment for moment in moments if moment in spare]
-    room = max(MOST_AWAITS - len(moments) + len(optional), 0)
-    kept = {optional[at * len(optional) // room] for at in range(room)} if optional else set()
-    return [moment for moment in moments if moment in kept or moment not in spare]
 
 
 def _thinned(moments: Sequence[StepMoment]) -> list[StepMoment]:

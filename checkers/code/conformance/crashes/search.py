@@ -35,7 +35,7 @@ from ...judge import Judge
 from ...stages import CRASHES
 from ..campaign_plan import CampaignPlan
 from ..graph import SpecGraph
-from ..probes.probes import InferredNode, StepMoment, StepProbe
+from ..probes.probes import InferredNode, StepMoment, StepProbe, with_few_lines
 from ..probes.probing import StepProber
 from ..result import CrashCoverage, DivergenceGroup
 from ..runner.cases import OverlapCase
@@ -50,12 +50,13 @@ from ..sampling.priorities import (
     step_rank,
 )
 from ..sampling.sampler import GuessedNodeSampler, OverlapSampler
-from ..sampling.states import SampledStates, sampled
+from ..sampling.states import SampledStates, in_turn, sampled
 from .declared import HostProber
 from .trials import CrashInStep, FaultTrial
 
 _WEIGHING = 10.0  # seconds, at least, to search the spec for the harm of half a step
 _IN_GROUP = 4  # crashes in a group of moments, roughly
+_LINES = 8  # moments of a case that are just the next line of a thread
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
 _CUT_SHORT = OmissionKind.STOPPED.of("some faults within a step, for lack of time")
 
@@ -98,6 +99,7 @@ class _StruckStep(NamedTuple):
         return (self.probe and self.probe.inferred) or InferredNode()
 
 
+Chosen = Callable[[list[StepMoment]], list[StepMoment]]
 Results = Sequence[tuple[OverlapCase, _StruckStep]]
 Runs = Sequence[tuple[OverlapCase, _FaultRun]]
 
@@ -193,7 +195,11 @@ class CrashTester(CaseRunner):
     def _sample(self, states: SampledStates, most: int, seed: int) -> list[OverlapCase]:
         steps = -(-most // 3)
         sampler = OverlapSampler(states, seed, self._trusted, concurrent=self._concurrent)
-        cases = [*sampler.crashes(steps - steps // 8), *sampler.crashes_in_overlaps(steps // 8 + 1)]
+        cases = sampler.crashes(steps - steps // 8)
+        overlaps = sampler.crashes_in_overlaps(steps // 8 + 1)
+        readers = sampler.crashes_after_reads(steps // 8 + 1, self._sways)
+        later = [case for case in overlaps if case not in readers]
+        cases = [*in_turn([cases[: len(readers)], readers]), *cases[len(readers) :], *later]
         if sampler.guesses:
             guessing = GuessedNodeSampler(states, seed, self._trusted)
             cases += guessing.crashes_in_overlaps(steps // 16 + 1)
@@ -284,7 +290,7 @@ class CrashTester(CaseRunner):
         (case,) = self.cases
         saved = (moment.callees for moment in self._probe.moments if moment.at == case.moment)
         callees = next(saved, frozenset[str]())
-        struck = self._apart(self._struck, case)
+        struck = self._apart(partial(self._struck, chosen=list), case)
         own = (run for run in struck.runs if run.callees <= callees)
         runs = [(run.placed(case), run) for run in own]
         harmless = self._harmless(runs)
@@ -346,9 +352,7 @@ class CrashTester(CaseRunner):
         case, places = trial
         return self._struck_and_weighed(case, places.among)
 
-    def _struck_and_weighed(
-        self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
-    ) -> _StruckStep:
+    def _struck_and_weighed(self, case: OverlapCase, chosen: Chosen | None = None) -> _StruckStep:
         """Also find out if the case is decisive, or a sign."""
         struck = self._struck(case, chosen)
         failed = [run for run in struck.runs if _has_failed(case, run, ())]
@@ -370,10 +374,9 @@ class CrashTester(CaseRunner):
             self._harmless_so_far.append(state)
         return False
 
-    def _struck(
-        self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
-    ) -> _StruckStep:
-        """Run a case for each of its moments, or for some."""
+    def _struck(self, case: OverlapCase, chosen: Chosen | None = None) -> _StruckStep:
+        """Run a case for some of its moments. By default, different cases try different lines."""
+        chosen = chosen or partial(with_few_lines, most=_LINES, seed=len(case.labels))
         probe, ending = self._probed(case)
         struck = _StruckStep(probe, [], [])
         if probe is None:

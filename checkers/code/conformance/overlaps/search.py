@@ -293,9 +293,6 @@ class OverlapTester(CaseRunner):
         results = self._all(search, self._judged, aimed, aiming, _is_race)
         return self._failures(search, aimed, results)
 
-    def _sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
-        return self._judge.sways(self._paths.history(case), step, other)
-
     def _trials(
         self, rank: float, case: OverlapCase, moments: Sequence[StepMoment]
     ) -> Iterator[tuple[float, Likeness, OverlapCase]]:

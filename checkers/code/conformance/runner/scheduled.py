@@ -235,6 +235,9 @@ class CaseRunner(ABC):
         _raise_if_ours(ending)
         return next(iter(found), None), ending
 
+    def _sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
+        return self._judge.sways(self._paths.history(case), step, other)
+
     def _is_cut_short(self, ending: AbortReason) -> bool:
         """True if a run may have ended only because the search has no time left."""
         return ending.kind is AbortKind.OUT_OF_TIME and self._deadline.is_over

@@ -7,6 +7,7 @@ do something come first.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, cached_property, partial
@@ -415,9 +416,34 @@ class OverlapSampler:
 
     def crashes_in_overlaps(self, most: int) -> list[OverlapCase]:
         """Cases of a step, a second that it enables or changes, and a crash within the first."""
-        return self._chosen(islice(self._dependent(), _PAIRS), most, CRASH)
+        return self._chosen(self._dependent, most, CRASH)
 
-    def _dependent(self) -> _ByKind:
+    def crashes_after_reads(self, most: int, sways: Sways) -> list[OverlapCase]:
+        """One such case of each kind whose second step only tells what the first has done."""
+        found: dict[Hashable, OverlapCase] = {}
+        asked = Counter[Hashable]()
+        for kind, choice in self._dependent:
+            if len(found) < most and kind not in found and asked[kind] < _WIDTH:
+                asked[kind] += 1
+                if self._only_reads(choice, sways):
+                    found[kind] = self._case(choice, CRASH)
+        return list(found.values())
+
+    def _only_reads(self, choice: _Choice, sways: Sways) -> bool:
+        """True if the second step is a request that changes nothing, and relies on the first."""
+        (first,), (second,) = choice.lanes
+        (between,) = self._after([choice.state], first) or ()
+        late = self._states.step(between, second)
+        if second.kind is not Kind.REQUEST or late is None or late.changes:
+            return False
+        early = self._states.step(choice.state, second)
+        return early is None or bool(early.changes) or sways(self._case(choice), first, second)
+
+    @cached_property
+    def _dependent(self) -> list[tuple[Hashable, _Choice]]:
+        return list(islice(self._dependent_steps(), _PAIRS))
+
+    def _dependent_steps(self) -> _ByKind:
         states = self._states
         for state in (*states.starts[:_WIDTH], *self._some(states.starts[_WIDTH:], _DEPENDENT)):
             for first in _of_nodes(states.firsts(state)):
