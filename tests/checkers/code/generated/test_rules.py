@@ -11,7 +11,7 @@ import pytest
 
 from quorate import api
 from quorate.tests.checkers.code.generated import rules, sampling
-from quorate.tests.checkers.code.generated.cases import ATTACHMENTS
+from quorate.tests.checkers.code.generated.cases import ATTACHMENTS, AdapterStyle
 from quorate.tests.checkers.code.generated.designs import Memory, Mistake, Mutation
 from quorate.tests.checkers.code.generated.rules import Ending, project_in
 from quorate.tests.depth import by_depth, when_deep
@@ -26,6 +26,7 @@ VARIED = [
     (5770,),  # A refused step is taken when it is retried.
     (5836, *when_deep(5826, 5833)),  # A guard yields after a loop away from the shortest run.
     (11134,),  # It yields after a loop that lies before a crash.
+    (20007, 20008, *when_deep(20001, 20002, 20013)),
     *when_deep((5076, 5079, 5086), (5801,), (6256,), (6884,), (7047,), (7105,)),
 ]
 
@@ -69,6 +70,8 @@ def test_the_varied_sample_has_each_family_of_cases():
     assert len({case.code.network for case in cases}) >= 5
     assert any(case.adapter and case.is_faultless for case in cases)
     assert any(case.style.background for case in cases)
+    systems = [case for case in cases if case.adapter is AdapterStyle.SYSTEM]
+    assert {bool(case.wiped) for case in systems} == {True, False}
     remembering = [c for c in cases if any(isinstance(m.mistake, Memory) for m in c.mutations)]
     assert {case.truth.is_harmful for case in remembering} == {True, False}
 
