@@ -64,14 +64,13 @@ class ProbedFile(Switch):
 
     def fire(self, number: int) -> None:
         """See `Switch`. Lines that only a simulated crash runs do not count."""
-        frame = sys._getframe(1)
-        if _is_unwound(frame):
+        if _is_unwound(sys.exception()):
             return
         if self._is_new[number]:
             for line in self.sites[number].lines:
                 self._recorder.table.add(_RAN, self._file, line)
             self._is_new[number] = False
-        self._recorder.reached(self, number, frame)
+        self._recorder.reached(self, number, sys._getframe(1))
 
     def gathered(self, results: object) -> object:
         """See `Switch`."""
@@ -185,11 +184,11 @@ class LineRecorder:
             function.__code__ = code
 
 
-def _is_unwound(frame: FrameType) -> bool:
-    """True in an `except` or `finally` block of code that is dead, or whose run is over."""
-    error = sys.exception()
-    is_coroutine = bool(frame.f_code.co_flags & inspect.CO_COROUTINE)
-    return isinstance(error, RunAborted) or (is_coroutine and isinstance(error, GeneratorExit))
+def _is_unwound(error: BaseException | None) -> bool:
+    """True if only dead code handles an exception. Live code may well close a generator."""
+    if isinstance(error, GeneratorExit) and error.__traceback__ is not None:
+        return bool(error.__traceback__.tb_frame.f_code.co_flags & inspect.CO_COROUTINE)
+    return isinstance(error, RunAborted)
 
 
 def _sources(files: Iterable[str], *, is_adapters: bool) -> Iterator[tuple[str, ProbedSource]]:

@@ -115,6 +115,15 @@ async def save():
         await wait()
     except BaseException:
         raise
+
+async def rows():
+    try:
+        yield 1
+    finally:
+        await idle()
+
+async def idle():
+    return None
 """
 
 
@@ -131,6 +140,10 @@ def test_a_handler_does_not_count_in_dead_code(tmp_path, monkeypatch, error, mis
         saving.send(None)
         with pytest.raises(error):
             saving.throw(error())
+        rows = module.rows()
+        for step in rows.asend(None), rows.aclose():
+            with pytest.raises(StopIteration):
+                step.send(None)
     (file,) = recorder.files()
     assert list(file.missed) == missed
 
