@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import sys
 from collections.abc import Callable
 from functools import partial
 from typing import Any, TypeVar, cast
 
 from ..adapter import StepRefused
+from ..event_loop.frames import program_frames
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.threaded.threads import current_group, local, wait
 from .hosts import HostDown, called, impossible
@@ -23,12 +25,14 @@ class Call:
     """One call that the code has made through a stub.
 
     It has the name of its `method`, and the arguments `args` and `options`. Once it `has_run`,
-    `result` is what the callee returned. It stays open if the callee crashes.
+    `result` is what the callee returned. It stays open if the callee crashes. `made_in` has the
+    names of the functions that were running when the code made it, such as that of a retry loop.
     """
 
     def __init__(
         self, calls: Calls, target: Any, method: str, args: tuple[Any, ...], options: Any
     ) -> None:
+        self.made_in = frozenset[str]()
         self.target = target
         self.method = method
         self.args = args
@@ -58,13 +62,14 @@ class Call:
         """
         method = partial(getattr(self.target, self.method), *self.args, **self.options)
         self._is_busy = True
-        self._error = None
         try:
             self.result = await called(method)
         except HostDown:
             raise
         except Exception as error:  # noqa: BLE001 - `answer` hands it to the caller
             self._error = error
+        else:
+            self._error = None
         finally:
             self._is_busy = False
         self.has_run = True
@@ -148,10 +153,6 @@ class Calls:
         """The timers that the code has set around the open calls."""
         return [timer for call in self._made if call.is_open for timer in call._time_limits()]
 
-    def _begin(self, target: object, method: str, /, *args: Any, **options: Any) -> Call:
-        self._made.append(Call(self, target, method, args, options))
-        return self._made[-1]
-
 
 class _Stub:
     def __init__(self, calls: Calls, target: object) -> None:
@@ -165,7 +166,14 @@ class _Stub:
 
     def _quorate_call(self, method: str, /, *args: Any, **options: Any) -> Any:
         """Block in a thread without a loop. Anywhere else, return a coroutine."""
-        begin = partial(self._quorate_calls._begin, self._quorate_target, method, *args, **options)
+        made_in = frozenset(frame.f_code.co_name for frame in program_frames(sys._getframe()))
+
+        def begin() -> Call:
+            call = Call(self._quorate_calls, self._quorate_target, method, args, options)
+            call.made_in = made_in
+            self._quorate_calls._made.append(call)
+            return call
+
         if local.thread is not None and asyncio._get_running_loop() is None:
             return begin()._waited_for()
 

@@ -172,7 +172,8 @@ class SystemSession(LayeredSession):
             put_back(taken)
             raise
         except self.glue.refusals as error:
-            if step.restarts or label.kind in REBOOTS or not raised_by_code(error, self.glue):
+            is_reboot = step.crashes or step.restarts or label.kind in REBOOTS
+            if is_reboot or not raised_by_code(error, self.glue):
                 raise
             put_back(taken)
             raise StepRefused(f"{type(error).__name__}: {error}") from error

@@ -28,9 +28,12 @@ from quorate.language.values.core import FrozenBag, Node, Value
 from quorate.language.values.mutable_records import original_class
 from quorate.language.values.tuples import Row, assembled, rebuilt
 from quorate.support.errors import UsageError
-from quorate.traces.formatting import is_record, record_fields
+from quorate.traces.formatting import is_record, record_fields, show
 from quorate.traces.partial_states import AnyOf
 from quorate.traces.plain_values import plain, stands_for
+
+from ..lockstep.external import ExternalResult
+from ..lockstep.results import result_differences
 
 _SETS = Set, set, frozenset
 _LISTS = list, tuple, deque
@@ -98,6 +101,20 @@ class ModuleValues:
         return stands_for(shown, value)
 
 
+class _TypedResult(ExternalResult):
+    """A result as the action's return type reads it. That may be wrong, so `given` counts too."""
+
+    def __init__(self, typed: Value, given: Any) -> None:
+        self._forms = typed, given
+
+    def __repr__(self) -> str:
+        return show(self._forms[0])
+
+    def stands_for(self, value: Value) -> bool:
+        """See `ExternalResult`."""
+        return not all(result_differences(value, form) for form in self._forms)
+
+
 class ClassValues:
     """See `SpecValues`. An item that does not fit its declared type stays, and so will differ."""
 
@@ -145,8 +162,10 @@ class ClassValues:
 
     def result(self, action: str, item: Any) -> Value:
         """See `SpecValues`."""
-        declared = self._results.get(action, ANYTHING)
-        return item if declared is ANYTHING else self._value(item, declared)
+        if (declared := self._results.get(action, ANYTHING)) is ANYTHING:
+            return item
+        typed = self._value(item, declared)
+        return _TypedResult(typed, item) if result_differences(typed, item) else item
 
     def agrees(self, shown: Value, value: Value) -> bool:
         """See `SpecValues`."""

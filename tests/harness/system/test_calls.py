@@ -91,7 +91,7 @@ class Adapter(System):
             "status": self.shop.status,
             "has_arrived": any(call.has_run for call in calls),
             "charges": len(self.bank.charges),
-            "open_calls": len(calls),
+            "open_calls": sum("buy" in call.made_in for call in calls),
         }
 
 
