@@ -34,11 +34,6 @@ class InstanceBounds:
         """True for a guard that names a bound, or keeps a variable below a fixed number."""
         return guard.is_fixed_limit or not self._every.isdisjoint(guard.constants)
 
-    def is_declared_limit(self, guard: Guard) -> bool:
-        """True for a guard that only keeps something below a bound that the manifest declares."""
-        declared = self._roles.declared.get(Role.BOUNDS, ())
-        return guard.is_upper_limit and not guard.constants.isdisjoint(declared)
-
     def reads_counter(self, guard: Guard) -> bool:
         """True for a guard that is no limit, but reads a number which a bound keeps small."""
         return not (self.limits(guard) or guard.reads.isdisjoint(self.sizes.plain))

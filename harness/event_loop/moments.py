@@ -258,11 +258,6 @@ class StepMoments:
         loop.call_soon(int)
         wait(loop.scheduler, lambda: thread not in stopped or loop.threads.is_main_waiting, None)
 
-    @property
-    def is_at_line(self) -> bool:
-        """True if the moment has come only because a thread has been stopped at a point."""
-        return bool(self._stopped) and not any(self._due())
-
     def preempt(self) -> None:
         """Keep the threads that have stopped at this moment there, until nothing else can run.
 

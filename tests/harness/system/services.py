@@ -101,11 +101,13 @@ class WordyCounter(Counter):
 class WordyCounterThatOvershoots:
     def __init__(self, disk):
         self.disk = disk
+        self.count = disk["count"]
 
     def add(self):
         dawdle()
         self.disk["count"] += 2
         self.disk["count"] -= 1
+        self.count += 1
 
 
 class Sender:

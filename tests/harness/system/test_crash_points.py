@@ -8,7 +8,7 @@ import pytest
 from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.system import System, host
-from quorate.language import Spec, crash, request, require
+from quorate.language import Spec, crash, request, require, within
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.tests.harness.system import services
@@ -55,7 +55,7 @@ def crashed(tested, adapter):
     return tested(Once, adapter, stages=["crashes"])
 
 
-def test_a_thread_that_runs_many_lines_without_an_effect_is_struck_up_to_its_end(tested):
+def test_a_thread_that_runs_many_lines_has_not_too_many_points(tested):
     result = crashed(tested, varied(Till, threaded=True, code=services.WordyCounter))
     assert (reason(result), OmissionKind.TOO_MANY_POINTS in doubts(result)) == ("", False)
 
@@ -74,10 +74,10 @@ class Ledger(System):
         self.till.add()
 
     def project(self):
-        return self.disk
+        return {"count": self.till.count}
 
 
-def test_half_a_step_after_many_lines_is_found(tested):
+def test_a_hidden_half_step_after_many_lines_is_found(tested):
     assert "half done" in reason(crashed(tested, Ledger))
 
 
@@ -118,7 +118,7 @@ class Posts(Spec):
 
     @request
     def post(self) -> None:
-        require(len(self.posts) < 2)
+        within(len(self.posts) < 2)
         self.posts += ("news",)
 
     @request
@@ -162,6 +162,52 @@ def test_a_result_may_give_a_record_as_a_tuple(tested):
     assert reason(tested(Posts, Forum, stages=["transitions", "crashes"])) == ""
 
 
+class Mistyped(Posts):
+    @request
+    def read(self) -> set[Post]:
+        return [Post(number, text) for number, text in enumerate(self.posts)]
+
+
+class ForumWithRecords(Forum):
+    async def read(self):
+        return [Post(*entry) for entry in await self.board.read()]
+
+
+def test_a_wrong_return_type_fails_no_result(tested):
+    assert reason(tested(Mistyped, ForumWithRecords)) == ""
+
+
+class BackwardForum(Forum):
+    async def read(self):
+        return (await self.board.read())[::-1]
+
+
+def test_a_wrong_result_in_plain_values_fails(tested):
+    assert "it returns [Post(number=1" in reason(tested(Posts, BackwardForum))
+
+
 def test_a_read_of_what_a_crash_undoes_is_among_the_first_cases(tested):
     result = tested(Posts, varied(Forum, code=services.BoardWithDirtyReads), stages=["crashes"])
     assert "Meanwhile read() has run" in reason(result)
+
+
+class PostsWithEdits(Posts):
+    @request
+    def edit(self) -> bool:
+        within(len(self.posts) > 0, "edits of nothing")
+        return True
+
+
+class ForumWithEdits(Forum):
+    async def edit(self):
+        if await self.board.read():
+            return True
+        await self.board.post("an edit")
+        return False
+
+
+@pytest.mark.parametrize("stage", ["crashes", "overlaps"])
+def test_an_order_that_within_leaves_out_is_no_missing_guard(tested, monkeypatch, stage):
+    monkeypatch.setenv("QUORATE_COUNTS", "crashes=60,schedules=40")
+    result = tested(PostsWithEdits, ForumWithEdits, stages=[stage])
+    assert (reason(result), OmissionKind.UNGUARDED_OVERLAP in doubts(result)) == ("", False)

@@ -19,7 +19,7 @@ from quorate.harness.event_loop.scheduler import TaskGroup
 from quorate.harness.event_loop.threaded.threads import ScheduledThread, current_group
 from quorate.harness.history import CallerVariables
 from quorate.harness.lockstep.crash_points import CrashPoints
-from quorate.harness.user_errors import is_adapters_frame, is_foreign, is_own
+from quorate.harness.user_errors import is_adapters_frame, is_foreign
 from quorate.support.omissions import Omission
 
 from ..probes.probes import (
@@ -34,13 +34,13 @@ from ..probes.probes import (
     is_programs_call,
     point_moment,
     profiling,
-    with_few_lines,
 )
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.scheduled import LoneStep
 from ..runner.watching import CaseDriver
 
 _NO_HOST = ""
+_MOST_LINES = 300  # moments of a step in threads, where each line has one
 
 
 class DeclaredHosts:
@@ -169,10 +169,7 @@ class HostProber:
         self._step = step
         self._lone = LoneStep(driver, step, self._at_await)
         self._changes = StateChanges(driver)
-        self._unsplit = UnsplitWaits(driver, self._lone)
         self._awaits: list[_Await] = []
-        self._effects = 0
-        self._last_seen: tuple[object, ...] = ()
         self._points: list[tuple[StepMoment, str]] = []
         self._stretches: list[_Stretch] = []
         self._have_run: set[str] = set()
@@ -186,6 +183,7 @@ class HostProber:
         driver = self._driver
         points: CrashPoints | None = driver.points
         watching = points.watching(self._at_point) if points else nullcontext()
+        unsplit = UnsplitWaits(driver, self._lone)
         self._lone.moments.slows_jobs = case.has_slow_jobs
         with watching, profiling(driver, self._profile):
             await self._lone.run()
@@ -206,17 +204,17 @@ class HostProber:
             hosts = frozenset(self._hosts.crashed[earlier:])
         awaits, others = self._moments(case, hosts)
         plain = [moment for moment in awaits if not moment.is_at_server]
-        plain = with_few_lines(plain, MOST_AWAITS - sum(not x.is_next_line for x in plain))
         trips = [moment for moment in awaits if moment.is_at_server]
+        most = _MOST_LINES if driver.loop.threads.service and not trips else MOST_AWAITS
         return StepProbe(
-            moments=(*plain[:MOST_AWAITS], *trips[:MOST_AWAITS], *others),
+            moments=(*plain[:most], *trips[:MOST_AWAITS], *others),
             caller=caller or await self._caller(hosts),
             ends=ends,
             hosts=hosts,
             is_theirs=is_theirs,
             has_unowned_work=self._has_unowned_work,
-            has_too_many_points=too_many or len(trips or plain) > MOST_AWAITS,
-            has_unsplit_wait=self._unsplit.are_found,
+            has_too_many_points=too_many or len(trips or plain) > most,
+            has_unsplit_wait=unsplit.are_found,
             can_overtake_job=can_overtake_job(case, self._lone),
         )
 
@@ -269,9 +267,6 @@ class HostProber:
         actors = tuple(self._actor(running, running.group) for running in working)
         moment = await_moment(self._lone, at, last)
         sender = moments.stop and self._actor(moments.stop.user, moments.stop.host).host
-        seen = actors, moment.is_answered, self._effects, self._unsplit.looks_with_changes
-        moment = moment._replace(is_next_line=moments.is_at_line and seen == self._last_seen)
-        self._last_seen = seen
         self._awaits.append(_Await(moment, actors, frozenset(self._have_run), sender))
         for actor, stack in zip(actors, moments.stacks(), strict=True):
             frames = (frame for frame, _ in program_lines(stack))
@@ -279,7 +274,6 @@ class HostProber:
                 self._has_unowned_work = True
 
     def _at_point(self, moment: Moment, host: TaskGroup, point: Point) -> None:
-        self._effects += 1
         if host.is_called:
             self._points.append((point_moment(moment, point), host.name))
         elif not all(map(is_adapters_frame, program_frames(sys._getframe()))):
@@ -293,7 +287,6 @@ class HostProber:
             return
         if is_foreign(frame.f_code.co_filename):
             self._is_session = self._is_sessions(frame if event == "call" else frame.f_back)
-            self._effects += is_adapters_frame(frame) or not is_own(frame.f_code.co_filename)
         running = running_actor()
         host = current_group()
         position = running, host, self._is_session

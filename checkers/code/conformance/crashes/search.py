@@ -35,7 +35,7 @@ from ...judge import Judge
 from ...stages import CRASHES
 from ..campaign_plan import CampaignPlan
 from ..graph import SpecGraph
-from ..probes.probes import InferredNode, StepMoment, StepProbe, with_few_lines
+from ..probes.probes import InferredNode, StepMoment, StepProbe
 from ..probes.probing import StepProber
 from ..result import CrashCoverage, DivergenceGroup
 from ..runner.cases import OverlapCase
@@ -56,7 +56,6 @@ from .trials import CrashInStep, FaultTrial
 
 _WEIGHING = 10.0  # seconds, at least, to search the spec for the harm of half a step
 _IN_GROUP = 4  # crashes in a group of moments, roughly
-_LINES = 8  # moments of a case that are just the next line of a thread
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
 _CUT_SHORT = OmissionKind.STOPPED.of("some faults within a step, for lack of time")
 
@@ -99,7 +98,6 @@ class _StruckStep(NamedTuple):
         return (self.probe and self.probe.inferred) or InferredNode()
 
 
-Chosen = Callable[[list[StepMoment]], list[StepMoment]]
 Results = Sequence[tuple[OverlapCase, _StruckStep]]
 Runs = Sequence[tuple[OverlapCase, _FaultRun]]
 
@@ -290,7 +288,7 @@ class CrashTester(CaseRunner):
         (case,) = self.cases
         saved = (moment.callees for moment in self._probe.moments if moment.at == case.moment)
         callees = next(saved, frozenset[str]())
-        struck = self._apart(partial(self._struck, chosen=list), case)
+        struck = self._apart(self._struck, case)
         own = (run for run in struck.runs if run.callees <= callees)
         runs = [(run.placed(case), run) for run in own]
         harmless = self._harmless(runs)
@@ -352,7 +350,9 @@ class CrashTester(CaseRunner):
         case, places = trial
         return self._struck_and_weighed(case, places.among)
 
-    def _struck_and_weighed(self, case: OverlapCase, chosen: Chosen | None = None) -> _StruckStep:
+    def _struck_and_weighed(
+        self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
+    ) -> _StruckStep:
         """Also find out if the case is decisive, or a sign."""
         struck = self._struck(case, chosen)
         failed = [run for run in struck.runs if _has_failed(case, run, ())]
@@ -374,9 +374,10 @@ class CrashTester(CaseRunner):
             self._harmless_so_far.append(state)
         return False
 
-    def _struck(self, case: OverlapCase, chosen: Chosen | None = None) -> _StruckStep:
-        """Run a case for some of its moments. By default, different cases try different lines."""
-        chosen = chosen or partial(with_few_lines, most=_LINES, seed=len(case.labels))
+    def _struck(
+        self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
+    ) -> _StruckStep:
+        """Run a case for each of its moments, or for some."""
         probe, ending = self._probed(case)
         struck = _StruckStep(probe, [], [])
         if probe is None:
@@ -390,7 +391,10 @@ class CrashTester(CaseRunner):
         elif probe.is_theirs and probe.moments and self._relies_on_guard(case):
             first, second = case.steps
             order = f"`{second.action}` before `{first.action}`"
-            struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
+            if self._is_past_bound(case.states[-1], second):
+                note_limit(OmissionKind.UNJUDGED_STATE, [second.action])
+            else:
+                struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
         elif probe.is_theirs:
             self._probe = probe
             moments = [moment for moment in probe.moments if not moment.is_repeat]

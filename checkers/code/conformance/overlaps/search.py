@@ -16,16 +16,13 @@ from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER
 from quorate.harness.evidence.record import Fact, count_trial
-from quorate.harness.false_guards import GuardTrials
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.lockstep.steps import AllowedStep
 from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
-from quorate.language.instance_bounds import InstanceBounds
 from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
-from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
@@ -101,8 +98,6 @@ class OverlapTester(CaseRunner):
         self._sampler = lru_cache(1)(
             partial(OverlapSampler, trusted=self._trusted, concurrent=self._concurrent)
         )
-        self._guards = GuardTrials(self.instance)
-        self._bounds = InstanceBounds(self.instance)
         self._delayed: dict[tuple[OverlapCase, ...], Interleaving] = {}
 
     def searched(
@@ -458,7 +453,10 @@ class OverlapTester(CaseRunner):
         return replace(why.kind.of(why.words), since="0.4" if is_new else "")
 
     def _skipped(self, case: OverlapCase, labels: Sequence[Label], history: History) -> _Skipped:
-        """Blame the last step that the spec forbids, up to the first that it cannot explain."""
+        """Blame the last step that the spec forbids, up to the first that it cannot explain.
+
+        If the first such step is only past a bound, the spec says nothing about the rest.
+        """
         events = history.events
         looks = [at for at, event in enumerate(events) if isinstance(event, Observation)]
         prefixes = (replace(history, strict=False, events=events[: at + 1]) for at in looks)
@@ -471,12 +469,13 @@ class OverlapTester(CaseRunner):
             else:
                 when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
                 words = f"`{label.action}` {when} `{other.action}`"
-                found = _Skipped(label, words, is_past_bound=self._is_past_bound(state, label))
+                if found.kind is OmissionKind.SEQUENTIAL_FAILURE and self._is_past_bound(
+                    state, label
+                ):
+                    note_limit(OmissionKind.UNJUDGED_STATE, [label.action])
+                    return _Skipped(label, words, is_past_bound=True)
+                found = _Skipped(label, words)
         return found
-
-    def _is_past_bound(self, state: State, label: Label) -> bool:
-        false = self._guards.false(state, label)
-        return bool(false) and all(map(self._bounds.is_declared_limit, false or ()))
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""

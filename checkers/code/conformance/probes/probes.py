@@ -10,7 +10,6 @@ from copy import copy
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import pairwise
-from random import Random
 from types import FrameType
 from typing import Any, NamedTuple, cast
 
@@ -41,8 +40,7 @@ class StepMoment(NamedTuple):
 
     It `is_repeat` if only a timer has fired since the last. `callees` are the classes of the other
     objects that an inferred node is waiting in. For `is_shown`, see `OverlapCase`. A moment
-    `is_at_commit` if it lies right before or after a commit to a real server. It `is_next_line` if
-    threads have only gone on since the last, with no effect that can be seen.
+    `is_at_commit` if it lies right before or after a commit to a real server.
     """
 
     at: Moment
@@ -52,7 +50,6 @@ class StepMoment(NamedTuple):
     callees: frozenset[str] = frozenset()
     is_shown: bool = True
     is_at_commit: bool = False
-    is_next_line: bool = False
 
     @property
     def is_at_server(self) -> bool:
@@ -119,13 +116,6 @@ def await_moment(lone: LoneStep, at: Moment, last: StepMoment | None) -> StepMom
 def point_moment(at: Moment, point: Point) -> StepMoment:
     """Describe the moment at which a resource announces a point."""
     return StepMoment(at, is_at_commit=at.resource == SERVERS and point.kind is PointKind.COMMIT)
-
-
-def with_few_lines(moments: Sequence[StepMoment], most: int, seed: int = 0) -> list[StepMoment]:
-    """The moments, with only a sample of those that are just the next line."""
-    lines = [moment for moment in moments if moment.is_next_line]
-    kept = set(Random(seed).sample(lines, min(max(most, 0), len(lines))))
-    return [moment for moment in moments if moment in kept or not moment.is_next_line]
 
 
 def with_commits(moments: Sequence[StepMoment]) -> list[StepMoment]:
@@ -201,7 +191,6 @@ class UnsplitWaits:
         self._changes = StateChanges(driver)
         self._changed_after: int | None = None
         self.are_found = False
-        self.looks_with_changes = 0
         if not lone.is_on_server:  # There, each write has its moments, and looks are costly.
             lone.moments.after_work = self._look
 
@@ -209,7 +198,6 @@ class UnsplitWaits:
         with unprofiled():
             changed = self._changes.since_last()
         if changed:
-            self.looks_with_changes += 1
             self.are_found |= self._changed_after == moment
             self._changed_after = moment
 

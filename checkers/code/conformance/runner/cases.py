@@ -172,6 +172,11 @@ class LabelFollower:
                 state = step[1]
         return found
 
+    def is_cut(self, state: State, label: Label) -> bool:
+        """True if a step ends at a `within`, or at the constraint of a module."""
+        cut = self._semantics(methodcaller("cut", state))
+        return any((x.action, x.parameters) == (label.action, label.parameters) for x in cut)
+
     def ends(self, state: State, labels: Iterable[Label]) -> list[Named]:
         """All states that the steps can lead to, whatever they choose."""
         states = [state]

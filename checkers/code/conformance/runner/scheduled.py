@@ -47,6 +47,8 @@ from quorate.harness.lockstep.runner import Runner
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
+from quorate.language.roles.table import Role
+from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION
@@ -237,6 +239,14 @@ class CaseRunner(ABC):
 
     def _sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
         return self._judge.sways(self._paths.history(case), step, other)
+
+    def _is_past_bound(self, state: State, label: Label) -> bool:
+        """True if the spec lacks a step only because of `within` or a declared bound."""
+        if self._paths.is_cut(state, label):
+            return True
+        declared = self.instance.roles.declared.get(Role.BOUNDS, ())
+        false = self._trusted.guards.false(state, label) or ()
+        return bool(false) and all(guard.constants.intersection(declared) for guard in false)
 
     def _is_cut_short(self, ending: AbortReason) -> bool:
         """True if a run may have ended only because the search has no time left."""

@@ -22,7 +22,7 @@ class TrustedSteps:
     def __init__(self, instance: Instance, adapter: object, paths: LabelFollower) -> None:
         self._assumptions = Assumptions.of(adapter)
         self._names = {entry.action for entry in self._assumptions.entries}
-        self._guards = GuardTrials(instance)
+        self.guards = GuardTrials(instance)
         self._paths = paths
 
     def admit(self, start: State, lanes: Lanes, then: Sequence[Label] = ()) -> bool:
@@ -37,7 +37,7 @@ class TrustedSteps:
             for label in (*order, *then):
                 if taken := self._paths.taken(state, [label]):
                     _, state = taken[0]
-                elif self._is_listed(label) and self._guards.is_assumed(
+                elif self._is_listed(label) and self.guards.is_assumed(
                     self._assumptions, state, label
                 ):
                     note_limit(OmissionKind.TRUSTED_ORDER, [label.action])
