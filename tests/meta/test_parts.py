@@ -217,6 +217,7 @@ def test_the_deep_shards_hold_every_file_project_and_mistake_once():
     patches = [patch for project in projects for patch in project.glob("mistakes/*.patch")]
     expected = [*FILES, *(path.relative_to(ROOT).as_posix() for path in projects + patches)]
     expected += (f"tests/checkers/code/generated/seeds/{x:04}" for x in range(0, 9_100, 100))
+    expected += (f"tests/checkers/code/generated/seeds/{x}" for x in range(20_000, 20_500, 100))
     expected += (f"tests/checkers/code/generated/renamed/{x:04}" for x in range(0, 9_100, 1_300))
     units = [unit for shard in shards for job in shard for unit in job.units]
     assert sorted(units) == sorted(expected)
