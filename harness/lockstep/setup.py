@@ -20,6 +20,9 @@ from .external import ExternalAdapter
 from .results import SpecResults
 from .session_run import SessionRun, is_passive
 
+NO_NUMBER = "unused"
+"""Replaces a parameter for one run, to show if the adapter reads it."""
+
 
 @dataclass(frozen=True)
 class SessionSetup:

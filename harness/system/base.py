@@ -134,7 +134,7 @@ class System(LayeredAdapter):
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> SystemSession:
         """See `Adapter`."""
-        return SystemSession(copy(self), partial(_plan, self), flaws)
+        return SystemSession(copy(self), partial(_plan, self), parameters, flaws)
 
 
 _RESERVED = {*vars(System), *annotations_of(System)}

@@ -16,6 +16,7 @@ from quorate.language.base.kinds import Kind
 from quorate.language.values.labels import Label
 from quorate.support.system import memory_folder
 from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import Setting
 
 from ..adapter import AttachedSpec, LayeredSession, StepRefused
 from ..assumptions import played_actions
@@ -24,6 +25,7 @@ from ..event_loop.scheduler import unscheduled
 from ..event_loop.sessions import LATE, SessionDriver, quick_copy
 from ..evidence.record import REBOOTS
 from ..lockstep.session_run import BY_ENVIRONMENT
+from ..lockstep.setup import NO_NUMBER
 from ..user_errors import raised_by_code
 from .calls import Calls
 from .hosts import IS_PROJECTING, HostGroup, RunningHost, called, impossible
@@ -44,10 +46,12 @@ class SystemSession(LayeredSession):
         self,
         glue: Any,
         plan_for: Callable[[AttachedSpec | None], SystemPlan],
+        parameters: Mapping[str, Setting],
         flaws: tuple[str, ...],
     ) -> None:
         self.glue = glue
         self._plan_for = plan_for
+        self._replaced = {name: x for name, x in parameters.items() if x == NO_NUMBER}
         self._groups: dict[str, dict[Any, RunningHost]] = {}
         self._networks: dict[str, Network] = {}
         self._initial: Named = {}
@@ -71,7 +75,7 @@ class SystemSession(LayeredSession):
         glue = self.glue
         loop = self._driver.loop
         self._initial = initial
-        glue.parameters = quick_copy(self._values.parameters)
+        glue.parameters = quick_copy(self._values.parameters) | self._replaced
         glue.initial = {name: self._values.plain(value) for name, value in initial.items()}
         glue.calls = Calls(loop, self._timers)
         for name, network in self._plan.networks.items():

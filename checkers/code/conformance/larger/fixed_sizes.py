@@ -8,6 +8,7 @@ from functools import partial
 from itertools import takewhile
 
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.setup import NO_NUMBER
 from quorate.language.declare.computed import parts_of
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
@@ -154,7 +155,7 @@ class _Suspect:
         """True if the run ends otherwise when the parameter is no number."""
         shrunk = self.shrunk
         failure = self.shrunk.failure
-        parameters = {**shrunk.size.parameters, self.name: "unused"}
+        parameters = {**shrunk.size.parameters, self.name: NO_NUMBER}
         found = shrunk.code.failure(shrunk.instance, parameters, [failure.run])
         if found is None or (found.key, found.run.labels) != (failure.key, failure.run.labels):
             return True
