@@ -6,11 +6,11 @@ import math
 import threading
 import time
 from collections.abc import Callable, Hashable, Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum
-from functools import cached_property
+from functools import cached_property, partial
 from operator import attrgetter
 from random import Random, SystemRandom
 from typing import Any, NoReturn
@@ -179,9 +179,8 @@ def scheduled_by(scheduler: Scheduler | None) -> Iterator[None]:
         here.scheduler = outer
 
 
-def unscheduled() -> AbstractContextManager[None]:
-    """Let the intercepted calls of this thread be real."""
-    return scheduled_by(None)
+unscheduled = partial(scheduled_by, None)
+"""Lets the intercepted calls of this thread be real."""
 
 
 class Scheduler:

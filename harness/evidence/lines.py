@@ -21,7 +21,6 @@ from quorate.language.base.diagnostics import read_source
 from quorate.language.cpython.reachable_code import nested
 from quorate.support.files import from_here
 
-from ..event_loop.scheduler import RunAborted
 from ..user_errors import is_own
 from .modules import OURS
 from .ownership import reachable_functions
@@ -185,10 +184,10 @@ class LineRecorder:
 
 
 def _is_unwound(error: BaseException | None) -> bool:
-    """True if only dead code handles an exception. Live code may well close a generator."""
+    """True if Quorate unwinds dead code with an exception. Live code may close a generator."""
     if isinstance(error, GeneratorExit) and error.__traceback__ is not None:
         return bool(error.__traceback__.tb_frame.f_code.co_flags & inspect.CO_COROUTINE)
-    return isinstance(error, RunAborted)
+    return not isinstance(error, Exception) and type(error).__module__.startswith(OURS)
 
 
 def _sources(files: Iterable[str], *, is_adapters: bool) -> Iterator[tuple[str, ProbedSource]]:

@@ -146,7 +146,7 @@ class CrashPoints:
             for resource in loop.hosts.resources:
                 if host.is_called or resource.name == point.resource:
                     resource.abort(host)
-            last = look()
+            last = dict(look())
             host.dead = True
             last |= look()  # The death itself ends some things, such as the host's open calls.
             then = partial(unwound, last, set(map(id, self._under_way())))

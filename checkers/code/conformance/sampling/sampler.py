@@ -432,9 +432,9 @@ class OverlapSampler:
     def _only_reads(self, choice: _Choice, sways: Sways) -> bool:
         """True if the second step is a request that changes nothing, and relies on the first."""
         (first,), (second,) = choice.lanes
-        (between,) = self._after([choice.state], first) or ()
-        late = self._states.step(between, second)
-        if second.kind is not Kind.REQUEST or late is None or late.changes:
+        between = self._states.step(choice.state, first)
+        late = between and self._states.step(between.target, second)
+        if second.kind is not Kind.REQUEST or not late or late.changes:
             return False
         early = self._states.step(choice.state, second)
         return early is None or bool(early.changes) or sways(self._case(choice), first, second)
