@@ -66,9 +66,12 @@ class TimerFindings:
         return tuple(sorted({action for name, action in self.fair_steps if name in fairness}))
 
     def _assumed(self) -> list[Omission]:
-        if not (actions := ", ".join(sorted({action for _, action in self.untested}))):
+        if not (untested := {action for _, action in self.untested}):
             return []
-        limit = OmissionKind.OUT_OF_SCOPE.of(f"that the code always takes {actions} by itself")
+        subject = f"that the code always takes {', '.join(sorted(untested))} by itself"
+        if others := ", ".join(sorted({action for _, action in self.fair_steps} - untested)):
+            subject += f", as it did {others}"
+        limit = OmissionKind.OUT_OF_SCOPE.of(subject)
         remedy = "list it in `automatic`, and let `project` show a lasting effect of it"
         return [replace(limit, own_remedy=remedy)]
 
