@@ -16,7 +16,7 @@ from quorate.support.errors import UsageError
 from quorate.traces.trace import Setting
 
 from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused, Timing
-from ..event_loop.scheduler import here
+from ..event_loop.scheduler import HostDied, here
 from ..host import Host
 from .calls import Calls
 from .hosts import HostMethod, called, host_behind, impossible
@@ -96,9 +96,11 @@ class System(LayeredAdapter):
         """Call a host's method in a task of that host, for work that lasts for several steps.
 
         The step ends when that task waits. If it raises one of the `refusals`, the step is refused.
+        A crash of the host cancels it. Until the step has ended, a crash may also undo the step.
         """
         with Host(host_behind(method).name):
-            task: asyncio.Task[Any] = _loop().create_task(called(partial(method, *args, **options)))
+            work = _unless_dead(partial(method, *args, **options))
+            task: asyncio.Task[Any] = _loop().create_task(work)
         task.add_done_callback(self._hear_refusal)
         self._spawned.append(task)
         return task
@@ -147,6 +149,14 @@ def _plan(adapter: System, spec: AttachedSpec | None) -> SystemPlan:
     if spec not in _plans:
         _plans[spec] = SystemPlan(adapter, spec, _RESERVED)
     return _plans[spec]
+
+
+async def _unless_dead(function: Callable[[], Any]) -> Any:
+    """The result of a function. If its host dies in it, it waits like the host's other tasks."""
+    try:
+        return await called(function)
+    except HostDied:
+        await _loop().create_future()
 
 
 def _loop() -> Any:

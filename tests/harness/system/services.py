@@ -53,6 +53,12 @@ class CounterThatCannotRecover(Counter):
             raise FullError
 
 
+class LingeringCounter(Counter):
+    async def add_and_wait(self):
+        self.add()
+        await asyncio.Event().wait()
+
+
 class Board:
     """Shows a post before it is stored, and lets readers wait for that."""
 

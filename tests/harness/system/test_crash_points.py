@@ -211,3 +211,21 @@ def test_an_order_that_within_leaves_out_is_no_missing_guard(tested, monkeypatch
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=60,schedules=40")
     result = tested(PostsWithEdits, ForumWithEdits, stages=[stage])
     assert (reason(result), OmissionKind.UNGUARDED_OVERLAP in doubts(result)) == ("", False)
+
+
+class SpawningTill(Till):
+    code = services.LingeringCounter
+
+    def setup(self):
+        self.tasks = []
+
+    def add(self):
+        self.tasks.append(self.spawn(self.till.add_and_wait))
+
+    def project(self):
+        answers = [task.result() for task in self.tasks if task.done() and not task.cancelled()]
+        return {"count": self.till.count + len(answers)}
+
+
+def test_a_crash_in_a_spawned_request_comes_before_its_answer(tested):
+    assert reason(crashed(tested, SpawningTill)) == ""

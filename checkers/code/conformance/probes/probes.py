@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from asyncio import CancelledError
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
@@ -16,7 +17,7 @@ from typing import Any, NamedTuple, cast
 from quorate.harness.event_loop.frames import innermost_line, is_database_frame, program_lines
 from quorate.harness.event_loop.moments import COMMITTED, REQUESTS
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
-from quorate.harness.event_loop.scheduler import scheduled_by
+from quorate.harness.event_loop.scheduler import HostDied, scheduled_by
 from quorate.harness.event_loop.servers.connections import SERVERS
 from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.event_loop.threaded import threads
@@ -255,5 +256,5 @@ def projected(session: Any) -> Named:
     try:
         with peeking, scheduled_by(scheduled.scheduler):
             return cast(Named, quick_copy(dict(projection_now(session))))
-    except Exception:  # noqa: BLE001 - whatever the adapter raises
+    except (Exception, HostDied, CancelledError):  # noqa: BLE001 - it may read a dead task
         return {}
