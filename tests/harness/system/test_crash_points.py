@@ -228,4 +228,5 @@ class SpawningTill(Till):
 
 
 def test_a_crash_in_a_spawned_request_comes_before_its_answer(tested):
-    assert reason(crashed(tested, SpawningTill)) == ""
+    result = crashed(tested, SpawningTill)
+    assert (reason(result), result.faults.crash_points.get("write")) == ("", 1)

@@ -440,6 +440,8 @@ class CrashTester(CaseRunner):
             if ending is not None and self._is_cut_short(ending):
                 struck.doubts.append(_CUT_SHORT)
                 return
+            if ending is None and is_judged is None:  # Something has unwound the trial itself.
+                note_limit(OmissionKind.UNJUDGED_STATE, [case.steps[0].action])
             if ending is not None or is_judged:
                 run = _FaultRun(
                     moment=case.moment,
