@@ -469,9 +469,8 @@ class OverlapTester(CaseRunner):
             else:
                 when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
                 words = f"`{label.action}` {when} `{other.action}`"
-                if found.kind is OmissionKind.SEQUENTIAL_FAILURE and self._is_past_bound(
-                    state, label
-                ):
+                is_first = found.kind is OmissionKind.SEQUENTIAL_FAILURE
+                if is_first and self._is_past_bound(state, label):
                     note_limit(OmissionKind.UNJUDGED_STATE, [label.action])
                     return _Skipped(label, words, is_past_bound=True)
                 found = _Skipped(label, words)
