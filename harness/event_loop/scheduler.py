@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 import threading
 import time
-from collections.abc import Callable, Hashable, Mapping
-from contextlib import ContextDecorator
+from collections.abc import Callable, Hashable, Iterator, Mapping
+from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum
-from functools import cached_property
+from functools import cached_property, partial
 from operator import attrgetter
 from random import Random, SystemRandom
 from typing import Any, NoReturn
@@ -168,29 +168,19 @@ here = _CurrentScheduler()
 """`here.scheduler` is set in the threads of a run. Elsewhere, all intercepted calls are real."""
 
 
-class ScheduledBy(ContextDecorator):
-    """Lets the intercepted calls of this thread go to a scheduler, within a block or a function.
-
-    It is no generator. If an alarm abandoned one, the collector would end it in any other thread.
-    """
-
-    def __init__(self, scheduler: Scheduler | None) -> None:
-        self._scheduler = scheduler
-
-    def _recreate_cm(self) -> ScheduledBy:
-        return ScheduledBy(self._scheduler)
-
-    def __enter__(self) -> None:
-        self._outer = here.scheduler
-        here.scheduler = self._scheduler
-
-    def __exit__(self, *_: object) -> None:
-        here.scheduler = self._outer
+@contextmanager
+def scheduled_by(scheduler: Scheduler | None) -> Iterator[None]:
+    """Let the intercepted calls of this thread go to a scheduler."""
+    outer = here.scheduler
+    here.scheduler = scheduler
+    try:
+        yield
+    finally:
+        here.scheduler = outer
 
 
-def unscheduled() -> ScheduledBy:
-    """Let the intercepted calls of this thread be real."""
-    return ScheduledBy(None)
+unscheduled = partial(scheduled_by, None)
+"""Lets the intercepted calls of this thread be real."""
 
 
 class Scheduler:

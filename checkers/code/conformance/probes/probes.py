@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, cast
 from quorate.harness.event_loop.frames import innermost_line, is_database_frame, program_lines
 from quorate.harness.event_loop.moments import COMMITTED, REQUESTS
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
-from quorate.harness.event_loop.scheduler import HostDied, ScheduledBy
+from quorate.harness.event_loop.scheduler import HostDied, scheduled_by
 from quorate.harness.event_loop.servers.connections import SERVERS
 from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.event_loop.threaded import threads
@@ -254,7 +254,7 @@ def projected(session: Any) -> Named:
     scheduled = threads.local.threads
     peeking = scheduled.peeking() if scheduled.service or scheduled.jobs else nullcontext()
     try:
-        with peeking, ScheduledBy(scheduled.scheduler):
+        with peeking, scheduled_by(scheduled.scheduler):
             return cast(Named, quick_copy(dict(projection_now(session))))
     except (Exception, HostDied, CancelledError):  # noqa: BLE001 - it may read a dead task
         return {}
