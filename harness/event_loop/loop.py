@@ -240,8 +240,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
     @contextmanager
     def entered(self) -> Iterator[None]:
         """Route this thread's calls of the standard library to this run."""
+        threads.local.threads = self.threads  # first, since a finaliser may run between the two
         here.scheduler = self.scheduler
-        threads.local.threads = self.threads
         try:
             yield
         finally:

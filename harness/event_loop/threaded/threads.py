@@ -338,8 +338,8 @@ class ScheduledThread(Contender):
     def run(self, body: Callable[[], None]) -> None:
         """The life of the thread."""
         self._go.acquire()
+        local.threads = self.threads  # first, since a finaliser may run between the two
         here.scheduler = self.threads.scheduler
-        local.threads = self.threads
         local.thread = self
         try:
             if not self.threads.ended:
