@@ -124,7 +124,7 @@ class ModuleModel(Model):
         found = {}
         for name, default in self.source.defaults.items():
             kind = "value" if isinstance(default, str) else type(default).__name__
-            if is_node_set(self.source.constants[name]):
+            if self.source.is_sized(name):
                 kind = "nodes"
             found[name] = Parameter(name, kind, type(default), default, parse=parsed_setting)
         return found
@@ -545,7 +545,7 @@ def _require_names(manifest: Manifest, instance: ModuleInstance) -> None:
             error = unknown(f"constant of {module.name}", name, module.constants)
             raise ManifestError(f"{manifest.path}: [model] grow: {error}")
         if type(instance.source.defaults.get(name, instance.parameters.get(name))) is not int:
-            problem = f"{name} is neither a number nor a set of model values"
+            problem = f"{name} is neither a number nor a set of model values or strings"
             raise ManifestError(f"{manifest.path}: [model] grow: {problem}")
 
 

@@ -23,6 +23,11 @@ def is_node_set(value: Value) -> bool:
     return type(value) is frozenset and {type(member) for member in value} == {ModelValue}
 
 
+def is_string_set(value: Value) -> bool:
+    """True for a set of strings that is not empty."""
+    return type(value) is frozenset and {type(member) for member in value} == {str}
+
+
 def setting_of(value: Value, order: ValueOrder) -> Setting:
     """A value of a configuration as a parameter."""
     if type(value) is int:
@@ -42,8 +47,8 @@ def parsed_setting(given: Setting) -> Setting:
     return {"true": True, "false": False}.get(text.lower(), Verbatim(text))
 
 
-def resized(constant: str, members: Sequence[str], size: int, taken: Container[str]) -> str:
-    """A set with the first of some model values, or with further ones. Raises UsageError."""
+def resized(constant: str, members: Sequence[str], size: int, taken: Container[str]) -> list[str]:
+    """The first of some names, or those with further ones. Raises UsageError."""
     if not 0 <= size <= MOST_MODEL_VALUES:
         allowed = f"a set of model values has 0 to {MOST_MODEL_VALUES:,} members"
         raise UsageError(f"{constant}={size}: {allowed}")
@@ -51,4 +56,4 @@ def resized(constant: str, members: Sequence[str], size: int, taken: Container[s
     prefix = numbered[1] if numbered else f"{members[-1]}_"
     numbers = itertools.count(int(numbered[2]) + 1 if numbered else len(members) + 1)
     further = (name for number in numbers if (name := f"{prefix}{number}") not in taken)
-    return "{" + ", ".join(itertools.islice(itertools.chain(members, further), size)) + "}"
+    return list(itertools.islice(itertools.chain(members, further), size))

@@ -19,8 +19,17 @@ from ..ir import nodes
 from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledProperty
 from ..roles.table import Role, SpecRoles
 from ..translated import TranslatableInstance, TranslationCache, Translator
-from .constants import MOST_MODEL_VALUES, Setting, is_node_set, parsed_setting, resized, setting_of
+from .constants import (
+    MOST_MODEL_VALUES,
+    Setting,
+    is_node_set,
+    is_string_set,
+    parsed_setting,
+    resized,
+    setting_of,
+)
 from .core.order import ValueOrder
+from .core.printing import shown
 from .core.specification import ConfiguredModule, Input, Specification
 from .core.terms import Builtin, Definition, Literal
 from .core.uses import Level, UseTable
@@ -114,7 +123,13 @@ class ModuleSource:
     def defaults(self) -> dict[str, Setting]:
         """The `constants` as parameters."""
         order = ValueOrder(self._words)
-        return {name: setting_of(value, order) for name, value in self.constants.items()}
+        given = self.constants.items()
+        return {n: len(x) if self.is_sized(n) else setting_of(x, order) for n, x in given}
+
+    def is_sized(self, name: str) -> bool:
+        """True for a set that is given by its size: of model values, or of strings that grow."""
+        value = self.constants.get(name)
+        return is_node_set(value) or (name in self.growing and is_string_set(value))
 
     def _evaluated(self, name: str) -> Value | None:
         """The value of a constant that is replaced with a definition, if it has a small one."""
@@ -140,10 +155,12 @@ class ModuleSource:
         if isinstance(setting, str):
             return str(setting)
         value = self.constants[name] if name in self.constants else self._evaluated(name)
-        if is_node_set(value):
+        if is_node_set(value) or self.is_sized(name):
             order = ValueOrder(self._words)
-            members = [member.name for member in order.sorted(value or ())]
-            return resized(name, members, setting, {*self._words, *members})
+            members = [x if isinstance(x, str) else x.name for x in order.sorted(value or ())]
+            names = resized(name, members, setting, {*self._words, *members})
+            texts = names if is_node_set(value) else [shown(text, order) for text in names]
+            return "{" + ", ".join(texts) + "}"
         if type(value) is frozenset:
             raise UsageError(
                 f"{name}={setting}: only a set of model values is given by its size; "
@@ -296,7 +313,7 @@ class ModuleInstance(TranslatableInstance):
         from .observable import in_constraints
 
         source = self.source
-        node_sets = [name for name in source.growing if is_node_set(source.constants.get(name))]
+        node_sets = [name for name in source.growing if source.is_sized(name)]
         numbers = [name for name in source.growing if name not in node_sets]
         names = BoundNames(
             in_guards=frozenset(numbers) & in_constraints(self.specification),
