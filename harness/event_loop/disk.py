@@ -184,9 +184,17 @@ class Disk:
         self.settle(lambda other: other is change and (other.host is None or in_old_folder))
         self.settle(lambda other: other.host is not change.host and _is_under(other, change, used))
 
-    def sync(self, inode: Inode) -> None:
-        """Make a file's content last, or the names in a folder."""
-        self.settle(lambda x: inode in x.folders if isinstance(x, Naming) else x.inode is inode)
+    def sync(self, inode: Inode | None, among: Container[Change] | None = None) -> None:
+        """Make a file's content last, or the names in a folder, or with None everything.
+
+        A sync that has taken time covers only the changes `among` those before its call.
+        """
+
+        def is_covered(change: Change) -> bool:
+            synced = change.folders if isinstance(change, Naming) else [change.inode]
+            return (inode is None or inode in synced) and (among is None or change in among)
+
+        self.settle(is_covered)
 
     def sync_write(self, write: Write) -> None:
         """Make the latest write last. The file's others follow only if it builds on one of them."""

@@ -307,7 +307,7 @@ class FileWatcher:
     def sync_all(self, _: Any) -> None:
         """`os.sync`."""
         self._before("the sync of all files", PointKind.SYNC)
-        self.disk.settle(lambda _: True)
+        self.disk.sync(None)
 
     def control(self, real: Any, fd: Any, command: int, *args: Any) -> Any:
         """`fcntl.fcntl`, by which macOS syncs."""
@@ -413,9 +413,7 @@ class FileWatcher:
     def lose(self, is_wanted: Callable[[Change], bool], way: int) -> int:
         """The same for some unsynced changes, whoever has made them."""
         exposed = self.exposed(is_wanted)
-        ways = list(_ways(exposed))
-        if self.tries_zeros:
-            ways += _ways_with_zeros(exposed)
+        ways = ways_to_lose(exposed, zeros=self.tries_zeros)
         chooser = self._scheduler.chooser
         if 0 < way <= len(ways):
             chooser = DelayChooser(Schedule(tuple(ways[way - 1])))
@@ -511,6 +509,11 @@ def _routed(real: Any, method: Any, scheduler: Scheduler, /, *args: Any, **optio
         paths = (path for path in args[:2] if isinstance(path, str | bytes | PurePath))
         scheduler.files.names.update(os.path.basename(os.fsdecode(path)) for path in paths)
     return result
+
+
+def ways_to_lose(changes: Sequence[Change], *, zeros: bool) -> list[list[ScheduleDecision]]:
+    """The losses that are tried when a crash meets some unsynced changes."""
+    return [*_ways(changes), *(_ways_with_zeros(changes) if zeros else ())]
 
 
 def _ways(changes: Sequence[Change]) -> Iterator[list[ScheduleDecision]]:
