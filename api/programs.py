@@ -34,10 +34,12 @@ def kept_for_call(key: Hashable, make: Callable[[], object]) -> object:
     return kept[key]
 
 
-def program_of(command: str | tuple[str, ...], build: tuple[str, ...], folder: str) -> object:
+def program_of(
+    command: str | tuple[str, ...], build: tuple[str, ...], folder: str, *, is_test: bool = False
+) -> object:
     """The `Program` of a command. Nothing runs yet. Raises UsageError."""
     from quorate.harness.programs import Program
 
     return kept_for_call(
-        (command, build, folder), lambda: Program(command, cwd=folder, build=build)
+        (command, build, folder), lambda: Program(command, cwd=folder, build=build, is_test=is_test)
     )

@@ -8,6 +8,7 @@ import sys
 import sysconfig
 import traceback
 from collections.abc import Iterator
+from enum import Enum
 from functools import cache
 from pathlib import Path
 from types import FrameType, FunctionType, ModuleType
@@ -48,6 +49,24 @@ class RemoteException(Exception):
 
     by_code = False
     """The answer of `raised_by_code` there."""
+
+
+class Fate(Enum):
+    """The failures of a program that can never stand for a refusal."""
+
+    PANICS = "panics"
+    HANGS = "hangs"
+    DIES = "dies"
+
+
+class CodeFailed(RemoteException):
+    """The code in a program has met a `fate`. The message has the cause and its line."""
+
+    by_code = True
+
+    def __init__(self, fate: Fate, cause: str) -> None:
+        super().__init__(cause)
+        self.fate = fate
 
 
 def error_line(error: BaseException) -> str:

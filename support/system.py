@@ -151,6 +151,18 @@ def _figure(name: str, process: int | None = None) -> int:
     return 0
 
 
+def processor_seconds_below(process: int) -> float:
+    """The CPU time of all that a process has started, whether that has ended or not."""
+    import psutil
+
+    total = 0.0
+    with suppress(OSError, psutil.Error):
+        for child in psutil.Process(process).children(recursive=True):
+            with suppress(OSError, psutil.Error):
+                total += sum(child.cpu_times()[:4])
+    return total
+
+
 def parent_and_title(process: int) -> tuple[int, str]:
     """The parent and the command line of a process, or nothing. Needs `can_trace_processes`."""
     fields = _read(_PROC / f"{process}/stat").rpartition(")")[2].split()

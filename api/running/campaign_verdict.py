@@ -119,6 +119,9 @@ def divergence_words(group: DivergenceGroup, result: Conformance) -> str:
         if first.beyond:
             step += ", which the spec forbids"
         return f"could not be judged at {step}"
+    if first.reason_parts and first.reason_parts.fate:
+        forbidden = ", which the spec forbids" if first.beyond else ""
+        return f"{first.reason_parts.fate.value} at {step}{forbidden}"
     if first.outcome is Outcome.RAISED:
         return f"raises an exception at {step}"
     if first.beyond:

@@ -56,8 +56,6 @@ ClaimJudge = Callable[[Label, Sequence[Named], Named], None]
 """Gets a step, the spec's states before and after it, and a state of the code that may differ."""
 _SpecSteps = Callable[[State, Kind | None], Iterable[tuple[Label, State]]]
 
-REFUSALS = Outcome.STEP_REFUSED, Outcome.RAISED
-"""The outcomes by which code may turn a forbidden step away."""
 _EVERY = 0.1  # polling interval in seconds
 _EVALUATED = 1 << 14  # pairs of a state and an action whose steps are kept
 
@@ -146,7 +144,7 @@ class Runner:
         # A daemon: a call that never returns must not keep the process from ending.
         thread = threading.Thread(target=work_for, args=(future, work, self.calls), daemon=True)
         ended = StopReason.DONE
-        with closing(CallTimer(self.calls, self.setup.call_limit, self.setup.patience)) as timer:
+        with closing(CallTimer(self.calls, self.setup.call_limit, self.setup.idle_limit)) as timer:
             thread.start()
             while True:
                 try:
@@ -307,7 +305,7 @@ class Runner:
         try:
             return failure, self.session.project()
         except (ReplayStopped, UsageError):
-            if failure is None or (failure.outcome in REFUSALS and not failure.partly):
+            if failure is None or failure.is_refusal:
                 raise
         return failure, {}
 

@@ -88,6 +88,11 @@ class SessionSetup:
         """The seconds that one call of a session may take."""
         return call_limit(self.patience, self.adapter, self.processes)
 
+    @property
+    def idle_limit(self) -> float:
+        """The same for a call that does not use our processor. A program keeps its own time."""
+        return self.call_limit if isinstance(self.adapter, ExternalAdapter) else self.patience
+
     def session(
         self, calls: CallExecutor, compared: ComparedVariableCounts | None = None
     ) -> SessionRun:

@@ -15,6 +15,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from quorate.support.errors import UsageError
+from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Setting
 
 from .options import NodeOptions
@@ -169,6 +170,12 @@ class NodeSystem(ABC):
     def unretrieved(self) -> frozenset[str]:
         """Name the exceptions that nodes had not retrieved when their runs ended."""
         return frozenset()
+
+    def file_omissions(self, *, power_loss: bool) -> list[Omission]:
+        """Name what the crashes so far have not done to the nodes' files."""
+        if self.has_files and power_loss:
+            return [OmissionKind.NO_ZEROS.of("`quorate interleave --fault zeros`")]
+        return [OmissionKind.NO_POWER_LOSS.of()] if self.has_files else []
 
     def explained(self, error: UsageError) -> UsageError:
         """Add what the system knows, such as a program's line, to an error in the last reaction."""

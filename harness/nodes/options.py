@@ -60,7 +60,7 @@ class NodeOptions:
     restarts: bool | None = None
     """True to crash and restart all hosts, and False for none. By default, as the spec does."""
     power_loss: bool = False
-    """True if a crash of a `SocketNode` also loses unsynced writes. Otherwise it is `kill -9`."""
+    """True if a `SocketNode` or a program loses unsynced writes in a crash, unlike `kill -9`."""
     slow_work: bool = True
     """False if the work that a node hands over, such as a write to its disk, never takes time."""
     reimport: tuple[str, ...] = ()

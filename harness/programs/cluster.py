@@ -6,7 +6,7 @@ import os
 import random
 import shutil
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..nodes.events import (
     TICK,
@@ -17,9 +17,13 @@ from ..nodes.events import (
     Outgoing,
     Reaction,
 )
+from ..simulation.steps import CrashPoint
 from .channel import ProgramDied, encode
 from .error_output import quoted, quoted_lines
-from .launcher import Launcher
+from .launcher import TEMPORARY, Launcher
+
+if TYPE_CHECKING:
+    from .watching.watcher import Watcher
 
 MOST_MESSAGES = 200_000
 MOST_BYTES = 128 << 20
@@ -60,7 +64,7 @@ class ProgramCluster:
     """The nodes of one run, which all live in one process."""
 
     def __init__(self, launcher: Launcher, setup: ClusterSetup) -> None:
-        self.channel = launcher.take()
+        self.channel = launcher.take_for_nodes(watched=setup.options.power_loss)
         self._launcher = launcher
         self._names = {node: encode(node) for node in setup.nodes}
         self._seeds = {node: random.Random(f"{setup.seed} {node}") for node in setup.nodes}
@@ -71,14 +75,20 @@ class ProgramCluster:
         self._messages = 0
         self._last_byte = self.channel.received + MOST_BYTES
         self._is_closed = False
+        self._root = self.channel.home / TEMPORARY / "nodes"
         self._reset(setup)
         self._folders = {node: self._empty_folder(index) for index, node in enumerate(setup.nodes)}
+        self._watcher = self.channel.watcher
+        if self._watcher is not None:
+            self._watcher.begin(str(self._root))
 
     def handle(self, event: NodeEvent) -> Reaction:
         """See `Cluster`."""
         try:
-            answer = self.channel.exchange(self._line(event))
-            reaction = self._whole(event, answer) if event.cut is None else self._cut_short(event)
+            if event.cut is None:
+                reaction = self._whole(event, self.channel.exchange(self._line(event)))
+            else:
+                reaction = self._cut_short(event, event.cut)
         except ProgramDied as death:
             if not self._launcher.has_worked:
                 raise
@@ -96,6 +106,8 @@ class ProgramCluster:
         """See `Cluster`. Raises UsageError if the answers of this run were out of step."""
         if not self._is_closed:
             self._is_closed = True
+            if self._watcher is not None:
+                self._launcher.file_doubts |= dict.fromkeys(self._watcher.doubts())
             self._launcher.give_back(self.channel)
 
     def _reset(self, setup: ClusterSetup) -> None:
@@ -110,8 +122,10 @@ class ProgramCluster:
             raise self.channel.fault(f"cannot begin a run: {quoted(panic)}")
 
     def _empty_folder(self, index: int) -> str:
-        folder = os.path.join(self._launcher.folder(), str(index + 1))
-        if not os.path.isdir(folder) or os.listdir(folder):
+        folder = os.path.join(self._root, str(index + 1))
+        is_used = os.path.isdir(folder) and bool(os.listdir(folder))
+        self._launcher.has_files |= is_used
+        if is_used or not os.path.isdir(folder):
             shutil.rmtree(folder, ignore_errors=True)
             os.makedirs(folder, exist_ok=True)
         return folder
@@ -156,8 +170,20 @@ class ProgramCluster:
                 self._known[answer] = reaction
         return reaction
 
-    def _cut_short(self, event: NodeEvent) -> Reaction:
-        """The reaction to an event that ends in a crash, of which the program is then told."""
+    def _cut_short(self, event: NodeEvent, cut: CrashPoint) -> Reaction:
+        """The reaction to an event that ends in a crash, of which the program is then told.
+
+        Its file calls count as points before its sends, since their true order is not known.
+        """
+        watcher = self._watcher
+        if watcher is not None and event.kind is EventKind.CRASH:
+            watcher.cut()
+        elif watcher is not None:
+            watcher.watch(cut.effects + 1 if self._may_lose else 0, holds=False)
+        self.channel.exchange(self._line(event))
+        if watcher is not None:
+            watcher.cut()
+            event = event._replace(cut=CrashPoint(max(0, cut.effects - len(watcher.points))))
         reaction = self._reaction(event)
         reaction.state = None
         reaction.answers.clear()
@@ -165,6 +191,8 @@ class ProgramCluster:
             crash = NodeEvent(EventKind.CRASH, event.node, event.now)
             self.channel.exchange(self._line(crash))
             reaction.panic = self._reaction(crash).panic
+        if watcher is not None:
+            _lose_power(watcher, os.path.basename(self._folders[event.node]), cut.kept)
         return reaction
 
     def _reaction(self, event: NodeEvent) -> Reaction:
@@ -248,3 +276,17 @@ class ProgramCluster:
         if entry.get("id") is None:
             raise self.channel.wrong_type(f'"id" of {place}', None, "the id of a request")
         return ClientAnswer(entry["id"], entry.get("value"), bool(entry.get("refused")))
+
+
+def _lose_power(watcher: Watcher, folder: str, kept: int) -> None:
+    """Keep only the first unsynced changes in a node's folder. The last of those is torn."""
+    files = watcher.files
+    hosts = [host for host in files.hosts() if str(host) == folder]
+    exposed = files.exposed(hosts)
+    losses = dict.fromkeys((change.key for change in exposed[kept:]), 0)
+    for change in exposed[:kept][kept - 1 :]:
+        if half := len(getattr(change, "data", b"")) // 2:
+            losses[change.key] = half
+    if hosts:
+        files.lose(hosts, losses)
+    watcher.restore_power()

@@ -12,7 +12,8 @@ _KEPT_BYTES = 1 << 16
 _SHOWN_LINES = 20
 _LONGEST_LINE = 400
 _CAUSE = re.compile(
-    r"^(panic: |fatal error: |Exception in thread |[\w.]*(Error|Exception)\b( \[\w+\])?(:|$))"
+    r"^(panic: |fatal error: |Exception in thread |Caused by: |WARNING: DATA RACE|"
+    r"[\w.]*(Error|Exception)\b( \[\w+\])?(:|$))"
     r"|\bpanicked at |\bAssertion .* failed"
 )
 """The line with which the runtimes of common languages name the error that ends a program."""
@@ -55,14 +56,14 @@ class ErrorOutput:
 
     def last_lines(self, heading: str) -> list[str]:
         """The end of the output under a heading, indented for a message."""
-        lines = self._lines(since=0)[-_SHOWN_LINES:]
+        lines = self.lines(since=0)[-_SHOWN_LINES:]
         if not lines:
             return [f"  {heading}: none"]
         return [f"  {heading}:", *(f"    {line}" for line in lines)]
 
     def panic(self, since: int, status: int) -> str:
         """Name the error that has ended the program, from the output after `since` bytes."""
-        lines = self._lines(since)
+        lines = self.lines(since)
         summary = f"the program {ending(status)}"
         for index in reversed(range(len(lines))):
             if _CAUSE.search(lines[index]):
@@ -71,6 +72,7 @@ class ErrorOutput:
                 return "\n".join([cause, *lines[first : first + _SHOWN_LINES], summary])
         return "\n".join([summary, *lines[-_SHOWN_LINES:]])
 
-    def _lines(self, since: int) -> list[str]:
+    def lines(self, since: int) -> list[str]:
+        """The lines after so many bytes, as far as they are kept."""
         first = max(0, len(self._kept) - (self.size - since))
         return [quoted(line) for line in bytes(self._kept[first:]).split(b"\n") if line.strip()]

@@ -3,33 +3,52 @@
 from __future__ import annotations
 
 import os
+import select
 import selectors
 import shlex
 import shutil
+import socket
 import subprocess
-from collections.abc import Mapping
+import tempfile
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
+from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.programs import SupervisedProcess, scratch_folder
+from quorate.support.system import processor_seconds_below
 
 from ..nodes.options import NodeOptions
-from .channel import OUT_OF_STEP, Channel, ProgramDied, ProgramError, encode
+from .channel import OUT_OF_STEP, PIPES, Channel, ProgramDied, ProgramError, encode
 from .error_output import ErrorOutput, ending, quoted, quoted_lines
+from .sources import ProgramSources
 
 VERSION = 1
 BUILD_SECONDS = 900.0
 HELLO_SECONDS = 30.0
 ANSWER_SECONDS = 10.0
+CHANNEL = "QUORATE_CHANNEL"
+"""The variable that names the folder with a program's own pipes."""
+TEMPORARY = "tmp"
+"""The folder in that one below which the program's files are watched."""
+ON_LINUX = "run the test on Linux too"
 
 _MOST_SECONDS = 86_400.0
 _HELLO = encode({"type": "hello", "version": VERSION})
 _GREETING = {"version": int, "mode": str, "options": dict, "seconds": object}
-_STEP_OPTIONS = {"trusted": list, "message_variables": list}
+_STEP_OPTIONS = {
+    "trusted": object,
+    "message_variables": list,
+    "concurrent": bool,
+    "power_loss": bool,
+    "zeros": bool,
+    "plain": bool,
+    "with_states": list,
+}
 
 _inherited: list[ExitStack] = []
 """The processes and folders of a fork's parent, which collecting them as garbage would remove."""
@@ -37,16 +56,20 @@ _inherited: list[ExitStack] = []
 
 @dataclass(frozen=True)
 class Command:
-    """A command line, with its folder and its additions to the environment."""
+    """A command line, with its folder and its additions to the environment.
+
+    It is run by the command in `prefix`, if there is one.
+    """
 
     words: tuple[str, ...]
     cwd: Path
     env: Mapping[str, str]
+    prefix: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         return quoted(shlex.join(self.words))
 
-    def start(self, *, stdin: int, stderr: int) -> SupervisedProcess:
+    def start(self, *, stdin: int, stderr: int, pass_fds: Sequence[int] = ()) -> SupervisedProcess:
         """Start a process whose output is a pipe. Raises ProgramError."""
         environment = {**os.environ, **self.env}
         file = self.words[0]
@@ -58,27 +81,44 @@ class Command:
             hint = f"; for the file here, write ./{file}" if (self.cwd / file).is_file() else ""
             raise ProgramError(f"cannot run `{self}`: {quoted(file)} is not on the PATH{hint}")
         return SupervisedProcess(
-            self.words,
+            (*self.prefix, *self.words),
             cwd=self.cwd,
             env=environment,
             stdin=stdin,
             stdout=subprocess.PIPE,
             stderr=stderr,
             bufsize=0,
+            pass_fds=pass_fds,
         )
 
 
 class Launcher:
-    """The processes of one program. A fork starts its own, and leaves its parent's alone."""
+    """The processes of one program. A fork starts its own, and leaves its parent's alone.
+
+    A command that `is_test` is a test runner, which may compile first and does not use its input.
+    """
 
     def __init__(
-        self, command: Command, build: Command | None, greeting: dict[str, Any] | None = None
+        self,
+        command: Command,
+        build: Command | None,
+        greeting: dict[str, Any] | None = None,
+        is_test: bool = False,
     ) -> None:
         self.command = command
+        self.sources = ProgramSources(command.cwd)
+        self._is_test = is_test
         self.has_worked = False
         """True once a node has started. Before that, a death is a mistake in the setup."""
         self.has_died = False
         """True once a death of the process has become a finding."""
+        self.hangs: dict[str, str] = {}
+        """The words for the first hang of each action."""
+        self.has_files = False
+        """True once a node has used its folder."""
+        self.file_doubts: dict[Omission, None] = {}
+        """The things that the crashes of nodes could not imitate."""
+        self._is_unwatchable = False
         self._build = build
         self._greeting = greeting
         self._owner = os.getpid()
@@ -88,7 +128,7 @@ class Launcher:
         self._folder: Path | None = None
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Launcher, (self.command, self._build, self._greeting)
+        return Launcher, (self.command, self._build, self._greeting, self._is_test)
 
     def greeting(self) -> dict[str, Any]:
         """The program's answer to `hello`. Raises ProgramError."""
@@ -102,19 +142,78 @@ class Launcher:
         """The time for one answer, which the program may choose itself."""
         return min(self.greeting().get("seconds") or default or ANSWER_SECONDS, _MOST_SECONDS)
 
-    def take(self) -> Channel:
-        """A process for one run. Raises ProgramError."""
+    def take(self, *, watched: bool = False) -> Channel:
+        """A process for one run. Raises ProgramError, or Unwatchable if it is to be `watched`."""
         self._leave_parent()
-        if self._idle:
-            return self._idle.pop()
+        for channel in self._idle:
+            if (channel.watcher is not None) == watched:
+                self._idle.remove(channel)
+                return channel
         if self._build is not None:
             _build(self._build)
             self._build = None
-        process = self.command.start(stdin=subprocess.PIPE, stderr=subprocess.PIPE)
-        channel = Channel(str(self.command), process, HELLO_SECONDS)
-        self._channels = [channel, *(other for other in self._channels if other.is_open)]
-        self._greeting = _greet(channel)
+        channel = self._watched() if watched else self._greeted(self.command)
         channel.seconds = self.answer_seconds()
+        return channel
+
+    def take_for_nodes(self, *, watched: bool) -> Channel:
+        """The same, but with a doubt in place of Unwatchable."""
+        if watched and not self._is_unwatchable:
+            from .watching.calls import Unwatchable
+
+            try:
+                return self.take(watched=True)
+            except Unwatchable as reason:
+                self._is_unwatchable = True
+                doubt = OmissionKind.UNFOLLOWED_WRITE.of(f"none can be watched, as {reason}")
+                self.file_doubts[replace(doubt, since="0.4", own_remedy=ON_LINUX)] = None
+        return self.take()
+
+    def _watched(self) -> Channel:
+        from .watching.calls import Listener, Unwatchable, watched_command
+        from .watching.watcher import Watcher
+
+        def attach(channel: Channel) -> None:
+            theirs.close()
+            channel.attach(Watcher(Listener(ours), str(channel.home / TEMPORARY)))
+
+        self.greeting()
+        ours, theirs = socket.socketpair()
+        with ours, theirs:
+            command = replace(self.command, prefix=watched_command(theirs))
+            try:
+                return self._greeted(command, attach, [theirs.fileno()])
+            except ProgramDied as death:
+                cause = death.panic.partition("\n")[0]
+                raise Unwatchable(f"it does not start under a seccomp filter: {cause}") from None
+
+    def _greeted(
+        self,
+        command: Command,
+        prepare: Callable[[Channel], None] = lambda _: None,
+        descriptors: Sequence[int] = (),
+    ) -> Channel:
+        """Start a process in a folder of its own, and wait for its answer to `hello`."""
+        home = Path(tempfile.mkdtemp(prefix="", dir=self._homes()))
+        (home / TEMPORARY).mkdir()
+        for name in PIPES:
+            os.mkfifo(home / name)
+        added = {CHANNEL: str(home), "GORACE": f"halt_on_error=1 {os.environ.get('GORACE', '')}"}
+        if command.prefix:
+            added |= {"TMPDIR": str(home / TEMPORARY), "UV_USE_IO_URING": "0"}
+        command = replace(command, env={**added, **command.env})
+        reader, writer = os.pipe()
+        with open(reader, "rb") as unread:
+            process = command.start(stdin=reader, stderr=subprocess.PIPE, pass_fds=descriptors)
+            process.stdin = open(writer, "wb", buffering=0)  # noqa: SIM115 - the process closes it
+            channel = Channel(str(command), process, HELLO_SECONDS, home)
+            self._channels = [channel, *(other for other in self._channels if other.is_open)]
+            if self._is_test:
+                channel.use_own_pipes()
+            prepare(channel)
+            start = _SlowStart(process, unread, is_test=self._is_test)
+            channel.greet(_HELLO, start.is_unread, start.goes_on)
+        self._greeting = _greeting_of(channel)
         return channel
 
     def give_back(self, channel: Channel) -> None:
@@ -126,6 +225,8 @@ class Launcher:
         if not channel.is_ready:
             channel.kill()
             return
+        if channel.watcher is not None:
+            channel.watcher.end()
         try:
             answer = channel.ask(_HELLO, None)
         except ProgramDied:
@@ -137,9 +238,8 @@ class Launcher:
             raise channel.fault(f"{OUT_OF_STEP}, somewhere in this run", hint)
         self._idle.append(channel)
 
-    def folder(self) -> Path:
+    def _homes(self) -> Path:
         """A temporary folder, which lasts until `close`."""
-        self._leave_parent()
         if self._folder is None:
             self._folder = self._resources.enter_context(scratch_folder())
         return self._folder
@@ -163,8 +263,32 @@ class Launcher:
         return self._resources.pop_all()
 
 
-def _greet(channel: Channel) -> dict[str, Any]:
-    greeting = channel.ask(_HELLO, None)
+class _SlowStart:
+    """Tells a program that is still being compiled from one that will never answer."""
+
+    def __init__(self, process: SupervisedProcess, stdin: IO[bytes], *, is_test: bool) -> None:
+        self._process = process
+        self._stdin = stdin
+        self._is_test = is_test
+        self._deadline = Deadline(BUILD_SECONDS)
+        self._spent = 0.0
+
+    def is_unread(self) -> bool:
+        """True until the program has read its first line from the standard input."""
+        waiting = select.poll()
+        waiting.register(self._stdin, select.POLLIN)
+        return bool(waiting.poll(0))
+
+    def goes_on(self) -> bool:
+        """True for a test runner, and for a command that has worked since the last call."""
+        earlier = self._spent
+        self._spent = processor_seconds_below(self._process.pid)
+        is_building = self.is_unread() and self._spent - earlier > HELLO_SECONDS / 10
+        return (self._is_test or is_building) and not self._deadline.is_over
+
+
+def _greeting_of(channel: Channel) -> dict[str, Any]:
+    greeting = channel.parsed(None)
     version = greeting.get("version")
     if version is None:
         hint = 'Answer {"version":1,"mode":"nodes"}, and write logs to standard error.'
@@ -183,9 +307,11 @@ def _greet(channel: Channel) -> dict[str, Any]:
 def _check_options(channel: Channel, mode: object, options: dict[str, Any]) -> None:
     if mode == "steps":
         channel.check(options, _STEP_OPTIONS, '"options"')
-        for option in _STEP_OPTIONS:
-            if not all(isinstance(name, str) for name in options.get(option) or ()):
-                raise channel.wrong_type(f'"{option}"', options[option], "a list of names")
+        for option in "trusted", "message_variables", "with_states":
+            names = options.get(option) or []
+            texts = [*names, *names.values()] if isinstance(names, dict) else names
+            if not (isinstance(texts, list) and all(isinstance(text, str) for text in texts)):
+                raise channel.wrong_type(f'"{option}"', names, "a list of names")
     elif mode == "nodes":
         try:
             NodeOptions().updated(without_nulls(options))

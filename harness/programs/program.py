@@ -6,13 +6,16 @@ import os
 import shlex
 import sys
 import weakref
-from collections.abc import Mapping, Sequence
-from functools import lru_cache
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Self, cast
 
-from quorate.language.semantics import Semantics, is_untyped
+from quorate.language.semantics import Semantics
 from quorate.support.errors import UsageError
+from quorate.support.files import from_here
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.results import TestedCode
 from quorate.support.suggestions import brief
 from quorate.traces.trace import Setting
 
@@ -21,13 +24,11 @@ from ..nodes.events import ClusterSetup, NodeSystem
 from .channel import ProgramError
 from .cluster import ProgramCluster
 from .error_output import quoted_lines
-from .launcher import HELLO_SECONDS, Command, Launcher, without_nulls
+from .launcher import BUILD_SECONDS, Command, Launcher, without_nulls
 from .session import ProgramSession
-from .values import JsonValues, UntypedJsonValues
+from .values import json_values
 
 CommandLine = str | Sequence[str | os.PathLike[str]]
-
-_values_of = lru_cache(maxsize=8)(JsonValues)
 
 
 class Program(NodeSystem, ExternalAdapter):
@@ -35,7 +36,8 @@ class Program(NodeSystem, ExternalAdapter):
 
     Its first answer says if it has nodes or is a step-by-step adapter. `build` runs once before the
     first start. Both commands run in `cwd` without a shell, with `env` added to the environment.
-    `options` override those that the program gives.
+    `options` override those that the program gives. A command that `is_test` is a test runner,
+    whose start may take as long as a build.
     """
 
     def __init__(
@@ -46,11 +48,14 @@ class Program(NodeSystem, ExternalAdapter):
         env: Mapping[str, str] | None = None,
         build: CommandLine | None = None,
         options: Mapping[str, object] | None = None,
+        is_test: bool = False,
     ) -> None:
         folder = Path(cwd or ".").absolute()
         variables = dict(env or {})
         builder = Command(_words(build), folder, variables) if build else None
-        self._launcher = Launcher(Command(_words(command), folder, variables), builder)
+        runner = Command(_words(command), folder, variables)
+        self._launcher = Launcher(runner, builder, is_test=is_test)
+        self._builds_itself = bool(build) or is_test
         self._options = dict(options or {})
         self._cluster: ProgramCluster | None = None
         weakref.finalize(self, self._launcher.close)
@@ -77,6 +82,19 @@ class Program(NodeSystem, ExternalAdapter):
         paths = (os.path.normpath(command.cwd / word) for word in command.words)
         return [path for path in paths if os.path.isfile(path) and path != sys.executable]
 
+    def tested_code(self) -> TestedCode:
+        """The same files for a result."""
+        files = sorted(set(map(from_here, self.named_files())))
+        return TestedCode(tuple(files), tuple(self._outdated()))
+
+    def _outdated(self) -> Iterator[Omission]:
+        """A doubt for each binary that is older than a source, unless Quorate has it built."""
+        for binary in () if self._builds_itself else self.named_files():
+            if source := self._launcher.sources.newer_than(binary):
+                text = f"{from_here(binary)} is older than {from_here(source)}"
+                remedy = "build it again, or give the manifest a `build` command"
+                yield replace(OmissionKind.OTHER_MODULE.of(text), own_remedy=remedy, since="0.4")
+
     def has_nodes(self) -> bool:
         """False for a step-by-step adapter. The program is built and started to find out."""
         return bool(self._launcher.greeting()["mode"] == "nodes")
@@ -92,6 +110,14 @@ class Program(NodeSystem, ExternalAdapter):
         self._cluster = ProgramCluster(self._launcher, setup)
         return self._cluster
 
+    def file_omissions(self, *, power_loss: bool) -> list[Omission]:
+        """See `NodeSystem`."""
+        found = list(self._launcher.file_doubts)
+        if self._launcher.has_files:
+            order = OmissionKind.OUT_OF_SCOPE.of("the order of syncs and sends within one event")
+            found.append(order if power_loss else OmissionKind.NO_POWER_LOSS.of())
+        return found
+
     def explained(self, error: UsageError) -> UsageError:
         """See `NodeSystem`."""
         if self._cluster is None or isinstance(error, ProgramError):
@@ -99,9 +125,24 @@ class Program(NodeSystem, ExternalAdapter):
         return self._cluster.channel.fault(f"has given a wrong answer: {quoted_lines(str(error))}")
 
     @property
-    def trusted(self) -> Sequence[str]:
+    def trusted(self) -> Collection[str]:
         """See `TrustingAdapter`."""
-        return cast(Sequence[str], self.options().get("trusted", ()))
+        return cast(Collection[str], self.options().get("trusted", ()))
+
+    @property
+    def concurrent(self) -> bool:
+        """See `ConcurrentAdapter`. Only such a program can overlap any steps."""
+        return bool(self.options().get("concurrent"))
+
+    @property
+    def power_loss(self) -> bool:
+        """See `PowerLossAdapter`."""
+        return bool(self.options().get("power_loss", True))
+
+    @property
+    def zeros(self) -> bool:
+        """See `ZerosAdapter`."""
+        return bool(self.options().get("zeros"))
 
     @property
     def message_variables(self) -> Sequence[str] | None:
@@ -114,20 +155,21 @@ class Program(NodeSystem, ExternalAdapter):
         flaws: tuple[str, ...],
         semantics: Semantics | None = None,
         seconds: float | None = None,
+        *,
+        watched: bool = False,
     ) -> ProgramSession:
-        """See `ExternalAdapter`."""
+        """See `ExternalAdapter`. If its files are to be `watched`, it may raise Unwatchable."""
         if self.has_nodes():
             raise UsageError(f"`{self._launcher.command}` has nodes, and takes no steps of a spec")
-        values: JsonValues = UntypedJsonValues()
-        if not is_untyped(semantics):
-            values = _values_of(getattr(semantics, "machine", None))
-        session = ProgramSession(self._launcher, values, seconds)
+        values = json_values(semantics, plain=bool(self.options().get("plain")))
+        session = ProgramSession(self._launcher, values, seconds, watched=watched)
+        session.with_states = cast("Sequence[str] | None", self.options().get("with_states"))
         session.start(parameters, flaws)
         return session
 
     def longest_call(self, seconds: float) -> float:
         """See `ExternalAdapter`. A call may start a process, and waits for up to two answers."""
-        return HELLO_SECONDS + 2 * self._launcher.answer_seconds(seconds)
+        return BUILD_SECONDS + 2 * self._launcher.answer_seconds(seconds)
 
     def close(self) -> None:
         """End the program's processes. The next use starts it again."""

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import Any
+import shutil
+import tempfile
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from typing import Any, NamedTuple
 
 from quorate.language.observable.reported.protocol import WrongReport
 from quorate.language.values.core import Value
@@ -13,38 +16,77 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Setting
 
 from ..adapter import StepRefused
-from ..user_errors import RemoteException
-from .channel import ProgramDied, Shape, encode
+from ..user_errors import CodeFailed, Fate, RemoteException
+from .channel import ProgramDied, ProgramHung, Shape, encode
 from .error_output import quoted, quoted_lines
-from .launcher import Launcher
+from .launcher import TEMPORARY, Launcher
 from .values import JsonResult, JsonValues
 
-_PANIC_LINES = 2  # The second often has the place, or the message.
-_DONE = {"panic": str}
+GRACE = 2.0
+"""The seconds in which a program with its own pipes can report a hang itself, with the stack."""
+_REPEATED_HANG = 2.0  # seconds
+_DONE = {"panic": str, "hang": str}
 _BEGUN = {"refuse": str, **_DONE}
-_APPLIED = {"result": object, **_BEGUN}
+_APPLIED = {"result": object, "state": dict, **_BEGUN}
+_OF_LAUNCHED = {"id": int, "sent": bool, **_APPLIED}
 _PROJECTED = {"state": dict, **_DONE}
+
+Step = tuple[Label, Named, Named]
 
 
 class ProgramPanic(RemoteException):
-    """The code in a program has failed during a step."""
+    """The code in a program has raised during a step, perhaps in order to refuse it."""
 
     by_code = True
 
 
-class ProgramSession:
-    """A session, which has a process to itself until it is closed. Methods raise UsageError."""
+class Reply(NamedTuple):
+    """The answer to a step that was launched with a `number`. A refusal has no `result`."""
 
-    def __init__(self, launcher: Launcher, values: JsonValues, seconds: float | None) -> None:
+    number: int
+    result: JsonResult | None
+    refusal: str = ""
+
+
+class ProgramSession:
+    """A session, which has a process to itself until it is closed. Methods raise UsageError.
+
+    If it is `watched`, its `watcher` follows the program's files.
+    """
+
+    def __init__(
+        self, launcher: Launcher, values: JsonValues, seconds: float | None, *, watched: bool
+    ) -> None:
+        self.has_sent = False
+        """True once a launched step has said that others can see its effect."""
+        self.with_states: Collection[str] | None = None
+        """The actions that are told the spec's states, if not all are."""
         self._launcher = launcher
         self._values = values
-        self._channel = launcher.take()
-        self._channel.seconds = launcher.answer_seconds(seconds)
+        self._channel = launcher.take(watched=watched)
+        self._seconds = launcher.answer_seconds(seconds)
+        self._channel.seconds = self._seconds + (GRACE if self._channel.has_own_pipes else 0)
+        self._folder = tempfile.mkdtemp(prefix="run-", dir=self._channel.home / TEMPORARY)
         self._expected: Named = {}
+        self._shown: dict[str, Any] | None = None  # the state, if it has come with the last answer
+        self._launched: dict[int, Label] = {}
+        self._failure: CodeFailed | None = None
+        self.watcher = self._channel.watcher
+        if self.watcher is not None:
+            self.watcher.begin(self._folder)
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> None:
         """Have the program make a fresh copy of its code."""
-        self._prepare({"type": "start", "parameters": dict(parameters), "flaws": flaws}, _DONE)
+        question = {
+            "type": "start",
+            "parameters": dict(parameters),
+            "flaws": flaws,
+            "folder": self._folder,
+            "seconds": self._seconds,
+        }
+        if self._values.is_plain:
+            question["constants"] = self._values.constants
+        self._prepare(question, _DONE)
 
     def begin(self, initial: Named) -> None:
         """See `TakesInitialState`."""
@@ -55,15 +97,13 @@ class ProgramSession:
 
     def apply(self, label: Label, before: Named, after: Named) -> JsonResult:
         """See `Session`."""
-        question = {
-            "type": "apply",
-            "action": label.action,
-            "arguments": self._written(label.parameters),
-            "choices": [self._values.written(choice) for choice in label.choices],
-            "before": self._written(before.items()),
-            "after": self._written(after.items()),
-        }
-        answer = self._run(question, _APPLIED)
+        question = self._question(label, before, after)
+        if self.watcher is None:  # The state is nearly always wanted, and this saves a line.
+            question["project"] = True
+        self._shown = None
+        with self._timed(label.action):
+            answer = self._run(question, _APPLIED)
+        self._shown = answer.get("state")
         if answer.get("refuse") is not None:
             raise StepRefused(quoted(answer["refuse"]))
         self._expected = after
@@ -71,7 +111,8 @@ class ProgramSession:
 
     def project(self) -> Named:
         """See `Session`."""
-        state = self._run({"type": "project"}, _PROJECTED).get("state")
+        state = self._shown or self._run({"type": "project"}, _PROJECTED).get("state")
+        self._shown = None
         if state is None:
             raise self._channel.fault('has answered `project` without a "state"')
         return {name: self._read(name, item) for name, item in state.items()}
@@ -79,10 +120,73 @@ class ProgramSession:
     def close(self) -> None:
         """See `Session`."""
         try:
-            if self._channel.is_ready:
+            if self._channel.is_ready and self._failure is None:
                 self._run({"type": "close"}, _DONE)
         finally:
             self._launcher.give_back(self._channel)
+            shutil.rmtree(self._folder, ignore_errors=True)
+
+    @contextmanager
+    def _timed(self, action: str) -> Iterator[None]:
+        """An action that has hung before gets less time, since shrinking repeats it often."""
+        usual = self._channel.seconds
+        hangs = self._launcher.hangs
+        if action in hangs:
+            self._channel.seconds = min(usual, _REPEATED_HANG)
+        try:
+            yield
+        except CodeFailed as failure:
+            if failure.fate is not Fate.HANGS:
+                raise
+            raise CodeFailed(Fate.HANGS, hangs.setdefault(action, str(failure))) from None
+        finally:
+            self._channel.seconds = usual
+
+    # -- steps whose answers are not awaited -------------------------------------------------------
+
+    @property
+    def is_busy(self) -> bool:
+        """True while a launched step has not answered."""
+        return bool(self._launched)
+
+    def launch(self, steps: Mapping[int, Step]) -> None:
+        """Begin some steps at once, each under a number. Several need concurrent code."""
+        questions = [{"id": number, **self._question(*step)} for number, step in steps.items()]
+        self._shown = None
+        self._launched |= {number: step[0] for number, step in steps.items()}
+        together = {"type": "overlap", "steps": questions}
+        self._channel.send(encode(together if questions[1:] else questions[0]))
+
+    def reply(self, seconds: float | None, until: Callable[[], bool] = bool) -> Reply | None:
+        """The next answer to a launched step, as `Channel.receive` waits for it."""
+        with self._failures_as_findings(""):
+            answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
+            while answer is not None and answer.get("sent"):
+                self.has_sent = True
+                answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
+            if answer is None:
+                return None
+            number = answer.get("id") or next(iter(self._launched), 0)
+            if number not in self._launched:
+                raise self._channel.fault("has answered a step that is not under way")
+            label = self._launched.pop(number)
+            if not self._launched:
+                self._channel.expect_nothing()
+            self._raise_failure(answer, "")
+        if answer.get("refuse") is not None:
+            return Reply(number, None, quoted(answer["refuse"]))
+        return Reply(number, JsonResult(answer.get("result"), self._values, label.action))
+
+    # -- lines -------------------------------------------------------------------------------------
+
+    def _question(self, label: Label, before: Named, after: Named) -> dict[str, Any]:
+        arguments = self._written(label.parameters)
+        question: dict[str, Any] = {"type": "apply", "action": label.action, "arguments": arguments}
+        if self.with_states is None or label.action in self.with_states:
+            question["choices"] = [self._values.written(choice) for choice in label.choices]
+            question["before"] = self._written(before.items())
+            question["after"] = self._written(after.items())
+        return question
 
     def _written(self, values: Iterable[tuple[str, Value]]) -> dict[str, Any]:
         return {name: self._values.written(value) for name, value in values}
@@ -102,18 +206,45 @@ class ProgramSession:
     def _prepare(self, question: dict[str, Any], shape: Shape) -> dict[str, Any]:
         """Ask before the first step, where a failure is a mistake in the setup."""
         answer = self._channel.ask(encode(question), shape)
-        if panic := answer.get("panic"):
-            raise self._channel.fault(f"cannot begin a run: {quoted(panic)}")
+        if failure := answer.get("panic") or answer.get("hang"):
+            cause = self._launcher.sources.described(failure)
+            raise self._channel.fault(f"cannot begin a run: {cause}")
         return answer
 
     def _run(self, question: dict[str, Any], shape: Shape) -> dict[str, Any]:
         """Ask where a failure is a finding."""
-        if not self._channel.is_open:
-            raise ProgramPanic("the program has ended")
-        try:
+        where = "" if question["type"] == "apply" else f"in `{question['type']}`: "
+        with self._failures_as_findings(where):
             answer = self._channel.ask(encode(question), shape)
-        except ProgramDied as death:
-            answer = {"panic": death.panic}
-        if panic := answer.get("panic"):
-            raise ProgramPanic(" | ".join(quoted_lines(panic).splitlines()[:_PANIC_LINES]))
+            self._raise_failure(answer, where)
         return answer
+
+    def _raise_failure(self, answer: Mapping[str, Any], where: str) -> None:
+        """A program on the standard streams may panic to refuse a step, as Python code raises."""
+        described = self._launcher.sources.described
+        if hang := answer.get("hang"):
+            self._channel.kill()
+            raise CodeFailed(Fate.HANGS, where + described(hang, self._channel.latest_output()))
+        if (panic := answer.get("panic")) and self._channel.has_own_pipes:
+            raise CodeFailed(Fate.PANICS, where + described(panic))
+        if panic:
+            raise ProgramPanic(described(panic))
+
+    @contextmanager
+    def _failures_as_findings(self, where: str) -> Iterator[None]:
+        """Once the code has failed, it is asked nothing more: it may still hold a lock."""
+        if self._failure is None:
+            try:
+                yield
+            except ProgramDied as death:
+                cause = self._launcher.sources.described(death.panic)
+                self._failure = CodeFailed(Fate.DIES, where + cause)
+            except ProgramHung:
+                self._failure = CodeFailed(
+                    Fate.HANGS, f"{where}no answer within {self._seconds:g} s"
+                )
+            except CodeFailed as failure:
+                self._failure = failure
+            else:
+                return
+        raise self._failure

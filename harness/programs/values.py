@@ -5,12 +5,15 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Mapping
 from enum import Enum
+from functools import cached_property, lru_cache
 from typing import Any
 
+from quorate.language.collections.collections import Nodes
 from quorate.language.cpython.machine import SpecMachine
 from quorate.language.observable.reported import ReportStyle, as_argument
 from quorate.language.observable.reported.of_class import ReportedClass
 from quorate.language.observable.reported.protocol import WrongReport
+from quorate.language.semantics import is_untyped
 from quorate.language.spellings import table
 from quorate.language.spellings.ambiguities import Ambiguities
 from quorate.language.spellings.matching import Matcher, form_of
@@ -73,9 +76,14 @@ class _StateMatcher(_ResultMatcher):
 
 
 class JsonValues:
-    """Writes and reads the values of one instance. Without a `machine`, no type is known."""
+    """Writes and reads the values of one instance. Without a `machine`, no type is known.
 
-    def __init__(self, machine: SpecMachine | None) -> None:
+    A program that asks for `plain` values gets no marks on its collections.
+    """
+
+    def __init__(self, machine: SpecMachine | None, *, plain: bool = False) -> None:
+        self.is_plain = plain
+        self._machine = machine
         self._types: ReportedClass | None = None
         self._is_variant: Mapping[str, bool] = {}
         self._mixed: set[str] = set()
@@ -91,9 +99,23 @@ class JsonValues:
         self._results = _ResultMatcher(self._is_variant)
         self._states = _StateMatcher(self._is_variant)
 
-    def written(self, value: Value) -> Any:
-        """The JSON of a value. A record has a tag unless its declared type tells its class."""
+    @cached_property
+    def constants(self) -> dict[str, Any]:
+        """The JSON of the instance's parameters or constants."""
+        return {name: self.written(value) for name, value in self.constant_values().items()}
+
+    def constant_values(self) -> Mapping[str, Value]:
+        """The parameters or constants themselves."""
+        given = self._machine.program.parameters if self._machine else {}
+        return {name: frozenset(x) if isinstance(x, Nodes) else x for name, x in given.items()}
+
+    def marked(self, value: Value) -> Any:
+        """JSON that marks each collection. A record has a tag unless its type tells its class."""
         return as_argument(value, lambda name: self._is_variant.get(name, True))
+
+    def written(self, value: Value) -> Any:
+        """The JSON of a value for the program."""
+        return unmarked(self.marked(value)) if self.is_plain else self.marked(value)
 
     def read(self, variable: str, item: Any, expected: Value) -> Value:
         """The value of a variable, with IGNORE for its hidden parts. Raises WrongReport."""
@@ -132,8 +154,13 @@ def _pass_on(ambiguities: Ambiguities, variable: str) -> None:
 class UntypedJsonValues(JsonValues):
     """The values of a spec without types, which are compared with plain data as it is."""
 
-    def __init__(self) -> None:
-        super().__init__(None)
+    def __init__(self, semantics: Any = None, *, plain: bool = False) -> None:
+        super().__init__(None, plain=plain)
+        self._semantics = semantics
+
+    def constant_values(self) -> Mapping[str, Value]:
+        """See `JsonValues`."""
+        return dict(self._semantics.constants())
 
     def written(self, value: Value) -> Any:
         """The JSON of a value."""
@@ -142,6 +169,26 @@ class UntypedJsonValues(JsonValues):
     def read(self, variable: str, item: Any, expected: Value) -> Value:
         """The JSON of a variable, with IGNORE for its hidden parts."""
         return _with_hidden_parts(item)
+
+
+@lru_cache(maxsize=8)
+def json_values(semantics: Any, *, plain: bool) -> JsonValues:
+    """The values of a class or of a module."""
+    if is_untyped(semantics):
+        return UntypedJsonValues(semantics, plain=plain)
+    return JsonValues(getattr(semantics, "machine", None), plain=plain)
+
+
+def unmarked(item: Any) -> Any:
+    """The same JSON with lists for sets and tuples, and with objects for maps if keys allow."""
+    match item:
+        case {"#set": parts} | {"#tup": parts} | [*parts]:
+            return list(map(unmarked, parts))
+        case {"#map": pairs} if all(isinstance(key, int | str) for key, _ in pairs):
+            return {key: unmarked(part) for key, part in pairs}
+        case dict():
+            return {key: unmarked(part) for key, part in item.items()}
+    return item
 
 
 def _with_hidden_parts(item: Any) -> Any:

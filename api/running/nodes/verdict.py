@@ -250,10 +250,7 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
     yield OmissionKind.NODE_RACES.of(_untried_races(result, tester))
     if result.happened[SLOW_WORK] and result.coverage.has_waited_for_work:
         yield OmissionKind.BUSY_NODE.of()
-    if tester.system.has_files and not options.power_loss:
-        yield OmissionKind.NO_POWER_LOSS.of()
-    elif tester.system.has_files:
-        yield OmissionKind.NO_ZEROS.of("`quorate interleave --fault zeros`")
+    yield from tester.system.file_omissions(power_loss=options.power_loss)
 
 
 def _untried_races(result: NodeResult, tester: NodeTester) -> str:

@@ -10,7 +10,7 @@ from itertools import count
 
 from quorate.harness.adapter import Control
 from quorate.harness.lockstep.derived import ShownStep, truth_by_history
-from quorate.harness.lockstep.runner import REFUSALS, Runner
+from quorate.harness.lockstep.runner import Runner
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.support.errors import UsageError
 from quorate.support.processes import announce_finding
@@ -171,7 +171,8 @@ class GuardDriver:
         label = graph.forms.label(edge.label)
         before, after = map(graph.for_adapter, ends)
         stopped, shown = self._runner.ask(label, before, after, forbidden=bool(edge.dropped))
-        if stopped and (stopped.partly or stopped.outcome not in REFUSALS):
+        if stopped and not stopped.is_refusal:
+            self._record.note_fate([*self._path, edge], stopped)
             reaction = Reaction.REFUSED if stopped.partly else Reaction.FAILED
             return judge.broken_off(reaction, shown, stopped.reason)
         self._record.visible = visible_variables(graph.named(ends[1]), shown)

@@ -5,15 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.differences import state_differences
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace
 
 from ...roles.guards import GuardRule
-from ..result import Divergence, DivergenceGroup, MissingGuard, campaign_meta
+from ..result import (
+    Divergence,
+    DivergenceGroup,
+    MissingGuard,
+    campaign_meta,
+    campaign_trace,
+    divergence_of,
+)
 from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph, guards_of
 
@@ -53,6 +62,23 @@ def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
         trace = attempt
     doubt = OmissionKind.MISSING_GUARD.of(names, reason, next(guards_of(run)).place)
     return DivergenceGroup(first, 1, trace, doubt=doubt, guard=MissingGuard(names, claim, attempt))
+
+
+def fatal_step(graph: UnguardedGraph, run: list[Edge], stopped: ReplayStopped) -> DivergenceGroup:
+    """The divergence of a program that has failed in the last step of a run."""
+    *way, last = run
+    states = [graph.forms.state(graph.states[step.source]) for step in run]
+    labels = [graph.forms.label(step.label) for step in run]
+    first = replace(divergence_of(stopped, states[-1], labels[-1]), beyond=bool(last.dropped))
+    instance = graph.rule.instance
+    if not last.dropped and last.target is not None:
+        states.append(graph.forms.state(graph.states[last.target]))
+        whole = SpecRun(tuple(states), tuple(labels))
+        return DivergenceGroup(first, 1, campaign_trace(instance, whole, stopped.reason))
+    before = SpecRun(tuple(states), tuple(labels[: len(way)]))
+    trace = campaign_trace(instance, before, stopped.reason, forbidden=labels[-1])
+    doubt = OmissionKind.UNTESTED_GUARD.of(labels[-1].action, stopped.reason)
+    return DivergenceGroup(first, 1, trace, doubt=doubt)
 
 
 def assumed_guards(rule: GuardRule) -> Iterator[TestedGuard]:

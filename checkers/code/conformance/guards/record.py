@@ -7,7 +7,9 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
+from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.outside import note_limit
+from quorate.harness.user_errors import Fate
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.language.instance_bounds import lacked_guard_limit
@@ -18,7 +20,7 @@ from ...judge.claims import broken_claim_doubt
 from ...judge.reactions import ASSERTION, Reaction
 from ..result import DivergenceGroup
 from ..tested_guards import GuardVerdict, TestedGuard
-from .findings import assumed_guards, finding_of, waiting_guards
+from .findings import assumed_guards, fatal_step, finding_of, waiting_guards
 from .graph import Edge, UnguardedGraph, guards_of, in_order
 from .needed import LEAST_STATES, GuardNeeds
 
@@ -69,6 +71,7 @@ class GuardRecord:
         self._unweighed: set[Edge] = set()  # steps that it has refused, perhaps with good reason
         self._broken: dict[str, list[Edge]] = {}
         self._differing: list[Edge] = []  # a run of the spec that the code has not followed
+        self._fates: dict[str, DivergenceGroup] = {}  # the first of each action
         self._named: set[str] = set()  # the broken claims that an undecided guard names
 
     @property
@@ -174,6 +177,20 @@ class GuardRecord:
             self._failed = dict.fromkeys(guards_of(run), why) | self._failed
             self._failed_before_counters.update(self._before_counters(run))
 
+    def note_fate(self, run: list[Edge], stopped: ReplayStopped) -> None:
+        """Note a program that has ended or hung in the last step of a run, if that is so.
+
+        Blocking is a way to refuse, so only a panic or a death at the first forbidden step counts.
+        """
+        fate = stopped.reason_parts.fate
+        action = run[-1].label.action
+        if fate is None:
+            return
+        self.blocking.update([action] if run[-1].dropped else [])
+        self.leave_undecided(run, f"it {fate.value} after {_steps(run)}: {stopped.reason}")
+        if fate is not Fate.HANGS and all(map(self.graph.is_of_design, run[:-1])):
+            self._fates.setdefault(action, fatal_step(self.graph, run, stopped))
+
     def note_aftereffect(self, session: list[Edge]) -> None:
         """Note a surprise at the end of a session, which does not come without its refusals."""
         last = session[-1]
@@ -240,9 +257,10 @@ class GuardRecord:
         newer = joint | self._past_counters()
         guards = [self._tested(x, "0.4" if x in newer else "") for x in sorted(every, key=in_order)]
         waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=in_order)
+        findings = [finding_of(graph, run) for run in self.violations.values()]
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
-            findings=tuple(finding_of(graph, run) for run in self.violations.values()),
+            findings=(*findings, *self._fates.values()),
             omissions=(*self._other_doubts(), *self._limits(), *self._partly_assumed(guards)),
             steps=self.steps,
             is_late=self.is_late,

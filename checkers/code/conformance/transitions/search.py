@@ -17,6 +17,7 @@ from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.runner import RunPhase
 from quorate.harness.lockstep.timeouts import StopReason
+from quorate.harness.user_errors import Fate
 from quorate.language.bound_parameters import bound_names
 from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds
@@ -48,6 +49,7 @@ from ..runner.workers import WorkerChannel, together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
 
+_COSTLY = Fate.HANGS, Fate.DIES  # Each takes a new process, so one is enough.
 _STUCK = 3  # hanging calls after which the check gives up
 _REPEATED = 5000  # moves among which the steps to repeat are chosen
 _FEW = 50  # moves that are not worth a process
@@ -248,6 +250,8 @@ class TransitionTester:
                 return
             yield walk
             if self.options.fail_fast and done.outcomes - {Outcome.INCONCLUSIVE}:
+                self._has_failed[0] = True
+            if done.failures and done.failures[-1].stopped.reason_parts.fate in _COSTLY:
                 self._has_failed[0] = True
             if walk.moves and self._pause.is_over:
                 self._has_paused = True
