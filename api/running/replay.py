@@ -325,18 +325,22 @@ def _with_time(
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
+    from quorate.checkers.code.conformance.programs.findings import ProgramTester, subjects_of
     from quorate.checkers.code.conformance.saved_cases import tester_of
     from quorate.checkers.code.interleaving.result import SavedSchedule
+    from quorate.harness.programs import Program
 
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
         return ended
-    if adapter.control is not Control.SCHEDULED:
+    if isinstance(adapter, Program):
+        repeated = ProgramTester(subjects_of(loaded.instance, adapter, flaws)).repeated
+    elif adapter.control is Control.SCHEDULED:
+        repeated = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated
+    else:
         raise UsageError(f"{loaded.path}: its steps overlap, which needs `Control.SCHEDULED`")
     try:
-        found, group = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated(
-            loaded.trace
-        )
+        found, group = repeated(loaded.trace)
     except ValueError as error:
         raise TraceError(f"{loaded.path}: #meta, overlap, schedule: {error}") from None
     ended = replace(ended, on=IMPLEMENTATION, control=adapter.control, notes=found.notes)

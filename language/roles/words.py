@@ -52,7 +52,7 @@ KIND_BY_WORD = {
     "rcv": Kind.DELIVER,
     "deliver": Kind.DELIVER,
 }
-"""Words in the names of actions. They decide nothing: `init` writes them as comments."""
+"""Words in the names of actions. They decide nothing: `init` proposes them in a manifest."""
 
 # -- bounds and missing values ---------------------------------------------------------------------
 
@@ -68,3 +68,8 @@ NO_VALUE = re.compile(rf"{NONE.pattern}|No[A-Z]\w*")
 NONE_SYNONYMS = "noone", "nobody", "noval", "novalue", "undefined"
 NEGATIONS = "no", "not", "bottom", "default"
 """Further names, and first words of names, for readers that know a place to allow nothing else."""
+
+
+def words_in(name: str) -> list[str]:
+    """The words of a name in camel case or snake case."""
+    return [word.lower() for word in re.findall(r"[A-Z0-9]+(?![a-z])|[A-Z]?[a-z0-9]+", name)]

@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
+from functools import partial
 
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter
@@ -20,7 +21,7 @@ from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import stored
 
 from ..stages import CampaignStage
-from .campaign_plan import Work
+from .campaign_plan import CampaignPlan, Work
 from .campaign_work import SECONDS, CampaignWork, Finding, Search, lack_of_time
 from .guards.stage import GuardSearch
 from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explore
@@ -91,8 +92,8 @@ def run_campaign(
     return found
 
 
-def _search_class(work: Work) -> type[Search]:
-    """The searches on the scheduled loop take long to import, and many campaigns have none."""
+def _search_class(plan: CampaignPlan, work: Work) -> type[Search]:
+    """The searches within steps take long to import, and many campaigns have none."""
     plain: dict[Work, type[Search]] = {
         Work.TRANSITIONS: TransitionSearch,
         Work.LARGER: LargerSearch,
@@ -100,6 +101,10 @@ def _search_class(work: Work) -> type[Search]:
     }
     if work in plain:
         return plain[work]
+    if plan.is_program:
+        from .programs.stage import ProgramCrashSearch, ProgramOverlapSearch
+
+        return ProgramOverlapSearch if work is Work.OVERLAPS else ProgramCrashSearch
     from .crashes.stage import CrashSearch, LostAnswerSearch
     from .overlaps.stage import OverlapSearch
 
@@ -113,7 +118,7 @@ class _Campaign:
 
     def __init__(self, work: CampaignWork) -> None:
         self._work = work
-        self._turns = Turns(work, _search_class)
+        self._turns = Turns(work, partial(_search_class, work.plan))
         work.options = replace(work.options, progress=self._turns.tell)
         self._transitions = TransitionSearch(work, work.whole, amount=1)
         self._turns.tasks[0].searches[work.whole] = self._transitions
@@ -201,11 +206,10 @@ class _Campaign:
     def _unrun_stages(self, result: Conformance) -> list[Omission]:
         """The stages that the user has named, and that the adapter does not allow."""
         options = self._work.options
-        if not options.are_stages_named or self._work.plan.is_scheduled:
+        if not options.are_stages_named:
             return []
-        impossible = {CampaignStage.OVERLAPS}
-        if not result.faults.can_tear:
-            impossible.add(CampaignStage.CRASHES)
+        within = [Work.OVERLAPS] if result.faults.can_tear else [Work.OVERLAPS, Work.CRASHES]
+        impossible = {work.stage for work in within if not self._work.plan.allows(work)}
         return OmissionKind.UNRUN_STAGE.each(x.value for x in options.stages if x in impossible)
 
     def _wrong_result(self, wrong: WrongResult) -> Finding:
@@ -249,7 +253,7 @@ class _Campaign:
         found = self._failures()
         result = found.conformance
         for kind, searches in self._begun().items():
-            result = _search_class(kind).summed(work, searches, result)
+            result = _search_class(work.plan, kind).summed(work, searches, result)
         reasons = [*result.reasons, *work.reasons]
         reasons += (reason for search in self._turns.searches for reason in search.hindrances())
         uncompared = *work.compared.results.uncompared(), *work.compared.readings.doubts()
@@ -258,6 +262,7 @@ class _Campaign:
             result,
             reasons=tuple(dict.fromkeys(reasons)),
             stages=tuple(self._turns.ran),
+            is_program=work.plan.is_program,
             left_out=tuple(dict.fromkeys(omissions)),
         )
         if result.is_untried and not (result.groups or result.reasons):

@@ -60,7 +60,8 @@ class CampaignPlan:
     """The choices of a campaign. The defaults are for code in memory, with all stages.
 
     1. `stages` are the selected ones, and `counts` the amounts that the user has given.
-    2. `is_scheduled` is true if the code runs on the scheduled loop.
+    2. `is_scheduled` is true if the code runs on the scheduled loop. If it `is_program` instead,
+       its steps overlap only if it `is_concurrent`.
     3. `can_grow` is true if there are larger instances.
     4. With `fail_fast`, a search ends at its first sure failure.
     """
@@ -71,6 +72,13 @@ class CampaignPlan:
     is_scheduled: bool = True
     can_grow: bool = True
     fail_fast: bool = False
+    is_program: bool = False
+    is_concurrent: bool = False
+
+    def allows(self, work: Work) -> bool:
+        """True if Quorate has the control over the code that some work within steps needs."""
+        of_program = {Work.CRASHES: self.is_program, Work.OVERLAPS: self.is_concurrent}
+        return self.is_scheduled or of_program.get(work, False)
 
     @property
     def is_rationed(self) -> bool:
@@ -94,7 +102,7 @@ class CampaignPlan:
         searches = [
             pair
             for pair in self._searches(has_larger=has_larger)
-            if self.is_scheduled and pair[0].work.stage in chosen
+            if self.allows(pair[0].work) and pair[0].work.stage in chosen
         ]
         yield from (in_small for in_small, _ in searches)
         if has_larger:
@@ -114,7 +122,10 @@ class CampaignPlan:
             return Part(work, weight, in_small), larger
 
         counts = self.counts
-        if self.is_rationed:  # Transactions leave few ways to crash.
+        if self.is_program:  # Each line and each file call is a round trip.
+            yield divided(Work.CRASHES, 3, counts.crashes, CRASHES // 3)
+            yield divided(Work.OVERLAPS, 2, counts.schedules, SCHEDULES // 3)
+        elif self.is_rationed:  # Transactions leave few ways to crash.
             yield divided(Work.CRASHES, 2, counts.crashes, CRASHES // 6)
             yield divided(Work.OVERLAPS, 3, counts.schedules, SCHEDULES // 2)
         else:

@@ -11,6 +11,8 @@ from quorate.harness import outside
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.event_loop.resources import RunProfile
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.external import ExternalAdapter
+from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind
@@ -77,6 +79,13 @@ class StartStates:
     runs: Sequence[SpecRun] = ()
     sample: SampledStates | None = None
 
+    @property
+    def may_crash(self) -> bool:
+        """True if a crash has an edge in its graph. For runs, if the spec has a crash at all."""
+        actions = enumerate(self.instance.ir.actions)
+        crashes = [at for at, action in actions if action.kind is Kind.CRASH]
+        return any(self.runs or at in self.about.graph.action for at in crashes)
+
 
 @dataclass
 class CampaignWork:
@@ -102,10 +111,13 @@ class CampaignWork:
         counts = CampaignCounts.configured()
         if options.schedules and not counts.skips(CampaignStage.OVERLAPS):
             counts = replace(counts, schedules=options.schedules)
+        is_program = isinstance(self.adapter, ExternalAdapter)
         self.plan = CampaignPlan(
             stages=options.stages,
             counts=counts,
             is_scheduled=self.adapter.control is Control.SCHEDULED,
+            is_program=is_program,
+            is_concurrent=is_program and bool(getattr(self.adapter, "concurrent", False)),
             can_grow=self.family is not None,
             fail_fast=options.fail_fast,
         )

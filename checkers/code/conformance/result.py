@@ -244,7 +244,7 @@ class Conformance(EarlierConformanceFields):
     faults: FaultCoverage = field(default_factory=FaultCoverage)
     """The crashes, cancellations and lost acknowledgements inside steps."""
     overlaps: OverlapCoverage | None = None
-    """The overlapping steps. None unless the adapter is `SCHEDULED` and single steps agreed."""
+    """The overlapping steps. None unless the adapter allows them and single steps agreed."""
     larger: LargerCoverage | None = None
     """The random runs in larger instances. None unless that stage ran."""
     guards: tuple[TestedGuard, ...] = ()
@@ -263,6 +263,8 @@ class Conformance(EarlierConformanceFields):
     """The settings with which the user has narrowed the campaign."""
     progress: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """Each claim of progress, with the fair actions by which it was tested; none if it was not."""
+    is_program: bool = False
+    """True if the code is a program that speaks JSON lines."""
 
     @property
     def tried(self) -> str:
@@ -359,12 +361,9 @@ class Conformance(EarlierConformanceFields):
         if not {CampaignStage.CRASHES, CampaignStage.OVERLAPS}.issubset(self.stages):
             yield from OmissionKind.EARLY_ANSWER.each(self.comparison.early_answers)
         yield from self._of_guards(beyond=beyond)
-        if self.control is not Control.SCHEDULED:
+        if self.control is not Control.SCHEDULED and not self.is_program:
             crashes = "" if self.faults.can_tear else "crashes inside steps and "
-            detail = ""
-            if self.control is Control.PROCESS_NETWORK:
-                detail = "a separate program cannot have it, but can run as free nodes"
-            yield OmissionKind.UNSCHEDULED.of(crashes, detail)
+            yield OmissionKind.UNSCHEDULED.of(crashes)
         overlaps = self.overlaps
         if overlaps is not None and overlaps.search.trivial and not overlaps.search.schedules:
             if all(x.kind is not OmissionKind.BLOCKING_REQUEST for x in self.left_out):
@@ -375,7 +374,8 @@ class Conformance(EarlierConformanceFields):
             yield replace(never, own_remedy="run the stage `overlaps`") if is_unselected else never
         else:
             yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")
-            yield OmissionKind.FIXED_SLEEPS.of()
+            if not self.is_program:
+                yield OmissionKind.FIXED_SLEEPS.of()
         is_named = any(x.kind is OmissionKind.SAME_NODE_OVERLAP for x in self.left_out)
         if overlaps is not None and not (overlaps.same_node or is_named):
             yield OmissionKind.SAME_NODE_OVERLAP.of()

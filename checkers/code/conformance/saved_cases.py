@@ -18,7 +18,7 @@ __all__ = ["CrashTester", "OverlapTester", "tester_of"]
 def tester_of(
     trace: Trace, instance: Instance, adapter: AnyAdapter, flaws: tuple[str, ...]
 ) -> CaseRunner:
-    """The tester that repeats a trace with `meta.overlap`."""
+    """The tester that repeats a trace with `meta.overlap` on the scheduled loop."""
     if trace.meta.overlap is not None and trace.meta.overlap.fault == LOST_ANSWER:
         return LostAnswerTester(instance, adapter, flaws)
     has_fault = trace.meta.overlap is not None and trace.meta.overlap.fault

@@ -88,12 +88,12 @@ class DivergenceLocator:
 
     def suspects(self, trace: Trace, instances: Iterable[Instance]) -> tuple[CodeLine, ...]:
         """The lines to look at, best first. Agreeing steps are taken from the instances in turn."""
+        if self.adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED):
+            return ()
         if trace.meta.overlap is not None:
             filters = self.code.owns, self.code.is_in_session  # The session may be all the code.
             lines = (_apart(partial(self._interrupted, trace, one)) for one in filters)
             return next(filter(None, lines), ())
-        if self.adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED):
-            return ()
 
         def compared(watching: bool) -> tuple[CodeLine, ...] | None:
             # Once for all runs, since it looks at every object of the process.

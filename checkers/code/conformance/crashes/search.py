@@ -195,7 +195,7 @@ class CrashTester(CaseRunner):
         sampler = OverlapSampler(states, seed, self._trusted, concurrent=self._concurrent)
         cases = sampler.crashes(steps - steps // 8)
         overlaps = sampler.crashes_in_overlaps(steps // 8 + 1)
-        readers = sampler.crashes_after_reads(steps // 8 + 1, self._sways)
+        readers = sampler.crashes_after_reads(steps // 8 + 1, self._subjects.sways)
         later = [case for case in overlaps if case not in readers]
         cases = [*in_turn([cases[: len(readers)], readers]), *cases[len(readers) :], *later]
         if sampler.guesses:
@@ -391,7 +391,7 @@ class CrashTester(CaseRunner):
         elif probe.is_theirs and probe.moments and self._relies_on_guard(case):
             first, second = case.steps
             order = f"`{second.action}` before `{first.action}`"
-            if self._is_past_bound(case.states[-1], second):
+            if self._subjects.is_past_bound(case.states[-1], second):
                 note_limit(OmissionKind.UNJUDGED_STATE, [second.action])
             else:
                 struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))

@@ -33,7 +33,7 @@ class CrashSearch(CaseSearch[CrashTester]):
         """See `Search`."""
         cancels = isinstance(work.adapter, CancellableAdapter) and work.adapter.cancellable
         every = super().starts(work, part)
-        return [start for start in every if part.is_in_larger or cancels or _has_crashes(start)]
+        return [start for start in every if part.is_in_larger or cancels or start.may_crash]
 
     def search(self, states: SampledStates, seconds: float, **options: Any) -> None:
         """A later turn can take a finding back, if further cases show it to be harmless."""
@@ -101,14 +101,6 @@ class LostAnswerSearch(CaseSearch[LostAnswerTester]):
         return replace(with_omissions(result, omissions), faults=faults)
 
 
-def _has_crashes(small: StartStates) -> bool:
-    """True if a crash has an edge in the graph of an instance."""
-    actions = enumerate(small.instance.ir.actions)
-    return any(
-        action.kind is Kind.CRASH and at in small.about.graph.action for at, action in actions
-    )
-
-
 def _unmet(every: Sequence[CrashCoverage]) -> Iterator[Omission]:
     """Yield the omissions of each instance that no other has made up for."""
     notes = [note for found in every for note in (*found.omissions, *found.nodes)]
@@ -131,7 +123,7 @@ def _limits(work: CampaignWork, every: Sequence[CrashCoverage]) -> Iterator[Omis
         yield OmissionKind.OTHER_MOMENTS.of()
     is_tried = any(found.striking or found.omissions or found.nodes for found in every)
     can_crash = any(action.kind is Kind.CRASH for action in instance.ir.actions)
-    if can_crash and not (is_tried or any(map(_has_crashes, work.small))):
+    if can_crash and not (is_tried or any(small.may_crash for small in work.small)):
         yield OmissionKind.NO_CRASH.of()
     if instance.spec is None and not can_crash:
         yield OmissionKind.NO_CRASH_KIND.of()

@@ -15,6 +15,7 @@ from quorate.checkers.specs.second_opinion.aliasing import may_differ
 from quorate.harness.adapter import Adapter, Control, KeyedAdapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
+from quorate.harness.lockstep.external import ExternalAdapter
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.evaluation.traps import is_limit, unsafe_store
 from quorate.language.instance import Instance
@@ -166,11 +167,17 @@ def _watched(instance: Instance) -> Instance:
 
 def _cost(instance: Instance, adapter: Adapter) -> int:
     """The cost of a run, in runs of the fastest kind. It must not depend on a clock."""
-    if adapter.control in (Control.PROCESS_NETWORK, Control.CLIENT_ONLY):
+    is_apart = adapter.control in (Control.PROCESS_NETWORK, Control.CLIENT_ONLY)
+    if is_apart and not isinstance(adapter, ExternalAdapter):  # A program keeps its process.
         return 50
     if _is_steered(instance, adapter):
         return 10
     return 1 if instance.compiled else _INTERPRETED
+
+
+def _has_moments(adapter: Adapter) -> bool:
+    """True if other stages can crash or overlap the code inside its steps."""
+    return adapter.control is Control.SCHEDULED or isinstance(adapter, ExternalAdapter)
 
 
 def _is_steered(instance: Instance, adapter: Adapter) -> bool:
@@ -444,7 +451,7 @@ class _Search:
             if self.is_rationed:
                 result.is_cut_short = taken + counts.runs < len(runs) and not result.failure
                 del runs[taken + counts.runs :]
-            if size.is_reused and size.raised and self.code.adapter.control is Control.SCHEDULED:
+            if size.is_reused and size.raised and _has_moments(self.code.adapter):
                 result.best = runs[: _KEPT // size.length]
                 result.capacities = instance.capacities
         except (SpecErrors, CapacityLimitReached) as error:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache, partial
 from itertools import chain, islice, repeat
 from random import Random
-from typing import Any, Literal, TypeVar
+from typing import Any, TypeVar
 
 from quorate.harness.assumptions import is_trusted
 from quorate.harness.event_loop.moments import REQUESTS
@@ -16,14 +16,12 @@ from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER
 from quorate.harness.evidence.record import Fact, count_trial
-from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.lockstep.steps import AllowedStep
 from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
-from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
 from quorate.traces.formatting import step_text
@@ -40,6 +38,7 @@ from ..probes.probing import StepProber, is_gated
 from ..result import Divergence, DivergenceGroup, OverlapCoverage, campaign_trace, divergence_of
 from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.scheduled import CaseRunner
+from ..runner.skipped import Skipped, skipped
 from ..runner.watching import CaseDriver
 from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
 from ..sampling.sampler import GuessedNodeSampler, OverlapSampler
@@ -57,20 +56,6 @@ _FAILING = (
 _FEW = 20  # random runs on a real server, beyond as many as were aimed
 
 
-@dataclass(frozen=True)
-class _Skipped:
-    """Stands for a case that cannot be judged, because the code does not refuse its `step`."""
-
-    step: Label
-    words: str
-    kind: OmissionKind = OmissionKind.UNGUARDED_OVERLAP
-    is_past_bound: bool = False
-    """True if the step only leaves the instance, as any code may."""
-
-    def __bool__(self) -> Literal[False]:
-        return False
-
-
 @dataclass
 class _OverlapSearch:
     """A search under way: the pairs that were probed, and the cases that ran or were left out."""
@@ -79,14 +64,14 @@ class _OverlapSearch:
     options: dict[str, Any]
     pairs: list[OverlapCase] = field(default_factory=list)
     ran: list[OverlapCase] = field(default_factory=list)
-    left_out: list[tuple[OverlapCase, _Skipped]] = field(default_factory=list)
+    left_out: list[tuple[OverlapCase, Skipped]] = field(default_factory=list)
     early: dict[str, Omission | None] = field(default_factory=dict)
     is_late: bool = False
 
     def leave_out(self, cases: Iterable[OverlapCase], found: Iterable[object]) -> None:
         """Note the cases for which the workers have `found` that they cannot be judged."""
         pairs = zip(cases, found, strict=False)
-        self.left_out += [(case, why) for case, why in pairs if isinstance(why, _Skipped)]
+        self.left_out += [(case, why) for case, why in pairs if isinstance(why, Skipped)]
 
 
 @dataclass
@@ -263,7 +248,7 @@ class OverlapTester(CaseRunner):
 
         Only some first steps are probed. The others take the moments of a step of their kind.
         """
-        pairs = sampler.ranked_pairs(most, self._sways)
+        pairs = sampler.ranked_pairs(most, self._subjects.sways)
         takeovers = sampler.takeovers(1 + most // 8)
         search.pairs = [case for _, case in (*pairs, *takeovers)]
         search.deadline = Deadline(seconds)
@@ -327,7 +312,7 @@ class OverlapTester(CaseRunner):
         self,
         search: _OverlapSearch,
         aimed: list[OverlapCase],
-        found: Iterable[tuple[OverlapCase | _Skipped, bool]],
+        found: Iterable[tuple[OverlapCase | Skipped, bool]],
     ) -> list[OverlapCase]:
         """Note the cases that have run, and return those that have failed."""
         results = list(zip(aimed, found, strict=False))
@@ -417,7 +402,7 @@ class OverlapTester(CaseRunner):
         self,
         found: Interleaving,
         ran: Sequence[OverlapCase],
-        left_out: Sequence[tuple[OverlapCase, _Skipped]],
+        left_out: Sequence[tuple[OverlapCase, Skipped]],
     ) -> OverlapCoverage:
         cases = {(case.states[-1], case.lanes): case for case in ran}.values()
         pairs = [case for case in cases if len(case.steps) == 2 and self._begin_together(case)]
@@ -447,34 +432,10 @@ class OverlapTester(CaseRunner):
             blind_actions=names,
         )
 
-    def _doubt(self, case: OverlapCase, why: _Skipped) -> Omission:
+    def _doubt(self, case: OverlapCase, why: Skipped) -> Omission:
         """The oldest rules pass over a skipped case with a trusted step, even an allowed one."""
         is_new = any(is_trusted(self.adapter, step) for step in (case.steps[-1], why.step))
         return replace(why.kind.of(why.words), since="0.4" if is_new else "")
-
-    def _skipped(self, case: OverlapCase, labels: Sequence[Label], history: History) -> _Skipped:
-        """Blame the last step that the spec forbids, up to the first that it cannot explain.
-
-        If the first such step is only past a bound, the spec says nothing about the rest.
-        """
-        events = history.events
-        looks = [at for at, event in enumerate(events) if isinstance(event, Observation)]
-        prefixes = (replace(history, strict=False, events=events[: at + 1]) for at in looks)
-        until = sum(bool(self._judge.judge(prefix)) for prefix in prefixes)
-        state = case.states[-1]
-        found = _Skipped(case.steps[-1], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
-        for at, label in enumerate(labels[: until + 1]):
-            if taken := self._paths.taken(state, [label]):
-                state = taken[0][1]
-            else:
-                when, other = ("after", labels[at - 1]) if at else ("before", labels[1])
-                words = f"`{label.action}` {when} `{other.action}`"
-                is_first = found.kind is OmissionKind.SEQUENTIAL_FAILURE
-                if is_first and self._is_past_bound(state, label):
-                    note_limit(OmissionKind.UNJUDGED_STATE, [label.action])
-                    return _Skipped(label, words, is_past_bound=True)
-                found = _Skipped(label, words)
-        return found
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""
@@ -522,10 +483,10 @@ class OverlapTester(CaseRunner):
         await driver.follow(first)
         return [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
 
-    def _first_moments(self, case: OverlapCase) -> list[StepMoment] | _Skipped:
+    def _first_moments(self, case: OverlapCase) -> list[StepMoment] | Skipped:
         return self._probed(case, partial(self._moments, case))
 
-    def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]] | _Skipped:
+    def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]] | Skipped:
         """A case for each moment of the first step, with the awaits that meet in it."""
         (first,), (second, *_) = self._paths.lanes(replace(case, moment=Moment(number=1)))
 
@@ -551,10 +512,10 @@ class OverlapTester(CaseRunner):
 
     def _probed(
         self, case: OverlapCase, probe: Callable[[CaseDriver], Awaitable[list[T]]]
-    ) -> list[T] | _Skipped:
+    ) -> list[T] | Skipped:
         found, ending = self.run_case(case, probe)
         if found is None and ending is not None and ending.signature != BLOCKS:
-            return _Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
+            return Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
         return found or []
 
     def _has_gate(self, case: OverlapCase) -> bool:
@@ -566,7 +527,7 @@ class OverlapTester(CaseRunner):
         )
         return any(self.run_case(case, probe)[0] for probe in probes)
 
-    def _judged(self, case: OverlapCase) -> tuple[OverlapCase | _Skipped, bool]:
+    def _judged(self, case: OverlapCase) -> tuple[OverlapCase | Skipped, bool]:
         """Run a case without delays. Return it as it can be judged, and True if it fails."""
         is_interrupted, ending = self.run_case(case, partial(self._test, case))
         if ending is None or ending.signature == BLOCKS:  # The campaign names a line that blocks.
@@ -581,7 +542,7 @@ class OverlapTester(CaseRunner):
     def _fails(self, case: OverlapCase) -> bool:
         return self._judged(case) == (case, True)
 
-    def _fair(self, case: OverlapCase, *, every: bool = False) -> OverlapCase | _Skipped:
+    def _fair(self, case: OverlapCase, *, every: bool = False) -> OverlapCase | Skipped:
         """The case as it can be judged, unless the code fails it even one step at a time.
 
         That happens if the adapter relies on a guard of the spec, so the orders with a forbidden
@@ -599,14 +560,14 @@ class OverlapTester(CaseRunner):
                 )
                 history = runs[0].history if runs else self._paths.history(case)
                 if not done or ending or not self._judge.judge(replace(history, strict=False)):
-                    return self._skipped(case, [step.label for step in order], history)
+                    return skipped(self._subjects, case, [step.label for step in order], history)
                 case = replace(case, strict=case.strict and bool(self._judge.judge(history)))
         # An adapter that shows a node as down, and refuses nothing, relies on the guard as well.
         if case.strict or case.is_shown:
             return self._with_sight(case)
         restart = case.steps[0]
         step = case.steps[-1]
-        return _Skipped(step, f"`{step.action}` before `{restart.action}`")
+        return Skipped(step, f"`{step.action}` before `{restart.action}`")
 
     def _with_sight(self, case: OverlapCase) -> OverlapCase:
         every = orders(case.lanes)
@@ -633,7 +594,7 @@ class OverlapTester(CaseRunner):
         return run.is_interrupted
 
 
-def _is_race(judged: tuple[OverlapCase | _Skipped, bool]) -> bool:
+def _is_race(judged: tuple[OverlapCase | Skipped, bool]) -> bool:
     """True for a failure that cannot turn out to be a mere doubt, and is the code's."""
     case, has_failed = judged
     return (

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from operator import methodcaller
-from typing import NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from quorate.harness.event_loop.moments import REQUESTS, SLOW_JOBS
 from quorate.harness.event_loop.resources import Moment
@@ -23,7 +23,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.participants.events import SYSTEM
 from quorate.traces.participants.nodes import node_of
 from quorate.traces.spec_run import SpecRun
-from quorate.traces.trace import Trace
+from quorate.traces.trace import StepOverlap, Trace
 
 T = TypeVar("T")
 Lanes = tuple[tuple[Label, ...], ...]
@@ -94,6 +94,20 @@ class OverlapCase:
             states, labels, saved.lanes, saved.strict, then=saved.then, messages=saved.messages
         )
         return replace(case, moment=Moment(saved.resource, saved.moment), fault=saved.fault)
+
+    def saved(self, schedule: Mapping[str, Any]) -> StepOverlap:
+        """The form in which a trace has it."""
+        return StepOverlap(
+            start=len(self.labels),
+            lanes=self.lanes,
+            strict=self.strict,
+            schedule=schedule,
+            moment=self.moment.number,
+            fault=self.fault,
+            then=self.then,
+            messages=self.messages,
+            resource=self.moment.resource,
+        )
 
     def at(self, sent: OverlapCase) -> OverlapCase:
         """A worker's case with the states that it was sent. Under CPython, copies have no steps."""
@@ -184,6 +198,11 @@ class LabelFollower:
             states = [after for state in states for _, after in self._next(state, label)]
         return list(map(self.named, states))
 
+    def successors(self, state: State) -> list[tuple[Label, State]]:
+        """All steps out of a state."""
+        every = self._semantics(methodcaller("successors", state))
+        return [(x.label, x.target) for x in every if not isinstance(x.target, Trap)]
+
     def walk(self, state: State, actions: Collection[str], most: int) -> list[Label]:
         """Some steps that change the state, with many different actions. Time goes first."""
         labels = list[Label]()
@@ -194,9 +213,8 @@ class LabelFollower:
             return label.kind is not Kind.TIMEOUT or times >= most // 2, times
 
         for _ in range(most):
-            every = self._semantics(methodcaller("successors", state))
-            steps = [(x.label, x.target) for x in every if not isinstance(x.target, Trap)]
-            steps = [(x, after) for x, after in steps if x.action in actions and after != state]
+            every = self.successors(state)
+            steps = [(x, after) for x, after in every if x.action in actions and after != state]
             if not steps:
                 break
             label, state = min(steps, key=rank)

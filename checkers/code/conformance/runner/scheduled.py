@@ -60,7 +60,7 @@ from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.participants.events import SYSTEM
 from quorate.traces.participants.nodes import node_of
 from quorate.traces.spec_run import SpecRun
-from quorate.traces.trace import Outcome, StepOverlap, Trace
+from quorate.traces.trace import Outcome, Trace
 
 from ...interleaving import Interleaving, interleave
 from ...interleaving.result import SavedSchedule
@@ -81,7 +81,7 @@ R = TypeVar("R")
 
 _RUN = 20.0  # real seconds for one run
 _LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
-_TURNS = 100_000  # of one run
+TURNS = 100_000  # of one run
 _DONE = b"d"  # the mark of an item
 _LAST = b"l"  # and of one after which no other is wanted
 _SHRINKING = 120  # other ways to a case that are tried
@@ -118,6 +118,25 @@ class TrialSubjects:
     paths: LabelFollower
     trusted: TrustedSteps
 
+    @staticmethod
+    def of(instance: Instance, adapter: AnyAdapter) -> TrialSubjects:
+        """The subjects for some code in an instance."""
+        paths = LabelFollower(instance)
+        trusted = TrustedSteps(instance, adapter, paths)
+        return TrialSubjects(adapter, instance, Judge(observable(instance)), paths, trusted)
+
+    def sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
+        """True if, in the state of a case, one step changes the result of another."""
+        return self.judge.sways(self.paths.history(case), step, other)
+
+    def is_past_bound(self, state: State, label: Label) -> bool:
+        """True if the spec lacks a step only because of `within` or a declared bound."""
+        if self.paths.is_cut(state, label):
+            return True
+        declared = self.instance.roles.declared.get(Role.BOUNDS, ())
+        false = self.trusted.guards.false(state, label) or ()
+        return bool(false) and all(guard.constants.intersection(declared) for guard in false)
+
 
 @dataclass
 class CaseRunner(ABC):
@@ -131,12 +150,10 @@ class CaseRunner(ABC):
     tell: Callable[[str], None] = field(default=lambda _: None, kw_only=True)
 
     def __post_init__(self) -> None:
-        self._paths = LabelFollower(self.instance)
-        self._judge = Judge(observable(self.instance))
-        self._trusted = TrustedSteps(self.instance, self.adapter, self._paths)
-        self._subjects = TrialSubjects(
-            self.adapter, self.instance, self._judge, self._paths, self._trusted
-        )
+        self._subjects = TrialSubjects.of(self.instance, self.adapter)
+        self._paths = self._subjects.paths
+        self._judge = self._subjects.judge
+        self._trusted = self._subjects.trusted
         self._runner = Runner.of(self.instance, self.adapter, self.flaws, _RUN)
         self._deadline = NO_DEADLINE
         self._agreed = way_table()
@@ -221,7 +238,7 @@ class CaseRunner(ABC):
         ending = run(
             program,
             DelayChooser(Schedule.fixed()),
-            patience=_TURNS,
+            patience=TURNS,
             limit=limit,
             preemptive=self._threaded,
         ).ending
@@ -236,17 +253,6 @@ class CaseRunner(ABC):
             self._cut[0] |= self._is_cut_short(ending)
         _raise_if_ours(ending)
         return next(iter(found), None), ending
-
-    def _sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
-        return self._judge.sways(self._paths.history(case), step, other)
-
-    def _is_past_bound(self, state: State, label: Label) -> bool:
-        """True if the spec lacks a step only because of `within` or a declared bound."""
-        if self._paths.is_cut(state, label):
-            return True
-        declared = self.instance.roles.declared.get(Role.BOUNDS, ())
-        false = self._trusted.guards.false(state, label) or ()
-        return bool(false) and all(guard.constants.intersection(declared) for guard in false)
 
     def _is_cut_short(self, ending: AbortReason) -> bool:
         """True if a run may have ended only because the search has no time left."""
@@ -399,17 +405,7 @@ class CaseRunner(ABC):
         reason = self._reason(
             case, replace(ending, text="; ".join([ending.text, *ending.details[:3]]))
         )
-        overlap = StepOverlap(
-            start=len(case.labels),
-            lanes=case.lanes,
-            strict=case.strict,
-            schedule=found.saved.document(),
-            moment=case.moment.number,
-            fault=case.fault,
-            then=case.then,
-            messages=case.messages,
-            resource=case.moment.resource,
-        )
+        overlap = case.saved(found.saved.document())
         states = (*case.states, *(state for _, state in taken))
         labels = (*case.labels, *(label for label, _ in taken))
         trace = campaign_trace(self.instance, SpecRun(states, labels), reason, overlap=overlap)

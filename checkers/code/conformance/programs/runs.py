@@ -1,0 +1,220 @@
+"""One run of a case in a program, and the history of it."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from quorate.harness.adapter import StepRefused
+from quorate.harness.event_loop.disk import Change, Inode
+from quorate.harness.event_loop.files import ways_to_lose
+from quorate.harness.event_loop.schedule import FORGET, ZEROS, ScheduleDecision
+from quorate.harness.history import Answer, Call, CallerVariables, Observation, Refusal
+from quorate.harness.programs import Program
+from quorate.harness.programs.session import ProgramSession
+from quorate.harness.programs.watching.watcher import FilePoint, Watcher
+from quorate.harness.user_errors import CodeFailed, Fate, RemoteException
+from quorate.language.base.kinds import Kind
+from quorate.language.roles.words import words_in
+from quorate.language.values.labels import Label
+from quorate.traces.differences import FieldDiff
+from quorate.traces.formatting import show
+from quorate.traces.partial_states import IGNORE, Named
+from quorate.traces.trace import stored
+
+from ...judge import Judgement
+from ..runner.cases import OverlapCase, OverlappingStep
+from ..runner.scheduled import TrialSubjects, fields_of
+
+FAILURES = RemoteException, StepRefused
+"""The exceptions by which a program fails a step."""
+ALL = -1
+"""The way in which a crash loses all unsynced changes."""
+_SHORTEST_HOLD = 0.003  # seconds; after a millisecond, Go hands a lock to those who wait
+_LONGEST_HOLD = 0.2
+
+
+class Failure(NamedTuple):
+    """A failed run of a case. `order` has the steps of the spec that come nearest to it."""
+
+    case: OverlapCase
+    reason: str
+    order: tuple[Label, ...] = ()
+    differences: tuple[FieldDiff, ...] = ()
+    shown: Named | None = None
+    is_hang: bool = False
+
+    @classmethod
+    def of(cls, case: OverlapCase, text: str, error: Exception) -> Failure:
+        """The failure for one of the `FAILURES`, which follows some text."""
+        fate = error.fate if isinstance(error, CodeFailed) else None
+        verb = "refuses" if isinstance(error, StepRefused) else "raises"
+        reason = f"{text} the code {fate.value if fate else verb}: {error}"
+        return cls(case, reason, is_hang=fate is Fate.HANGS)
+
+
+@dataclass(frozen=True)
+class ProgramSubjects(TrialSubjects):
+    """The code and the spec of all runs. A step may take so many `seconds`."""
+
+    adapter: Program
+    flaws: tuple[str, ...]
+    seconds: float
+
+    @contextmanager
+    def run(self, case: OverlapCase, *, watched: bool = True) -> Iterator[ProgramRun]:
+        """A run that has come to the state of a case. Raises FAILURES, Unwatchable."""
+        instance = self.instance
+        parameters = stored(instance.parameters)
+        session = self.adapter.start(
+            parameters, self.flaws, instance.reference(), self.seconds, watched=watched
+        )
+        try:
+            session.begin(self.paths.named(case.states[0]))
+            run = ProgramRun(self, case, session)
+            for step in self.paths.steps(case.states, case.labels):
+                run.follow(step)
+            yield run
+        finally:
+            with suppress(RemoteException):  # The glue need not expect what a crash has left.
+                session.close()
+
+
+class ProgramRun:
+    """A session, with the `history` of the steps that it has taken since the state of its case."""
+
+    def __init__(self, subjects: ProgramSubjects, case: OverlapCase, session: ProgramSession):
+        self.session = session
+        self.history = replace(subjects.paths.history(case), strict=case.strict)
+        self.hidden: Collection[str] = ()
+        """The variables that are left out of observations."""
+        self.seconds = 0.0
+        """The time that the last step took."""
+        self.ways = 0
+        """The number of ways in which the last crash could lose changes."""
+        self._subjects = subjects
+        self._calls: dict[int, Label] = {}  # those under way, by their positions in the history
+        self._lanes: dict[int, Sequence[OverlappingStep]] = {}  # the steps that wait for each
+
+    @property
+    def watcher(self) -> Watcher:
+        """The watcher of a run that has one."""
+        assert self.session.watcher is not None
+        return self.session.watcher
+
+    @property
+    def open_calls(self) -> tuple[int, ...]:
+        """The positions of the calls that have not answered."""
+        return tuple(self._calls)
+
+    @property
+    def unsynced(self) -> list[Change]:
+        """The changes that a crash could lose, if the files are watched."""
+        return self.session.watcher.files.disk.unsynced if self.session.watcher else []
+
+    def follow(self, step: OverlappingStep) -> list[FilePoint]:
+        """Take a step of the way, and return its file calls. A crash there loses nothing."""
+        if (watcher := self.session.watcher) is None:
+            self.session.apply(*step)
+            return []
+        watcher.watch()
+        self.session.apply(*step)
+        watcher.look()
+        if step.label.kind is Kind.CRASH:
+            watcher.files.disk.sync(None)
+        return watcher.points
+
+    def launch(self, lanes: Sequence[Sequence[OverlappingStep]]) -> None:
+        """Begin the first step of each lane. The others follow as the answers come."""
+        steps = {}
+        for first, *later in lanes:
+            position = self.history.add(Call(first.label, CallerVariables()))
+            self._calls[position] = first.label
+            self._lanes[position] = later
+            steps[position + 1] = first
+        self.session.launch(steps)
+
+    def wait(self, seconds: float | None = None, *, until_held: bool = False) -> None:
+        """Record answers until all have come, or for some time, or until a call is held."""
+
+        def is_held() -> bool:
+            return until_held and self.watcher.held is not None
+
+        began = time.monotonic()
+        while self._calls and (reply := self.session.reply(seconds, is_held)) is not None:
+            position = reply.number - 1
+            has_result = self._subjects.judge.returns(self._calls.pop(position).action)
+            answer = Answer(position, reply.result if has_result else IGNORE)
+            self.history.add(Refusal(position) if reply.result is None else answer)
+            if later := self._lanes.pop(position):
+                self.launch([later])
+        self.seconds = time.monotonic() - began
+
+    def linger(self, seconds: float) -> None:
+        """Let work in the background go on for some time, or until one of its calls is held."""
+        self.session.reply(seconds, lambda: self.watcher.held is not None)
+        self.watcher.look()
+
+    def take(self, step: OverlappingStep) -> None:
+        """Take a step by itself, and record it."""
+        self.launch([[step]])
+        self.wait()
+
+    def observe(self) -> Judgement:
+        """Record the state, and have the history judged."""
+        shown = self.session.project()
+        self.history.add(Observation({x: shown[x] for x in shown if x not in self.hidden}))
+        return self._subjects.judge.judge(self.history)
+
+    def failure(self, case: OverlapCase, text: str, judgement: Judgement) -> Failure:
+        """The failure for a history that the spec does not explain."""
+        found = judgement.differences
+        what = f"the value of `{fields_of(found, '` and `')}`" if found else "an answer"
+        reason = f"{text}: {what} is wrong"
+        return Failure(case, reason, judgement.order, found, self.history.shown)
+
+    # -- a crash -----------------------------------------------------------------------------------
+
+    def hosts_of(self, crash: Label) -> list[Inode]:
+        """The folders that a crash names, by an argument or by a word of its action."""
+        names = {*words_in(crash.action), *(show(x).strip("\"'") for _, x in crash.parameters)}
+        return [host for host in self.watcher.files.hosts() if host.name in names]
+
+    def recover(self, steps: Sequence[OverlappingStep], way: int) -> list[str]:
+        """Take a crash and its restart on the files as the cut has left them. Describe the losses.
+
+        The ways to lose changes count from 1, apart from `ALL`. Before a restart,
+        what the crash step has written is undone, since a real crash has no clean shutdown.
+        """
+        self.watcher.cut()
+        files = self.watcher.files
+        crash, *restart = steps
+        hosts = self.hosts_of(crash.label)
+        lost = self._losses(hosts, way)
+        zeroed = [loss.at for loss in lost if loss.kind == ZEROS]
+        texts = files.lose(hosts, {loss.at: loss.kept for loss in lost}, zeroed)
+        if restart:
+            self.session.apply(*crash)
+            files.keep_truncations()
+            files.rewrite(hosts)
+        self.watcher.restore_power()
+        for step in restart or [crash]:
+            self.session.apply(*step)
+        return texts
+
+    def _losses(self, hosts: Collection[Inode], way: int) -> list[ScheduleDecision]:
+        program = self._subjects.adapter
+        exposed = self.watcher.files.exposed(hosts) if program.power_loss else []
+        ways = ways_to_lose(exposed, zeros=program.zeros)
+        self.ways = len(ways)
+        if way == ALL:
+            return [ScheduleDecision(change.key, FORGET) for change in exposed]
+        return ways[way - 1] if 0 < way <= len(ways) else []
+
+
+def hold_time(step_seconds: float) -> float:
+    """The time for which a call is held, if a step takes so long by itself."""
+    return min(max(3 * step_seconds, _SHORTEST_HOLD), _LONGEST_HOLD)
