@@ -108,7 +108,21 @@ deep-programs: browser newest-servers $(UV) $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package github.com/hashicorp/raft golang-github-hashicorp-raft-dev
 	@sh .ci/system-package cargo cargo
 	@sh .ci/system-package rustfmt rustfmt
+	@sh .ci/system-package cargo-clippy rust-clippy
+	@sh .ci/system-package /usr/share/doc/librust-serde-json-dev librust-serde-json-dev
+	@sh .ci/system-package /usr/share/doc/librust-serde-derive-dev librust-serde-derive-dev
+	@sh .ci/system-package go.etcd.io/bbolt golang-github-coreos-bbolt-dev
+	@sh .ci/system-package mvn maven
+	@sh .ci/system-package checkstyle checkstyle
+	@sh .ci/system-package /usr/share/java/gson.jar libgoogle-gson-java
+	@sh .ci/system-package /usr/share/java/junit-jupiter.jar junit5
+	@sh .ci/system-package /usr/share/java/surefire-junit-platform.jar libsurefire-java
+	@sh .ci/system-package /usr/share/maven-repo/org/apache/maven/plugins/maven-compiler-plugin \
+		libmaven-compiler-plugin-java
+	@sh .ci/system-package /usr/share/maven-repo/org/apache/maven/plugins/maven-resources-plugin \
+		libmaven-resources-plugin-java
 	@sh .ci/system-package node nodejs
+	@sh .ci/system-package tsc node-typescript
 	@sh .ci/system-package etcd etcd-server
 	@sh .ci/system-package /usr/share/zookeeper/bin/zkServer.sh zookeeper
 	@sh .ci/system-package qemu-aarch64 qemu-user

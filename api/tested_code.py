@@ -20,6 +20,7 @@ from quorate.support.results import TestedCode
 from .catalog.edits import file_digest
 from .catalog.imports import is_outdated, may_hold_old_data
 from .catalog.loading import source_folders
+from .catalog.saved_runs import doubts_about_runs
 from .observer import current_observer
 
 if TYPE_CHECKING:
@@ -48,8 +49,8 @@ def note_jobs(jobs: Iterable[JobResult]) -> None:
 
 def files_of_implementation(model: Model, name: str) -> TestedCode:
     """The files of an adapter and its code, or those that a program's command names."""
-    if files := model.program_files(name):
-        return TestedCode(tuple(sorted(set(map(from_here, files)))))
+    if (program := model.program_code(name)) is not None:
+        return TestedCode(program.files, (*program.doubts, *doubts_about_runs(model, name)))
     if "@" in name and ":" not in name:  # A version of a package is installed for the purpose.
         return TestedCode()
     return files_behind(model.adapter_module(name))

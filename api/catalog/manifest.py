@@ -32,6 +32,7 @@ _ADAPTER = "adapter:adapter"
 _MOST_LISTED = 30  # names in an error
 SURVIVORS = "survivors.toml"
 EXPECTED = ("holds", "violated", "error")
+TEST_LANGUAGES = "go", "rust", "java", "typescript"
 CODE_EXPECTED = ("conforms", "diverges")
 RATE_TABLES = ("rates", "choices", "counters", "dependencies", "bounds")
 """The tables of a file of rates, which may also stand in a manifest."""
@@ -96,13 +97,21 @@ class ImplementationEntry:
     """A program that speaks JSON lines, in place of `adapter`. It runs in the manifest's folder."""
     build: tuple[str, ...] = ()
     """A command that runs once before `command`, in the same folder."""
+    folder: str = ""
+    """Another folder for both commands, from that of the manifest."""
+    language: str = ""
+    """`go`, `rust`, `java` or `typescript` if `command` runs a test from `init --language`."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
         if self.command and (self.adapter != _ADAPTER or self.package):
             raise ManifestError("`command` cannot be combined with `adapter` or `package`")
-        if self.build and not self.command:
-            raise ManifestError("`build` needs the `command` that runs the program")
+        for key in "build", "folder", "language":
+            if getattr(self, key) and not self.command:
+                raise ManifestError(f"`{key}` needs the `command` that runs the program")
+        if self.language not in ("", *TEST_LANGUAGES):
+            allowed = ", ".join(TEST_LANGUAGES)
+            raise ManifestError(f"language = {self.language!r} (allowed: {allowed})")
         if self.expected not in CODE_EXPECTED:
             allowed = ", ".join(CODE_EXPECTED)
             raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
@@ -607,7 +616,7 @@ class ManifestSpecEntry:
     module_path: tuple[str, ...] = ()
     """Folders with further TLA+ modules, from the manifest's folder."""
     grow: tuple[str, ...] = ()
-    """Constants of a TLA+ module that tests of code may raise: numbers and sets of model values."""
+    """Constants of a TLA+ module that tests of code may raise: numbers, and sets of model values or strings."""
     data: tuple[str, ...] = ()
     """Sets of model values of a TLA+ module that take no part in diagrams, such as keys."""
 

@@ -31,6 +31,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.language.spec import Spec
 from quorate.support.errors import UsageError
 from quorate.support.omissions import SourceLine
+from quorate.support.results import TestedCode
 from quorate.support.suggestions import unknown
 from quorate.traces.trace import Setting
 
@@ -502,20 +503,21 @@ class Model(abc.ABC):
         if name.startswith(EXEC):
             return program_of(name.removeprefix(EXEC), (), os.getcwd())
         if self.nearest is not None:
-            folder = os.path.abspath(self.nearest.path.parent)
             for entry in self.nearest.implementations:
                 if entry.name == name and entry.command:
-                    return program_of(entry.command, entry.build, folder)
+                    folder = os.path.abspath(self.nearest.path.parent / entry.folder)
+                    is_test = bool(entry.language)
+                    return program_of(entry.command, entry.build, folder, is_test=is_test)
         return None
 
     def is_program(self, name: str) -> bool:
         """True if an implementation is given by its command."""
         return self._program(name) is not None
 
-    def program_files(self, name: str) -> list[str]:
-        """The files that the command of an implementation names; none for code in Python."""
+    def program_code(self, name: str) -> TestedCode | None:
+        """The files that the command of an implementation names; None for code in Python."""
         program: Any = self._program(name) or held(name)
-        return program.named_files() if hasattr(program, "named_files") else []
+        return program.tested_code() if hasattr(program, "tested_code") else None
 
     def nodes(self, name: str) -> NodeSystem | None:
         """The free nodes that a name stands for. Raises UsageError for a program that fails.

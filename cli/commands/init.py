@@ -13,6 +13,7 @@ import typer
 from rich.text import Text
 
 from quorate.api.catalog.loading import PROJECT
+from quorate.api.catalog.manifest import TEST_LANGUAGES
 from quorate.api.catalog.schema import schema_text
 from quorate.support.errors import UsageError
 from quorate.support.results import CommandResult, Status
@@ -59,8 +60,28 @@ def command(
             help=f"Write a project that tests your own Raft instead: {', '.join(LANGUAGES)}.",
         ),
     ] = None,
+    language: Annotated[
+        str | None,
+        typer.Option(
+            "--language",
+            metavar="LANGUAGE",
+            help=f"For a spec, write a test of the code here: {', '.join(TEST_LANGUAGES)}.",
+        ),
+    ] = None,
+    renew: Annotated[
+        bool,
+        typer.Option(
+            "--renew", help="For a spec, write the types and saved runs of its tests anew."
+        ),
+    ] = False,
 ) -> CommandResult[object]:
     """Write a small project: spec, asyncio code, adapter, manifest, test and workflow."""
+    is_spec = folder is not None and folder.suffix in (".tla", ".py") and not os.path.isdir(folder)
+    if language is not None or renew:
+        if not is_spec or schema or nodes is not None or (language is not None and renew):
+            raise UsageError("--language and --renew each take a spec, and no other option")
+        assert folder is not None
+        return _for_native_test(folder, language)
     if schema:
         if folder is not None:
             raise UsageError("--schema prints the schema, and takes no folder")
@@ -68,7 +89,7 @@ def command(
             raise UsageError("--schema prints the schema, and takes no --nodes")
         tell(schema_text(), nl=False)
         return CommandResult(Status.HOLDS, "printed", "the schema of manifests", None)
-    if folder is not None and folder.suffix in (".tla", ".py") and not os.path.isdir(folder):
+    if folder is not None and is_spec:
         if nodes is not None:
             raise UsageError("--nodes writes a project of its own, and takes no spec")
         return _for_spec(folder)
@@ -90,6 +111,24 @@ def _for_spec(spec: Path) -> CommandResult[object]:
     return result
 
 
+def _for_native_test(spec: Path, language: str | None) -> CommandResult[object]:
+    from ..scaffolding.native.plan import renew, write_native_test
+
+    plan, test = (renew(spec), "") if language is None else write_native_test(spec, language)
+    result = CommandResult(Status.HOLDS, f"Wrote these files for {spec}:", "", plan)
+    present(result, partial(_test_details, test=test), whole=True)
+    return result
+
+
+def _test_details(plan: ProjectScaffold, test: str) -> Iterator[Line]:
+    yield from _written(plan)
+    if test:
+        yield heading("Fill in the glue. Then replay the saved runs, and run the campaign:")
+        yield Text(f"  {test}", no_wrap=True)
+        yield heading("This checks the spec too, and fails for a doubt:")
+        yield Text("  quorate ci", no_wrap=True)
+
+
 def _spec_details(plan: ProjectScaffold, spec: Path) -> Iterator[Line]:
     yield from _written(plan)
     yield heading("Fill in the adapter. This names the next step that it lacks:")
@@ -102,7 +141,8 @@ def _spec_details(plan: ProjectScaffold, spec: Path) -> Iterator[Line]:
 
 
 def _written(plan: ProjectScaffold) -> Iterator[Line]:
-    yield from (f"  {file.name:<30} {file.about}" for file in plan.files)
+    width = max(30, *(len(file.name) for file in plan.files))
+    yield from (f"  {file.name:<{width}} {file.about}" for file in plan.files)
     yield from (Text(f"Note: {note}.", "yellow") for note in plan.notes)
     for name, text in plan.to_paste.items():
         yield heading(f"Add this to {name}:")

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from quorate.support.suggestions import unknown
 
 _PROTOCOL = "talks to Quorate; keep it as it is"
+_LINES = "carries the lines of JSON; keep it as it is"
 _JSON = "reads and writes JSON; keep it as it is"
 
 
@@ -20,6 +21,8 @@ class NodeLanguage:
     glue: str
     others: Mapping[str, str] = field(default_factory=dict)
     """The purpose of each further file."""
+    lines: str = ""
+    """The file that carries the lines, which native tests have too."""
     implementation: Mapping[str, str | list[str]]
     """The keys of the manifest that attach the code."""
     toolchain: str
@@ -45,6 +48,7 @@ class NodeLanguage:
             self.raft: "a small Raft, to be replaced with yours",
             self.glue: "starts a node, hands it requests, reads its state",
             **self.others,
+            **({self.lines: _LINES} if self.lines else {}),
         }
 
     def placeholders(self) -> dict[str, str]:
@@ -83,6 +87,7 @@ LANGUAGES = {
         raft="raft.go",
         glue="glue.go",
         others={"quorate/quorate.go": _PROTOCOL, "go.mod": "names the module"},
+        lines="quorate/lines.go",
         implementation={
             "build": ["go", "build", "-o", "build/my-raft", "."],
             "command": ["build/my-raft"],
@@ -94,6 +99,7 @@ LANGUAGES = {
         raft="src/raft.rs",
         glue="src/main.rs",
         others={"src/quorate.rs": _PROTOCOL, "src/json.rs": _JSON, "Cargo.toml": "names the crate"},
+        lines="src/lines.rs",
         implementation={
             "build": ["cargo", "build", "--target-dir", "build"],
             "command": ["build/debug/my-raft"],
@@ -105,6 +111,7 @@ LANGUAGES = {
         raft="Raft.java",
         glue="Glue.java",
         others={"Quorate.java": _PROTOCOL, "Json.java": _JSON},
+        lines="quorate/Lines.java",
         implementation={
             "build": ["javac", "-cp", ".", "-d", "build", "Glue.java"],
             "command": ["java", "-ea", "-cp", "build", "Glue"],
@@ -116,6 +123,7 @@ LANGUAGES = {
         raft="raft.mjs",
         glue="glue.mjs",
         others={"quorate.mjs": _PROTOCOL},
+        lines="lines.mjs",
         implementation={"command": ["node", "glue.mjs"]},
         toolchain="Node.js 18",
         tools=("node",),

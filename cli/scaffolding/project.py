@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import shutil
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from string import Template
@@ -16,6 +17,7 @@ from quorate.api.catalog.manifest import read_table
 from quorate.api.catalog.schema import schema_text
 from quorate.support import toml
 from quorate.support.errors import UsageError
+from quorate.support.files import write_whole
 from quorate.support.installation import ROOT
 from quorate.support.omissions.strictness import NEWEST_STRICT
 
@@ -45,12 +47,13 @@ _REQUIREMENTS = "specs/requirements.txt"
 
 @dataclass(frozen=True)
 class ScaffoldFile:
-    """A new file, or text that is `appended` to one that exists."""
+    """A new file, or text that is `appended` to one that exists. One that `replaces` may exist."""
 
     name: str
     text: str
     about: str
     appended: bool = False
+    replaces: bool = False
 
 
 @dataclass
@@ -78,11 +81,11 @@ def plan_scaffold(folder: Path, nodes: str | None = None) -> ProjectScaffold:
         )
     plan = ProjectScaffold(folder)
     if nodes is None:
-        for name, (template, about) in _COPIED.items():
-            plan.files.append(ScaffoldFile(name, _template(template), about))
+        for name, (source, about) in _COPIED.items():
+            plan.files.append(ScaffoldFile(name, template(source), about))
     else:
         _add_raft(plan, nodes)
-    workflow = _template("workflow.yml")
+    workflow = template("workflow.yml")
     plan.files.append(ScaffoldFile(_WORKFLOW, workflow, "runs `quorate ci` on GitHub"))
     plan.files.append(ScaffoldFile("specs/manifest.schema.json", schema_text(), "for your editor"))
     _require_quorate(plan)
@@ -99,7 +102,7 @@ def plan_scaffold(folder: Path, nodes: str | None = None) -> ProjectScaffold:
 def ignore_results(plan: ProjectScaffold) -> None:
     """Keep traces and reports out of git, or say how if the folder has a `.gitignore`."""
     if not os.path.lexists(plan.folder / ".gitignore"):
-        plan.files.append(ScaffoldFile(".gitignore", _template("gitignore"), "leaves out results"))
+        plan.files.append(ScaffoldFile(".gitignore", template("gitignore"), "leaves out results"))
     else:
         plan.notes.append(IGNORING_NOTE)
 
@@ -107,12 +110,13 @@ def ignore_results(plan: ProjectScaffold) -> None:
 def _add_raft(plan: ProjectScaffold, nodes: str) -> None:
     language = language_named(nodes)
     for name, about in language.sources().items():
-        plan.files.append(ScaffoldFile(f"specs/{name}", _template(f"nodes/{nodes}/{name}"), about))
-    for name, (template, about) in _FILLED_IN.items():
-        text = filled(template, **language.placeholders())
+        source = f"lines/{Path(name).name}" if name == language.lines else f"nodes/{nodes}/{name}"
+        plan.files.append(ScaffoldFile(f"specs/{name}", template(source), about))
+    for name, (source, about) in _FILLED_IN.items():
+        text = filled(source, **language.placeholders())
         plan.files.append(ScaffoldFile(name, text, about))
     if "adapter" in language.implementation:
-        test = _template("nodes/python/test_my_raft.py")
+        test = template("nodes/python/test_my_raft.py")
         plan.files.append(ScaffoldFile("tests/test_my_raft.py", test, "the same check for pytest"))
     if "build" in language.implementation:
         plan.files.append(ScaffoldFile("specs/.gitignore", "/build/\n", "leaves out the build"))
@@ -122,13 +126,14 @@ def _add_raft(plan: ProjectScaffold, nodes: str) -> None:
         )
 
 
-def _template(name: str) -> str:
+def template(name: str) -> str:
+    """The text of a file in `template/`."""
     return (TEMPLATE / name).read_text(encoding="utf-8")
 
 
-def filled(template: str, **parts: str) -> str:
+def filled(source: str, /, **parts: str) -> str:
     """The text of a template, with its placeholders replaced."""
-    return Template(_template(template)).substitute(parts)
+    return Template(template(source)).substitute(parts)
 
 
 def quoted(value: object) -> str:
@@ -146,15 +151,15 @@ def _require_quorate(plan: ProjectScaffold) -> None:
     plan.files.append(ScaffoldFile(_REQUIREMENTS, text, "what the workflow installs"))
 
 
-def configure(plan: ProjectScaffold, place: str, above: Path | None = None) -> None:
-    """Plan `[tool.quorate]` for the manifests at a place. A project's own settings stay.
+def configure(plan: ProjectScaffold, place: str, above: Path | None = None, more: str = "") -> None:
+    """Plan `[tool.quorate]` for the manifests at a place, with `more` lines. Own settings stay.
 
     If the project's file is in a folder `above` that of the plan, the user is to edit it.
     """
     file = (above or plan.folder) / PROJECT
     name = os.path.relpath(file) if above else PROJECT
     entry = quoted(place)
-    text = f"[tool.quorate]\nmanifests = [{entry}]\n{_STRICT}\n"
+    text = f"[tool.quorate]\nmanifests = [{entry}]\n{_STRICT}\n{more}"
     if not os.path.lexists(file):
         plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
     elif (own := configured(file)) is not None:
@@ -182,6 +187,13 @@ def _takes_configuration(file: Path, text: str) -> bool:
 
 def write(plan: ProjectScaffold) -> None:
     """Write the files. After a failure or an interrupt, all is as before. Raises UsageError."""
+    with written(plan):
+        pass
+
+
+@contextlib.contextmanager
+def written(plan: ProjectScaffold) -> Iterator[None]:
+    """Write the files, and take that back if the block fails too."""
     with contextlib.ExitStack() as undo:
         for one in plan.files:
             path = plan.folder / one.name
@@ -191,6 +203,7 @@ def write(plan: ProjectScaffold) -> None:
             except OSError as error:
                 where = error.filename or path
                 raise UsageError(f"nothing was written: {where}: {error.strerror}") from None
+        yield
         undo.pop_all()
 
 
@@ -203,6 +216,10 @@ def _make_folder(folder: Path, undo: contextlib.ExitStack) -> None:
 
 def _write(file: ScaffoldFile, path: Path, undo: contextlib.ExitStack) -> None:
     text = file.text
+    if file.replaces and path.is_file():
+        undo.callback(path.write_bytes, path.read_bytes())
+        write_whole(path, text)
+        return
     if file.appended and b"\r\n" in path.read_bytes():
         text = text.replace("\n", "\r\n")
     with path.open("ab" if file.appended else "xb") as stream:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import keyword
-import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import is_dataclass
@@ -20,7 +19,7 @@ from quorate.language.ir.nodes import Action
 from quorate.language.observable import observable
 from quorate.language.roles.library import library_networks
 from quorate.language.roles.table import Role
-from quorate.language.roles.words import KIND_BY_WORD
+from quorate.language.roles.words import KIND_BY_WORD, words_in
 from quorate.language.spellings.table import folded
 from quorate.language.values.labels import Trap
 from quorate.support.annotations import annotations_of
@@ -31,11 +30,6 @@ _LONGEST_EXAMPLE = 60  # characters of an initial value in a comment
 _TAKEN_NAMES = {"self", INTERCEPT, *vars(System), *annotations_of(System), *keyword.kwlist}
 _OF_CRASHES = {"up", "crashes"}
 _ONLY_HOST = "service"
-
-
-def words_in(name: str) -> list[str]:
-    """The words of a name in camel case or snake case."""
-    return [word.lower() for word in re.findall(r"[A-Z0-9]+(?![a-z])|[A-Z]?[a-z0-9]+", name)]
 
 
 def guessed_kind(action: Action) -> Kind:

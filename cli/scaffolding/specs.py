@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
 from quorate.api.catalog.loading import PROJECT
+from quorate.api.catalog.manifest import Manifest
 from quorate.api.catalog.model import Parameter
 from quorate.api.catalog.modules import find_module, module_model
 from quorate.api.catalog.registry import find
 from quorate.api.catalog.settings import typed_parameters
 from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.base.kinds import Kind
 from quorate.language.ir.nodes import Action
 from quorate.language.roles.table import Role
+from quorate.language.roles.words import words_in
 from quorate.language.spellings.table import is_name_of_none
 from quorate.language.tlaplus.formulas.guards import is_ending
 from quorate.language.tlaplus.instance import ModuleInstance
@@ -30,41 +33,68 @@ from .project import (
     ignore_results,
     quoted,
 )
-from .skeleton import AdapterSkeleton, guessed_kind, words_in
+from .skeleton import AdapterSkeleton, guessed_kind
 
+_TIME_FOR_PROGRAMS = (
+    "code_time = 300  # seconds, at most, for the campaign on each implementation\n"
+)
 _SMALL = 2  # for a number that has no default
+
+
+def manifest_of(path: Path) -> Manifest | None:
+    """The manifest of a TLA+ module or a Python file. Raises UsageError, SpecErrors."""
+    return (find_module(path, "") if path.suffix == ".tla" else find(str(path))).manifest
 
 
 def plan_for_spec(path: Path) -> ProjectScaffold:
     """Decide what to write beside a TLA+ module or a Python file. Raises UsageError, SpecErrors."""
-    is_module = path.suffix == ".tla"
-    model = find_module(path, "") if is_module else find(str(path))
-    if (known := model.manifest) is not None:
+    if (known := manifest_of(path)) is not None:
         raise UsageError(f"nothing was written: {path} already has the manifest {known.path}")
-    plan = ProjectScaffold(path.parent)
     adapter = "_".join([*words_in(path.stem), "adapter"])
     if not adapter.isidentifier():
         adapter = f"spec_{adapter}"
-    manifest = f"{path.stem}.manifest.toml"
-    text, skeleton = _for_module(path, adapter, plan) if is_module else _for_class(path, adapter)
-    plan.files += [
-        ScaffoldFile(manifest, text, "what TLA+ cannot say" if is_module else "what to check"),
-        ScaffoldFile(f"{adapter}.py", skeleton.text(path), "calls your code for each step"),
-    ]
+    return plan_manifest(path, f'adapter = "{adapter}:Adapter"', adapter=adapter)
+
+
+def plan_manifest(
+    path: Path, code: str, *, adapter: str = "", root: Path | None = None
+) -> ProjectScaffold:
+    """Plan a manifest with the keys for some `code`, and the project's settings.
+
+    With the name of an `adapter`, its skeleton comes too. Without a project above the spec, the
+    settings go into the `root` if that is above it, and else beside it.
+    """
+    is_module = path.suffix == ".tla"
+    folder = path.parent.resolve()
+    above = next((x for x in (folder, *folder.parents) if os.path.lexists(x / PROJECT)), None)
+    if root is None or not folder.is_relative_to(root.resolve()):
+        root = path.parent
+    plan = ProjectScaffold(root)
+    manifest = folder / f"{path.stem}.manifest.toml"
+    name = manifest.relative_to(root.resolve()).as_posix()
+    if is_module:
+        text, skeleton = _for_module(path, code, plan, has_hosts=bool(adapter))
+    else:
+        text, skeleton = _for_class(path, code)
+    plan.files.append(
+        ScaffoldFile(name, text, "what TLA+ cannot say" if is_module else "what to check")
+    )
+    if adapter:
+        about = "calls your code for each step"
+        plan.files.append(ScaffoldFile(f"{adapter}.py", skeleton.text(path), about))
     if taken := [file.name for file in plan.files if os.path.lexists(plan.folder / file.name)]:
         raise UsageError(f"nothing was written: {plan.folder} already has {', '.join(taken)}")
-    folder = plan.folder.resolve()
-    root = next((x for x in (folder, *folder.parents) if os.path.lexists(x / PROJECT)), folder)
-    if root == folder:
-        configure(plan, manifest)
+    more = "" if adapter else _TIME_FOR_PROGRAMS
+    if above in (None, root.resolve()):
+        configure(plan, name, more=more)
         ignore_results(plan)
     else:
-        configure(plan, (folder / manifest).relative_to(root).as_posix(), above=root)
+        configure(plan, manifest.relative_to(above or folder).as_posix(), above, more)
         plan.notes.append(IGNORING_NOTE)
     return plan
 
 
-def _for_class(path: Path, adapter: str) -> tuple[str, AdapterSkeleton]:
+def _for_class(path: Path, code: str) -> tuple[str, AdapterSkeleton]:
     model = find(str(path))
     if not path.stem.isidentifier():
         raise UsageError(f"nothing was written: an adapter cannot import {path.name}; rename it")
@@ -84,7 +114,7 @@ def _for_class(path: Path, adapter: str) -> tuple[str, AdapterSkeleton]:
         spec=quoted(f"{path.stem}:{model.spec.__name__}"),
         title=quoted(model.spec.__name__),
         parameters=f" {pairs} " if pairs else "",
-        adapter=adapter,
+        implementation=code,
     )
     return manifest, AdapterSkeleton([instance])
 
@@ -98,11 +128,14 @@ def _small_value(parameter: Parameter) -> Setting:
     return value if parameter.at_least is None else max(value, parameter.at_least)
 
 
-def _for_module(path: Path, adapter: str, plan: ProjectScaffold) -> tuple[str, AdapterSkeleton]:
+def _for_module(
+    path: Path, code: str, plan: ProjectScaffold, *, has_hosts: bool
+) -> tuple[str, AdapterSkeleton]:
     instances = _instances(path, plan)
     specification = next(iter(instances.values())).specification
     endings = {action.name for action in specification.actions if is_ending(action, specification)}
-    return _manifest(path, instances, adapter), AdapterSkeleton(list(instances.values()), endings)
+    text = _manifest(path, instances, code, () if has_hosts else (Kind.CRASH, Kind.RESTART))
+    return text, AdapterSkeleton(list(instances.values()), endings)
 
 
 def _instances(path: Path, plan: ProjectScaffold) -> dict[Path, ModuleInstance]:
@@ -133,11 +166,15 @@ def _actions(instances: Mapping[Path, ModuleInstance]) -> list[Action]:
     return list({action.name: action for action in every}.values())
 
 
-def _manifest(path: Path, instances: Mapping[Path, ModuleInstance], adapter: str) -> str:
+def _manifest(
+    path: Path, instances: Mapping[Path, ModuleInstance], code: str, declared: Collection[Kind]
+) -> str:
+    """The text of a manifest. The guesses of some kinds of action are `declared` at once."""
     every = [instance.parameters for instance in instances.values()]
     sizes = [name for name in every[0] if all(type(given.get(name)) is int for given in every)]
     actions = _actions(instances)
-    kinds = (f'# {action.name} = "{guessed_kind(action).value}"' for action in actions)
+    guesses = {action.name: guessed_kind(action) for action in actions}
+    kinds = (f'{"" if y in declared else "# "}{x} = "{y.value}"' for x, y in guesses.items())
     roles = (
         role.line(name for instance in instances.values() for name in _playing(role, instance))
         for role in Role
@@ -152,7 +189,7 @@ def _manifest(path: Path, instances: Mapping[Path, ModuleInstance], adapter: str
         roles="\n".join(f"# {line}" for line in roles),
         action=next((action for action in actions if action.parameters), actions[0]).name,
         instances="\n\n".join(_entries(instances)),
-        adapter=adapter,
+        implementation=code,
     )
 
 

@@ -19,6 +19,7 @@ def conform(quorate):
         pytest.skip("node is not installed")
     shutil.copytree(Path(__file__).parent / "js-raft", ".", dirs_exist_ok=True)
     shutil.copy(TEMPLATE / "nodes/javascript/quorate.mjs", ".")
+    shutil.copy(TEMPLATE / "lines/lines.mjs", ".")
 
     def run(switches, *words):
         against = f"exec:node glue.mjs {switches}"

@@ -1,10 +1,4 @@
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,9 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
+import quorate.Lines;
 
 /**
- * Speaks version 1 of Quorate's JSON lines. This file fits any protocol: keep it as it is.
+ * Runs nodes for Quorate. This file fits any protocol: keep it as it is.
  *
  * <p>Messages and stored values stay in this process, and Quorate refers to them by number. They
  * need no serialisation, but must not change once they are sent or stored.
@@ -136,11 +131,9 @@ public final class Quorate {
   /** Runs nodes until the input ends. An exception in a node is reported as a finding. */
   public static <M, S> void serve(Supplier<Node<M, S>> newNode, Map<String, ?> options)
       throws IOException {
-    var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    PrintStream output = System.out;
-    System.setOut(System.err); // This keeps the nodes' logs out of the protocol.
+    var lines = new Lines();
     Cluster<M, S> cluster = null;
-    for (String line = input.readLine(); line != null; line = input.readLine()) {
+    for (String line = lines.receive(); line != null; line = lines.receive()) {
       Map<?, ?> event = (Map<?, ?>) Json.parse(line);
       Map<String, Object> reply = Map.of();
       switch ((String) event.get("type")) {
@@ -149,8 +142,7 @@ public final class Quorate {
         case "crash" -> cluster.running.remove(event.get("node"));
         default -> reply = cluster.react(event);
       }
-      output.write((Json.write(reply) + "\n").getBytes(StandardCharsets.UTF_8));
-      output.flush();
+      lines.send(Json.write(reply));
     }
   }
 
@@ -189,9 +181,7 @@ public final class Quorate {
             "answers", node.reaction.answers,
             "work", node.reaction.work);
       } catch (Exception | AssertionError | StackOverflowError error) {
-        var trace = new StringWriter();
-        error.printStackTrace(new PrintWriter(trace));
-        return Json.object("panic", trace.toString());
+        return Json.object("panic", Lines.describe(error));
       }
     }
 

@@ -1,14 +1,8 @@
-// Package quorate speaks version 1 of Quorate's JSON lines. It fits any protocol: keep it as it is.
 package quorate
 
 import (
 	"encoding/json"
-	"fmt"
-	"io"
-	"log"
 	"math/rand"
-	"os"
-	"runtime/debug"
 )
 
 // Node is one life of a node. Each method finishes its work before it returns.
@@ -90,37 +84,14 @@ func (c *Context) Random(limit int) int {
 	return c.random.Intn(limit)
 }
 
-// Decode reads a message, an argument or a stored value. One that is absent gives the zero value.
-func Decode[T any](data json.RawMessage) T {
-	var value T
-	if len(data) > 0 {
-		if err := json.Unmarshal(data, &value); err != nil {
-			panic(err)
-		}
-	}
-	return value
-}
-
 // Serve runs nodes until the input ends. A panic in a node is reported as a finding.
 func Serve(start func(*Context) Node, options map[string]any) {
-	input := json.NewDecoder(os.Stdin)
-	output := json.NewEncoder(os.Stdout)
-	os.Stdout = os.Stderr // This keeps fmt.Println out of the protocol.
+	pipes := openChannel()
 	p := program{start: start, options: options}
-	for {
-		var e event
-		if err := input.Decode(&e); err == io.EOF {
-			return
-		} else if err != nil {
-			log.Fatal(err)
-		}
-		if err := output.Encode(p.handle(e)); err != nil {
-			log.Fatal(err)
-		}
+	for e := (event{}); pipes.receive(&e); e = (event{}) {
+		pipes.send(p.handle(e))
 	}
 }
-
-type object = map[string]any
 
 type event struct {
 	Cluster
@@ -166,7 +137,7 @@ func (p *program) handle(e event) any {
 func (p *program) react(c *Context, e event) (result reaction) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			result.Panic = fmt.Sprintf("panic: %v\n%s", cause, debug.Stack())
+			result.Panic = describe(cause)
 		}
 	}()
 	c.Now = e.Now
@@ -205,13 +176,4 @@ func newContext(cluster Cluster, start event) *Context {
 		}
 	}
 	return c
-}
-
-// encode runs at once, so that a later change by the node cannot reach what it has sent or stored.
-func encode(value any) json.RawMessage {
-	data, err := json.Marshal(value)
-	if err != nil {
-		panic(err)
-	}
-	return data
 }

@@ -1,6 +1,7 @@
 //! Attaches the Raft to Quorate. Change this file to fit your own Raft.
 
 mod json;
+mod lines;
 mod quorate;
 mod raft;
 

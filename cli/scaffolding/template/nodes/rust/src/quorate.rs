@@ -1,19 +1,19 @@
-//! Speaks version 1 of Quorate's JSON lines. This file fits any protocol: keep it as it is.
+//! Runs nodes for Quorate. This file fits any protocol: keep it as it is.
 //!
 //! Messages and stored values stay in this process, and Quorate refers to them by number, so
-//! their types need no serialisation. Standard output belongs to the protocol: log with `eprintln!`.
+//! their types need no serialisation.
 
 #![allow(dead_code)] // Few nodes use all of this.
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
-use std::io::{self, Write};
-use std::panic::{self, AssertUnwindSafe};
+use std::io;
 use std::path::PathBuf;
 use std::rc::Rc;
 
 use crate::json::{object, Json};
+use crate::lines;
 
 /// One life of a node. Each method finishes its work before it returns.
 pub trait Node: Sized {
@@ -115,20 +115,10 @@ impl<N: Node> Context<N> {
     }
 }
 
-thread_local! {
-    static LAST_PANIC: Cell<Option<String>> = const { Cell::new(None) };
-}
-
 /// Runs nodes until the input ends. A panic in a node is reported as a finding.
 pub fn serve<N: Node>(options: Json) -> io::Result<()> {
-    // Only a hook is told the place of a panic.
-    let print_panic = panic::take_hook();
-    panic::set_hook(Box::new(move |info| {
-        LAST_PANIC.with(|last| last.set(Some(info.to_string().replacen(":\n", ": ", 1))));
-        print_panic(info);
-    }));
     let mut cluster = Cluster::<N>::new(Json::Null);
-    for line in io::stdin().lines() {
+    for line in lines::open()? {
         let event = Json::parse(&line?).ok_or(io::ErrorKind::InvalidData)?;
         let reply = match text(&event["type"]) {
             "hello" => object! { "version": 1, "mode": "nodes", "options": options.clone() },
@@ -136,15 +126,10 @@ pub fn serve<N: Node>(options: Json) -> io::Result<()> {
                 cluster = Cluster::new(event);
                 object! {}
             }
-            _ => panic::catch_unwind(AssertUnwindSafe(|| cluster.react(&event))).unwrap_or_else(
-                |_| {
-                    let cause = LAST_PANIC.with(Cell::take);
-                    object! { "panic": cause.as_deref().unwrap_or("another thread panicked") }
-                },
-            ),
+            _ => lines::catching(|| cluster.react(&event))
+                .unwrap_or_else(|cause| object! { "panic": cause }),
         };
-        io::stdout().write_all(format!("{reply}\n").as_bytes())?;
-        io::stdout().flush()?;
+        lines::send(reply);
     }
     Ok(())
 }

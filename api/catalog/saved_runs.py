@@ -1,0 +1,63 @@
+"""The place of the runs that a native test replays, and the doubt about outdated ones."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from quorate.language.roles.table import Role
+from quorate.language.roles.words import words_in
+from quorate.support.files import from_here
+from quorate.support.installation import ROOT
+from quorate.support.omissions import Omission, OmissionKind
+
+from .manifest import Manifest
+from .model import Model
+from .registry import from_manifest
+
+LIBRARY = "quorate"
+"""The folder of the library beside the code. The files of each spec have a folder in it."""
+RUNS = "runs.json"
+
+
+def files_name(spec: Path) -> str:
+    """The name of a spec's generated files, which is an identifier in any language."""
+    name = "_".join(words_in(spec.stem))
+    return name if name[:1].isalpha() else f"spec_{name}"
+
+
+def spec_digest(manifest: Manifest) -> str:
+    """A digest of the spec's own files and of its instances, which is the same on any machine."""
+    files = {file.resolve() for file in from_manifest(manifest).files}
+    files |= {(manifest.path.parent / x.cfg).resolve() for x in manifest.instances if x.cfg}
+    texts = sorted(x.read_bytes().split() for x in files if x.is_file() and not _is_ours(x))
+    instances = [sorted(entry.parameters.items()) for entry in manifest.instances]
+    absent = sorted(manifest.roles.declared.get(Role.NO_VALUE, ()))
+    return hashlib.sha256(repr((texts, instances, absent)).encode()).hexdigest()[:16]
+
+
+def _is_ours(file: Path) -> bool:
+    return file.is_relative_to(ROOT / "language")
+
+
+def doubts_about_runs(model: Model, name: str) -> Iterator[Omission]:
+    """A doubt if an implementation's native test was generated from an earlier text of the spec."""
+    manifest = model.nearest
+    entries = manifest.implementations if manifest else ()
+    code = next((entry for entry in entries if entry.name == name and entry.language), None)
+    if manifest is None or code is None:
+        return
+    spec = manifest.module or from_manifest(manifest).files[0]
+    file = manifest.path.parent / code.folder / LIBRARY / files_name(spec) / RUNS
+    saved = None
+    with suppress(OSError), file.open("rb") as stream:
+        saved = re.search(rb'"spec":\s*"(\w+)"', stream.read(200))
+    if saved is None or saved[1].decode() != spec_digest(manifest):
+        state = "is older than the spec" if saved else "is missing or damaged"
+        doubt = OmissionKind.STALE_TRANSLATION.of(f"{from_here(str(file))} {state}")
+        remedy = f"run `quorate init {from_here(str(spec))} --renew`"
+        yield replace(doubt, own_remedy=remedy, since="0.4")

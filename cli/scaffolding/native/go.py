@@ -1,0 +1,151 @@
+"""The native test in Go."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from functools import cached_property
+from pathlib import Path
+from typing import ClassVar
+
+from quorate.api.catalog.saved_runs import LIBRARY
+from quorate.support.errors import UsageError
+from quorate.support.files import read_text
+
+from ..project import ProjectScaffold, ScaffoldFile, filled, quoted
+from .language import NativeLanguage, camel, identifiers, pascal
+from .shapes import Shape, ShapeKind, SpecTypes, TypedAction
+
+_KEYWORDS = """
+    any bool break case chan const continue default defer else error fallthrough for func g go goto
+    if import int interface map package quorate range return select spec string struct switch type
+    var glue nil ready
+"""
+
+
+class Go(NativeLanguage):
+    """See `NativeLanguage`."""
+
+    library: ClassVar = {
+        f"{LIBRARY}/lines.go": "lines/lines.go",
+        f"{LIBRARY}/steps.go": "native/go/steps.go",
+        f"{LIBRARY}/saved.go": "native/go/saved.go",
+    }
+    tool = "go"
+    scalars: ClassVar = {
+        ShapeKind.BOOLEAN: "bool",
+        ShapeKind.INTEGER: "int",
+        ShapeKind.TEXT: "string",
+        ShapeKind.MIXED: "any",
+    }
+    collections: ClassVar = {ShapeKind.LIST: "[]{}", ShapeKind.MAP: "map[string]{}"}
+    keywords = frozenset(_KEYWORDS.split())
+    taken_types = "Glue", "Test"
+
+    @cached_property
+    def _library_path(self) -> str:
+        """The path by which the library is imported."""
+        folder = self.folder.resolve()
+        root = next((x for x in (folder, *folder.parents) if (x / "go.mod").is_file()), None)
+        module = root and re.search(
+            r'^module\s+"?([^\s"]+)', read_text(root / "go.mod"), re.MULTILINE
+        )
+        if not (root and module):
+            raise UsageError("nothing was written: run this in a package of a Go module")
+        return Path(module[1], folder.relative_to(root), LIBRARY).as_posix()
+
+    def implementation(self) -> dict[str, list[str]]:
+        """See `NativeLanguage`."""
+        _ = self._library_path
+        return {"command": ["go", "test", "-count=1", "-timeout=0", f"-run=^{self._test}$"]}
+
+    def test_command(self) -> str:
+        """See `NativeLanguage`."""
+        return f"go test -run {self._test}"
+
+    @property
+    def _test(self) -> str:
+        return f"TestQuorate{pascal(self.name)}"
+
+    def add_glue(self, plan: ProjectScaffold, types: SpecTypes) -> None:
+        """See `NativeLanguage`."""
+        sources = (x for x in sorted(self.folder.glob("*.go")) if not x.stem.endswith("_test"))
+        packages = (re.search(r"^package\s+(\w+)", read_text(x), re.MULTILINE) for x in sources)
+        glue = f"{camel(self.name)}Glue"
+        methods = []
+        for action, method in self._methods(types):
+            signature = self._signature(action, method)
+            for record in self._records.values():
+                signature = re.sub(rf"(?<=[ \]*]){record}\b", f"spec.{record}", signature)
+            body = f'panic("call the code for {action.name}")'
+            methods.append(f"func (g *{glue}) {signature} {{\n\t{body}\n}}")
+        rows = [
+            (f"{quoted(name)}:", f"quorate.Ignore, // at first {first}")
+            for name, first in types.variables.items()
+        ]
+        text = filled(
+            "native/go/glue.go.in",
+            own_package=next((found[1] for found in packages if found), "main"),
+            library=self._library_path,
+            name=self.name,
+            spec=self.spec.name,
+            glue=glue,
+            test=self._test,
+            methods="\n\n".join(methods),
+            variables=_aligned(rows, "\t\t"),
+        )
+        plan.files.append(self._glue(f"{self.name}_quorate_test.go", text))
+
+    def actions(self, types: SpecTypes, runs: Sequence[str], **parts: str) -> ScaffoldFile:
+        """See `NativeLanguage`."""
+        methods = self._methods(types)
+        signatures = "\n".join(f"\t{self._signature(*method)}" for method in methods)
+        text = filled(
+            "native/go/actions.go.in",
+            package=f"{self.name.replace('_', '')}spec",
+            library=self._library_path,
+            records="\n\n".join(self._declarations),
+            signatures=signatures,
+            calls="\n".join(self._call(*method) for method in methods),
+            **parts,
+        )
+        return self._generated(f"{LIBRARY}/{self.name}/actions.go", text)
+
+    def _methods(self, types: SpecTypes) -> list[tuple[TypedAction, str]]:
+        names = identifiers((action.name for action in types.actions), pascal, ["Project"])
+        return [(action, names[action.name]) for action in types.actions]
+
+    def _signature(self, action: TypedAction, method: str) -> str:
+        parameters = [f"{own} {kind}" for _, own, kind in self._parameters(action, camel)]
+        parameters += ["step quorate.Step"] if action.takes_step else []
+        return (
+            f"{method}({', '.join(parameters)}) {'(any, error)' if action.has_result else 'error'}"
+        )
+
+    def _call(self, action: TypedAction, method: str) -> str:
+        lines = [
+            f"{own} := quorate.Decode[{kind}](step.Arguments[{quoted(name)}])"
+            for name, own, kind in self._parameters(action, camel)
+        ]
+        call = f"glue.{method}({', '.join(self._arguments(action, camel))})"
+        lines += "ready()", f"return {call if action.has_result else f'nil, {call}'}"
+        return "\n\t\t".join([f"\tcase {quoted(action.name)}:", *lines])
+
+    def _record(self, name: str, fields: Sequence[tuple[str, Shape]]) -> str:
+        names = identifiers((field for field, _ in fields), pascal, ())
+        rows = []
+        for field, shape in fields:
+            tag = f"{field},omitempty" if shape.is_optional else field
+            rows.append((names[field], self._type(shape, f"{name}_{field}"), f'`json:"{tag}"`'))
+        body = f" {{\n{_aligned(rows, chr(9))}\n}}" if rows else "{}"
+        return f"// {name} has values of the spec.\ntype {name} struct{body}"
+
+    def _optional(self, name: str) -> str:
+        return f"*{name}"
+
+
+def _aligned(rows: Sequence[Sequence[str]], indent: str) -> str:
+    """Lines in columns, as gofmt sets them."""
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    lines = (" ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+    return "\n".join(indent + line for line in lines)

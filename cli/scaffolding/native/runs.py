@@ -1,0 +1,233 @@
+"""Samples a spec for its types, and writes the runs that a native test replays without Python.
+
+A run is the lines that Quorate would send, each with the changes that the answer must show.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from enum import Enum
+from itertools import pairwise
+from random import Random
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from quorate.api.running import replay
+from quorate.checkers.code.conformance.graph import SpecGraph
+from quorate.checkers.code.conformance.inputs import explore
+from quorate.checkers.code.conformance.moves import edge_coverage
+from quorate.checkers.code.conformance.planning import ShortestPathTree, plan_walks
+from quorate.checkers.code.conformance.runner.cases import LabelFollower
+from quorate.checkers.code.conformance.sampling.states import call_of, spread
+from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.programs.channel import encode
+from quorate.harness.programs.values import json_values
+from quorate.language.instance import Instance
+from quorate.language.observable import observable
+from quorate.language.roles.no_value import is_no_value
+from quorate.language.values.core import FrozenBag, Node, State, Value, order_key
+from quorate.language.values.enums import name_of
+from quorate.language.values.labels import Label
+from quorate.language.values.tuples import field_names, has_fields
+from quorate.support.errors import UsageError, abridged
+from quorate.traces.formatting import step_text
+from quorate.traces.spec_run import SpecRun
+
+from .shapes import Shape, ShapeKind, SpecTypes, TypedAction, shape_of
+
+VERSION = 1
+_STATES = 3000  # that are explored
+_TRANSITIONS = 400  # that are covered
+_LONGEST_EXAMPLE = 50
+_SECONDS = 10
+_NEEDS_QUORATE = "Only its steps run here. Its crash, overlap or time needs `quorate ci`."
+
+
+class SavedRun(NamedTuple):
+    """A run of an instance. After it, the code must not take the step that is `forbidden`."""
+
+    name: str
+    note: str
+    instance: Instance
+    run: SpecRun
+    forbidden: Label | None = None
+
+
+class SpecSample:
+    """The first states of an instance."""
+
+    def __init__(self, instance: Instance) -> None:
+        self._instance = instance
+        self._graph = graph = explore(instance, _STATES, None).graph
+        self._spec = SpecGraph(graph, edge_coverage(graph), beyond=False)
+        self._values = json_values(instance.reference(), plain=True)
+        if not len(graph.initial):
+            raise UsageError(f"{instance.name} has no initial state")
+
+    def types(self) -> SpecTypes:
+        """The types that the sample shows."""
+        spec = self._spec
+        labels = defaultdict[str, set[Label]](set)
+        choosing = set()
+        for state in range(self._graph.expanded):
+            targets = defaultdict[Hashable, set[int]](set)
+            for label, target in spec.steps(state, None):
+                labels[label.action].add(label)
+                targets[call_of(label)].add(target)
+                if label.choices or len(targets[call_of(label)]) > 1:
+                    choosing.add(label.action)
+        semantics = observable(self._instance)
+        actions = []
+        for action in self._instance.ir.actions:
+            given = {x: list(some) for x, some in semantics.argument_values(action.name).items()}
+            for label in sorted(labels[action.name], key=step_text):
+                for name, value in label.parameters:
+                    given.setdefault(name, []).append(value)
+            shapes = {str(x): shape_of(map(self._values.marked, some)) for x, some in given.items()}
+            has_result = semantics.returns(action.name)
+            actions.append(TypedAction(action.name, shapes, action.name in choosing, has_result))
+        constants = self._values.constant_values().items()
+        fields = tuple((name, shape_of([self._values.marked(x)])) for name, x in constants)
+        first = {name: encode(self._values.written(x)) for name, x in spec.state(0).items()}
+        examples = {name: abridged(text, _LONGEST_EXAMPLE) for name, text in first.items()}
+        return SpecTypes(Shape(ShapeKind.RECORD, fields), tuple(actions), examples)
+
+    def cover(self) -> Iterator[SavedRun]:
+        """Runs through all transitions or, if those are many, through some of each kind."""
+        spec = self._spec
+        moves = spec.moves
+        kinds = ((self._kind(move), move) for move in range(moves.number))
+        wanted = np.isin(np.arange(moves.number), spread(kinds, Random(0))[:_TRANSITIONS])
+        walks = list(plan_walks(ShortestPathTree.over_all(moves), wanted))
+        covered = len({move for walk in walks for move in walk})
+        whole = f"{moves.number:,}"
+        if self._graph.expanded < self._graph.states:
+            whole = f"more than {whole}"
+        note = f"The cover takes {covered:,} of the spec's {whole} transitions."
+        for number, walk in enumerate(walks, 1):
+            positions = moves.source[walk[0]], *moves.target[walk]
+            states = tuple(spec.values(moves.state.item(position)) for position in positions)
+            run = SpecRun(states, tuple(map(spec.label, walk)))
+            yield SavedRun(f"cover_{number:02}", note, self._instance, run)
+
+    def _kind(self, move: int) -> Hashable:
+        moves = self._spec.moves
+        before, after = (self._spec.at(ends.item(move)) for ends in (moves.source, moves.target))
+        return self._spec.label(move).action, *(before[name] != after[name] for name in before)
+
+
+def counterexample(name: str, loaded: replay.LoadedTrace, against: str) -> SavedRun:
+    """The run of the correct design along a trace, up to where the two part. Raises UsageError."""
+    trace = loaded.trace
+    about = trace.meta
+    design = replay.correct_design(loaded, against) or loaded.design(frozenset())
+    paths = LabelFollower(design)
+    states = [x for x in design.evaluator().initial_states() if x == trace.states[0]][:1]
+    if not states:
+        raise UsageError("the correct design does not have its first state")
+    labels = []
+    forbidden = None
+    ends = *trace.states[1:], None
+    for label, end in zip(filter(None, (*trace.labels, about.forbidden)), ends, strict=False):
+        steps = [x for x in paths.successors(states[-1]) if call_of(x[0]) == call_of(label)]
+        if not steps:
+            is_asked = not (label.kind in BY_ENVIRONMENT or paths.is_cut(states[-1], label))
+            forbidden = label if is_asked else None
+            break
+        taken, state = next((step for step in steps if step[1] == end), steps[0])
+        labels.append(taken)
+        states.append(state)
+        if state != end:
+            break
+    needs_quorate = about.overlap or about.keys or about.time_passes
+    note = _NEEDS_QUORATE if needs_quorate else "A saved counterexample."
+    return SavedRun(name, note, design, SpecRun(tuple(states), tuple(labels)), forbidden)
+
+
+def runs_text(runs: Sequence[SavedRun], with_states: Sequence[str], digest: str) -> str:
+    """The file of some runs, with a line for each step."""
+    texts = []
+    for saved in runs:
+        lines = ",\n".join(map(encode, _lines(saved, with_states)))
+        texts.append(f'{{"name":"{saved.name}","note":{encode(saved.note)},"lines":[\n{lines}]}}')
+    listed = ",\n".join(texts)
+    return f'{{"version":{VERSION},"spec":"{digest}","runs":[\n{listed}]}}\n'
+
+
+def _lines(saved: SavedRun, with_states: Sequence[str]) -> Iterator[dict[str, Any]]:
+    values = json_values(saved.instance.reference(), plain=True)
+    semantics = observable(saved.instance)
+    names = [variable.name for variable in saved.instance.ir.variables]
+    states, labels = saved.run
+
+    def written(state: State) -> dict[str, Any]:
+        return dict(zip(names, map(values.written, state), strict=True))
+
+    def applying(number: int, label: Label, before: State, after: State) -> dict[str, Any]:
+        arguments = {name: values.written(value) for name, value in label.parameters}
+        line = {"text": f"{number}. {step_text(label)}\n", "type": "apply", "action": label.action}
+        told = {}
+        if label.action in with_states:
+            choices = list(map(values.written, label.choices))
+            told = {"choices": choices, "before": written(before), "after": written(after)}
+        changed = (x for x in zip(names, before, after, strict=True) if x[1] != x[2])
+        changes = {name: pattern(value) for name, _, value in changed}
+        return {**line, "arguments": arguments, **told, "project": True, "changes": changes}
+
+    yield {"type": "start", "constants": values.constants, "flaws": [], "seconds": _SECONDS}
+    first = dict(zip(names, map(pattern, states[0]), strict=True))
+    yield {"type": "begin", "state": written(states[0]), "project": True, "changes": first}
+    for number, (label, (before, after)) in enumerate(
+        zip(labels, pairwise(states), strict=True), 1
+    ):
+        line = applying(number, label, before, after)
+        if semantics.returns(label.action):
+            outcomes = semantics.outcomes(before, label)
+            line["result"] = _either([pattern(x.result) for x in outcomes if x.target == after])
+        yield line
+    if saved.forbidden is not None:
+        line = applying(len(states), saved.forbidden, states[-1], states[-1])
+        text = f"{line['text'].rstrip()}, which the spec forbids\n"
+        yield {**line, "text": text, "forbidden": True}
+    yield {"type": "close"}
+
+
+def pattern(value: Value) -> Any:
+    """The usual spellings of a value: JSON, in which `#any` lists forms and `#set` elements."""
+    match value:
+        case Enum():
+            own = [value.value] if isinstance(value.value, int | str) else []
+            return _either([name_of(value), name_of(value).lower(), *own])
+        case Node() | str():
+            name = value.name if isinstance(value, Node) else str(value)
+            return _either([name, None] if is_no_value(value) else [name])
+        case frozenset():
+            return {"#set": [pattern(element) for element in sorted(value, key=order_key)]}
+        case Mapping():
+            return _either(list(_map_patterns(value)))
+        case _ if has_fields(value):
+            fields = {name: pattern(getattr(value, name)) for name in field_names(value)}
+            return _either([fields, {"tag": type(value).__name__, "value": fields}])
+        case tuple():
+            return list(map(pattern, value)) or _either([[], {}])
+    return value
+
+
+def _map_patterns(value: Mapping[Value, Value]) -> Iterator[Any]:
+    keys = sorted(value, key=order_key)
+    if all(isinstance(key, int | str | Node | Enum) for key in keys):
+        texts = (name_of(x) if isinstance(x, Node | Enum) else str(x) for x in keys)
+        yield {text: pattern(value[key]) for text, key in zip(texts, keys, strict=True)}
+    else:
+        yield {"#map": {"#set": [[pattern(key), pattern(value[key])] for key in keys]}}
+    if isinstance(value, FrozenBag):
+        yield {"#set": list(map(pattern, keys))}
+    elif keys == list(range(len(keys))):
+        yield [pattern(value[key]) for key in keys]
+
+
+def _either(forms: list[Any]) -> Any:
+    different = [form for at, form in enumerate(forms) if form not in forms[:at]]
+    return different[0] if len(different) == 1 else {"#any": different}

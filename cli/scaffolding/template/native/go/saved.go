@@ -1,0 +1,146 @@
+package quorate
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"reflect"
+	"testing"
+)
+
+// Spec is what the generated file says about a spec.
+type Spec struct {
+	Runs       string   // the file of saved runs
+	Campaign   []string // the arguments of quorate
+	WithStates []string // the actions that are told the spec's states
+}
+
+// Test replays each saved run as a subtest, and then has Quorate run its campaign.
+// If Quorate has started this process, it takes Quorate's steps instead.
+func Test(t *testing.T, spec Spec, options Options, start Start) {
+	if os.Getenv(channelVariable) != "" {
+		serve(spec, options, start)
+		return
+	}
+	type run struct {
+		Name, Note string
+		Lines      []savedLine
+	}
+	for _, r := range Decode[struct{ Runs []run }](must(os.ReadFile(spec.Runs))).Runs {
+		t.Run(r.Name, func(t *testing.T) {
+			t.Log(r.Note)
+			replay(t, r.Lines, &player{start: start, setup: line{Seconds: 10}})
+		})
+	}
+	t.Run("campaign", func(t *testing.T) { campaign(t, spec) })
+}
+
+func campaign(t *testing.T, spec Spec) {
+	command, isSet := os.LookupEnv("QUORATE")
+	if !isSet {
+		command, _ = exec.LookPath("quorate")
+	}
+	if command == "" {
+		const only = "only the saved runs were tested, since Quorate is not installed or is off"
+		fmt.Println(only)
+		t.Skip(only)
+	}
+	must(os.Stat(spec.Campaign[1])) // This keeps `go test` from caching a pass on an older spec.
+	output, err := exec.Command(command, spec.Campaign...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("quorate: %v\n%s", err, output)
+	}
+	t.Logf("\n%s", output)
+}
+
+type savedLine struct {
+	line
+	Text      string
+	Forbidden bool
+	Changes   State
+	Result    json.RawMessage
+}
+
+func replay(t *testing.T, lines []savedLine, p *player) {
+	folder := t.TempDir()
+	expected := State{}
+	steps := ""
+	for _, l := range lines {
+		l.Folder = folder
+		steps += l.Text
+		answer := Decode[object](encode(p.answer(l.line, func() {})))
+		if l.Forbidden && answer["refuse"] != nil {
+			answer = Decode[object](encode(p.answer(line{Type: "project"}, func() {})))
+		}
+		for name, value := range l.Changes {
+			expected[name] = value
+		}
+		if problem := difference(l, answer, expected); problem != "" {
+			t.Fatalf("after these steps:\n%s%s", steps, problem)
+		}
+	}
+}
+
+func difference(l savedLine, answer object, expected State) string {
+	for _, key := range []string{"panic", "hang", "refuse"} {
+		if answer[key] != nil {
+			return fmt.Sprintf("the code fails (%s): %s", key, answer[key])
+		}
+	}
+	if l.Result != nil && !fits(answer["result"], Decode[any](l.Result)) {
+		return fmt.Sprintf("the code returns %s, but the spec %s", encode(answer["result"]), l.Result)
+	}
+	state, _ := answer["state"].(object)
+	isBlind := l.Type == "begin"
+	for name, shown := range state {
+		isBlind = isBlind && reflect.DeepEqual(shown, Ignore)
+		if want, exists := expected[name]; !exists || !fits(shown, want) {
+			return fmt.Sprintf("%s is %s in the code, but %s in the spec", name, encode(shown), encode(want))
+		}
+	}
+	if isBlind {
+		return "the glue shows no variable"
+	}
+	return ""
+}
+
+// fits tells if a value is a way to write the spec's. "#any" lists spellings, and "#set" elements.
+func fits(shown, want any) bool {
+	fields, isObject := shown.(object)
+	items, isList := shown.([]any)
+	if fields["#ignore"] != nil {
+		return true
+	}
+	switch want := want.(type) {
+	case object:
+		if spellings, ok := want["#any"].([]any); ok {
+			return some(spellings, func(spelling any) bool { return fits(shown, spelling) })
+		}
+		if elements, ok := want["#set"].([]any); ok {
+			isExtra := func(x any) bool { return !some(elements, func(y any) bool { return fits(x, y) }) }
+			isAbsent := func(y any) bool { return !some(items, func(x any) bool { return fits(x, y) }) }
+			return isList && !some(items, isExtra) && !some(elements, isAbsent)
+		}
+		for name := range want {
+			field, exists := fields[name]
+			isObject = isObject && exists && fits(field, want[name])
+		}
+		return isObject && len(fields) == len(want)
+	case []any:
+		for i := range want {
+			isList = isList && i < len(items) && fits(items[i], want[i])
+		}
+		return isList && len(items) == len(want)
+	}
+	return !isObject && !isList && shown == want
+}
+
+func some(items []any, test func(any) bool) bool {
+	for _, item := range items {
+		if test(item) {
+			return true
+		}
+	}
+	return false
+}

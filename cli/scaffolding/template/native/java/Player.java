@@ -1,0 +1,193 @@
+package quorate;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.reflect.Constructor;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** Answers the lines of the mode "steps", from Quorate or from a saved run. Keep it as it is. */
+final class Player {
+  static final Gson GSON = new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
+  private static final ExecutorService THREADS = Executors.newCachedThreadPool(Player::daemon);
+  private static final ExecutorService IN_TURN = Executors.newSingleThreadExecutor(Player::daemon);
+  private static final boolean IS_DEBUGGED =
+      ManagementFactory.getRuntimeMXBean().getInputArguments().toString().contains("jdwp");
+
+  JsonObject setup = object("seconds", 10);
+  JsonObject initial;
+  private final Steps example;
+  private final AtomicInteger launched = new AtomicInteger();
+  private final AtomicReference<Throwable> uncaught = new AtomicReference<>();
+  private Steps glue;
+  private Lines lines;
+
+  Player(Steps example) {
+    this.example = example;
+  }
+
+  void serve() throws IOException {
+    lines = new Lines();
+    Thread.setDefaultUncaughtExceptionHandler((thread, error) -> uncaught.set(error));
+    for (String text = lines.receive(); text != null; text = lines.receive()) {
+      JsonObject line = JsonParser.parseString(text).getAsJsonObject();
+      if (line.get("type").getAsString().equals("hello")) {
+        lines.send(greeting().toString());
+      } else if (line.has("steps")) {
+        launch(List.of(GSON.fromJson(line.get("steps"), JsonObject[].class)));
+      } else if (line.has("id")) {
+        launch(List.of(line));
+      } else {
+        lines.send(answer(line, IN_TURN, () -> {}).toString());
+      }
+    }
+  }
+
+  private JsonElement greeting() {
+    JsonObject options = object("plain", true);
+    options.add("with_states", GSON.toJsonTree(example.spec().withStates()));
+    options.addProperty("concurrent", example.concurrent());
+    options.add("trusted", GSON.toJsonTree(example.trusted()));
+    options.addProperty("power_loss", !example.keepsPower());
+    options.addProperty("zeros", example.zeros());
+    return GSON.toJsonTree(Map.of("version", 1, "mode", "steps", "options", options));
+  }
+
+  /** Begins steps at the same moment, each in a thread. */
+  private void launch(List<JsonObject> steps) {
+    var absent = new AtomicInteger(steps.size());
+    Runnable together =
+        () -> {
+          absent.decrementAndGet();
+          // It spins, so that the steps are on different cores when they begin.
+          for (long spins = 0; absent.get() > 0; spins++) {
+            if (spins > 1_000_000) {
+              Thread.yield();
+            }
+          }
+        };
+    launched.addAndGet(steps.size());
+    for (JsonObject step : steps) {
+      THREADS.execute(
+          () -> {
+            JsonObject answer = answer(step, example.concurrent() ? THREADS : IN_TURN, together);
+            answer.add("id", step.get("id"));
+            launched.decrementAndGet();
+            lines.send(answer.toString());
+          });
+    }
+  }
+
+  JsonObject answer(JsonObject line) {
+    return answer(line, THREADS, () -> {});
+  }
+
+  /** Handles a line, and turns an exception or a hang into its answer. */
+  private JsonObject answer(JsonObject line, ExecutorService threads, Runnable together) {
+    long seconds = IS_DEBUGGED ? Long.MAX_VALUE : Math.max(1, setup.get("seconds").getAsLong());
+    var worker = new AtomicReference<>(Thread.currentThread());
+    Future<JsonObject> done =
+        threads.submit(
+            () -> {
+              worker.set(Thread.currentThread());
+              return handle(line, together);
+            });
+    try {
+      JsonObject answer = done.get(seconds, TimeUnit.SECONDS);
+      Throwable error = uncaught.getAndSet(null);
+      return error == null ? answer : object("panic", Lines.describe(error));
+    } catch (ExecutionException failed) {
+      return object("panic", Lines.describe(failed.getCause()));
+    } catch (TimeoutException | InterruptedException late) {
+      var text = new StringBuilder("no answer within " + seconds + " s");
+      for (StackTraceElement frame : worker.get().getStackTrace()) {
+        text.append("\n\tat ").append(frame);
+      }
+      return object("hang", text.toString());
+    }
+  }
+
+  private JsonObject handle(JsonObject line, Runnable together) throws Exception {
+    var answer = new JsonObject();
+    String type = line.get("type").getAsString();
+    try {
+      switch (type) {
+        case "start" -> setup = line;
+        case "begin" -> begin(line);
+        case "apply" -> answer = object("result", apply(line, together));
+        case "close" -> close();
+        default -> {}
+      }
+    } catch (Exception error) {
+      boolean isListed = example.refusals().stream().anyMatch(kind -> kind.isInstance(error));
+      if (!isListed && !(error instanceof Steps.Refusal)) {
+        throw error;
+      }
+      return object("refuse", error.toString());
+    }
+    if (type.equals("project") || line.has("project")) {
+      answer.add("state", GSON.toJsonTree(glue.project()));
+    }
+    return answer;
+  }
+
+  private void begin(JsonObject line) throws Exception {
+    Constructor<? extends Steps> constructor = example.getClass().getDeclaredConstructor();
+    constructor.setAccessible(true);
+    Steps made = constructor.newInstance();
+    made.player = this;
+    initial = line.getAsJsonObject("state");
+    glue = null;
+    made.begin(setup.getAsJsonObject("constants"));
+    glue = made;
+  }
+
+  private Object apply(JsonObject line, Runnable together) throws Exception {
+    var step =
+        new Steps.Step(
+            line.getAsJsonArray("choices"),
+            line.getAsJsonObject("before"),
+            line.getAsJsonObject("after"));
+    String action = line.get("action").getAsString();
+    return glue.apply(action, line.getAsJsonObject("arguments"), step, together);
+  }
+
+  private void close() throws Exception {
+    Steps last = glue;
+    glue = null;
+    if (last != null) {
+      last.stop();
+    }
+  }
+
+  void sent() {
+    if (launched.get() > 0) {
+      lines.send(object("sent", true).toString());
+    }
+  }
+
+  static JsonObject object(String key, Object value) {
+    var made = new JsonObject();
+    made.add(key, GSON.toJsonTree(value));
+    return made;
+  }
+
+  private static Thread daemon(Runnable work) {
+    var thread = new Thread(work);
+    thread.setDaemon(true);
+    return thread;
+  }
+}

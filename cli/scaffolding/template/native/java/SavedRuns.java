@@ -1,0 +1,139 @@
+package quorate;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.DynamicTest;
+
+/** Replays saved runs, and has Quorate run its campaign. Keep this file as it is. */
+final class SavedRuns {
+  private static final String ONLY =
+      "only the saved runs were tested, since Quorate is not installed or is off";
+
+  private SavedRuns() {}
+
+  static Stream<DynamicTest> tests(Steps glue) throws IOException {
+    JsonElement saved = JsonParser.parseString(Files.readString(Path.of(glue.spec().runs())));
+    List<DynamicTest> tests = new ArrayList<>();
+    for (JsonElement element : saved.getAsJsonObject().getAsJsonArray("runs")) {
+      JsonObject run = element.getAsJsonObject();
+      tests.add(DynamicTest.dynamicTest(run.get("name").getAsString(), () -> replay(glue, run)));
+    }
+    tests.add(DynamicTest.dynamicTest("campaign", () -> campaign(glue.spec())));
+    return tests.stream();
+  }
+
+  private static void campaign(Steps.Spec spec) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(spec.campaign());
+    command.add(0, System.getenv().getOrDefault("QUORATE", "quorate"));
+    Process process;
+    try {
+      process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    } catch (IOException absent) {
+      System.out.println(ONLY);
+      assumeTrue(false, ONLY);
+      return;
+    }
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals(0, process.waitFor(), output + "the exit status of quorate");
+    System.out.print(output);
+  }
+
+  private static void replay(Steps glue, JsonObject run) throws IOException {
+    Path folder = Files.createTempDirectory("quorate-");
+    var player = new Player(glue);
+    var expected = new JsonObject();
+    var steps = new StringBuilder(run.get("name").getAsString() + ": ");
+    steps.append(run.get("note").getAsString()).append("\nafter these steps:\n");
+    for (JsonElement element : run.getAsJsonArray("lines")) {
+      JsonObject line = element.getAsJsonObject();
+      line.addProperty("folder", folder.toString());
+      steps.append(line.has("text") ? line.get("text").getAsString() : "");
+      JsonObject answer = player.answer(line);
+      if (line.has("forbidden") && answer.has("refuse")) {
+        answer = player.answer(Player.object("type", "project"));
+      }
+      part(line, "changes").entrySet().forEach(x -> expected.add(x.getKey(), x.getValue()));
+      String problem = difference(line, answer, expected);
+      if (!problem.isEmpty()) {
+        fail(steps + problem);
+      }
+    }
+    try (Stream<Path> files = Files.walk(folder)) {
+      files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
+    }
+  }
+
+  private static String difference(JsonObject line, JsonObject answer, JsonObject expected) {
+    for (String key : List.of("panic", "hang", "refuse")) {
+      if (answer.has(key)) {
+        return "the code fails (" + key + "): " + answer.get(key).getAsString();
+      }
+    }
+    if (line.has("result") && !fits(answer.get("result"), line.get("result"))) {
+      return "the code returns " + answer.get("result") + ", but the spec " + line.get("result");
+    }
+    JsonObject state = part(answer, "state");
+    JsonElement hidden = Player.GSON.toJsonTree(Steps.IGNORE);
+    boolean isBlind = state.keySet().stream().map(state::get).allMatch(hidden::equals);
+    if (isBlind && line.get("type").getAsString().equals("begin")) {
+      return "the glue shows no variable";
+    }
+    for (String name : state.keySet()) {
+      JsonElement want = expected.get(name);
+      if (want == null || !fits(state.get(name), want)) {
+        return name + " is " + state.get(name) + " in the code, but " + want + " in the spec";
+      }
+    }
+    return "";
+  }
+
+  /** Tells if a value can stand for the spec's. "#any" lists spellings, and "#set" elements. */
+  private static boolean fits(JsonElement shown, JsonElement want) {
+    if (shown instanceof JsonObject fields && fields.has("#ignore")) {
+      return true;
+    }
+    if (want instanceof JsonObject marked && marked.has("#any")) {
+      return items(marked.get("#any")).anyMatch(spelling -> fits(shown, spelling));
+    }
+    if (want instanceof JsonObject marked && marked.has("#set")) {
+      JsonElement elements = marked.get("#set");
+      return shown.isJsonArray()
+          && items(shown).allMatch(x -> items(elements).anyMatch(y -> fits(x, y)))
+          && items(elements).allMatch(y -> items(shown).anyMatch(x -> fits(x, y)));
+    }
+    if (shown instanceof JsonObject given && want instanceof JsonObject fields) {
+      return given.keySet().equals(fields.keySet())
+          && fields.keySet().stream().allMatch(name -> fits(given.get(name), fields.get(name)));
+    }
+    if (shown instanceof JsonArray given && want instanceof JsonArray list) {
+      return given.size() == list.size()
+          && IntStream.range(0, list.size()).allMatch(i -> fits(given.get(i), list.get(i)));
+    }
+    return shown.equals(want);
+  }
+
+  private static Stream<JsonElement> items(JsonElement list) {
+    return StreamSupport.stream(list.getAsJsonArray().spliterator(), false);
+  }
+
+  private static JsonObject part(JsonObject whole, String key) {
+    return whole.get(key) instanceof JsonObject found ? found : new JsonObject();
+  }
+}
