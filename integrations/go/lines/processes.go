@@ -113,7 +113,9 @@ func (p *process) start() {
 	p.child.Env = append(os.Environ(), childVariable+"=1", "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=256MiB")
 	p.child.Stderr = p.errors
 	// These sockets block. With the tag faketime, nothing would wake a goroutine that polls a pipe.
-	ends := Must(syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0))
+	ends := Must(syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0))
+	syscall.CloseOnExec(ends[0])
+	syscall.CloseOnExec(ends[1])
 	theirs := os.NewFile(uintptr(ends[0]), "the node's end")
 	defer theirs.Close()
 	p.child.ExtraFiles = []*os.File{theirs}

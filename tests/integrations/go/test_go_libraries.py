@@ -4,6 +4,7 @@ HashiCorp's is only in the deep suite, since its build tag recompiles the standa
 """
 
 import json
+import os
 import subprocess
 from pathlib import Path
 
@@ -112,3 +113,11 @@ def test_a_missing_package_is_named(monkeypatch, tmp_path):
     monkeypatch.setattr(building, "GOPATH", tmp_path)
     with pytest.raises(UsageError, match="golang-etcd-server-dev"):
         building.build("etcd")
+
+
+@pytest.mark.parametrize("system", ["linux", *when_deep("darwin")])
+def test_the_library_builds_for_a_system(system):
+    require("etcd")
+    environment = os.environ | {"GO111MODULE": "off", "GOOS": system}
+    folder = Path(building.__file__).with_name("lines")
+    subprocess.run(["go", "vet"], cwd=folder, env=environment, check=True)
