@@ -226,6 +226,7 @@ class Watcher:
                 self.look()
         self.files.read_unseen({point.file for point in self._pending.values()})
         self._pending.clear()
+        self._stop_at = 0
         self.is_cut = True
         self.release()
 

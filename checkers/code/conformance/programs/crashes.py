@@ -158,9 +158,10 @@ class CrashCase:
         run.history = replace(history, events=[]) if case.is_of_restart else history
         run.hidden = () if is_visible and not case.is_of_restart else self._ahead
         try:
-            self._text += "".join(f" ({text})" for text in run.recover(self._then, case.loss))
+            run.recover(self._then, case.loss)
         finally:
             self._ways = run.ways
+            self._text += run.losses
         for step in self._then[-1:] if case.is_of_restart else self._then:
             run.history.add_answered(step.label)
         return self._judged(run, case, point, is_whole=is_visible)
@@ -316,8 +317,10 @@ class CrashCase:
             return run.failure(case, self._text, judgement)
         self._text += f", then {case.fault_text} again"
         is_allowed = len(self._paths.taken(state, case.then)) == len(case.then)
-        losses = run.recover(self._paths.lane(state, case.then), way if is_allowed else 0)
-        self._text += "".join(f" ({text})" for text in losses)
+        try:
+            run.recover(self._paths.lane(state, case.then), way if is_allowed else 0)
+        finally:
+            self._text += run.losses
         for label in case.then if is_allowed else ():
             run.history.add_answered(label)
         if not is_allowed:

@@ -161,15 +161,14 @@ class OverlapTrials:
         if not (then and fitting and all(self._paths.taken(x, then[:1]) for x in fitting)):
             return ""
         steps = self._paths.lane(fitting[0], then)
-        losses = []
         if then[0].kind is Kind.CRASH and self.record.is_watched:
-            losses = run.recover(steps, ALL)
+            run.recover(steps, ALL)
             for label in then:
                 run.history.add_answered(label)
         else:
             for step in steps:
                 run.take(step)
-        return f", then {', '.join(map(step_text, then))}" + "".join(f" ({x})" for x in losses)
+        return f", then {', '.join(map(step_text, then))}{run.losses}"
 
     def _without_overlap(self) -> Skipped | None:
         """The reason, if the code fails the steps even one at a time. It may only ignore a step."""

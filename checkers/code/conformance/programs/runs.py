@@ -95,6 +95,8 @@ class ProgramRun:
         """The time that the last step took."""
         self.ways = 0
         """The number of ways in which the last crash could lose changes."""
+        self.losses = ""
+        """The words for those that it has lost."""
         self._subjects = subjects
         self._calls: dict[int, Label] = {}  # those under way, by their positions in the history
         self._lanes: dict[int, Sequence[OverlappingStep]] = {}  # the steps that wait for each
@@ -183,8 +185,8 @@ class ProgramRun:
         names = {*words_in(crash.action), *(show(x).strip("\"'") for _, x in crash.parameters)}
         return [host for host in self.watcher.files.hosts() if host.name in names]
 
-    def recover(self, steps: Sequence[OverlappingStep], way: int) -> list[str]:
-        """Take a crash and its restart on the files as the cut has left them. Describe the losses.
+    def recover(self, steps: Sequence[OverlappingStep], way: int) -> None:
+        """Take a crash and its restart on the files as the cut has left them.
 
         The ways to lose changes count from 1, apart from `ALL`. Before a restart,
         what the crash step has written is undone, since a real crash has no clean shutdown.
@@ -196,6 +198,7 @@ class ProgramRun:
         lost = self._losses(hosts, way)
         zeroed = [loss.at for loss in lost if loss.kind == ZEROS]
         texts = files.lose(hosts, {loss.at: loss.kept for loss in lost}, zeroed)
+        self.losses = "".join(f" ({text})" for text in texts)
         if restart:
             self.session.apply(*crash)
             files.keep_truncations()
@@ -203,7 +206,6 @@ class ProgramRun:
         self.watcher.restore_power()
         for step in restart or [crash]:
             self.session.apply(*step)
-        return texts
 
     def _losses(self, hosts: Collection[Inode], way: int) -> list[ScheduleDecision]:
         program = self._subjects.adapter
