@@ -616,7 +616,7 @@ class ManifestSpecEntry:
     module_path: tuple[str, ...] = ()
     """Folders with further TLA+ modules, from the manifest's folder."""
     grow: tuple[str, ...] = ()
-    """Constants of a TLA+ module that tests of code may raise: numbers, and sets of model values or strings."""
+    """Constants of a TLA+ module that tests of code may raise: numbers, and sets of names."""
     data: tuple[str, ...] = ()
     """Sets of model values of a TLA+ module that take no part in diagrams, such as keys."""
 

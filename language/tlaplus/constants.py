@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Container, Sequence
+from collections.abc import Callable, Container, Sequence
 
 from quorate.support.errors import UsageError
 
@@ -47,8 +47,14 @@ def parsed_setting(given: Setting) -> Setting:
     return {"true": True, "false": False}.get(text.lower(), Verbatim(text))
 
 
-def resized(constant: str, members: Sequence[str], size: int, taken: Container[str]) -> list[str]:
-    """The first of some names, or those with further ones. Raises UsageError."""
+def resized(
+    constant: str,
+    members: Sequence[str],
+    size: int,
+    taken: Container[str],
+    written: Callable[[str], str] = str,
+) -> str:
+    """A set with the first of some names, or with further ones. Raises UsageError."""
     if not 0 <= size <= MOST_MODEL_VALUES:
         allowed = f"a set of model values has 0 to {MOST_MODEL_VALUES:,} members"
         raise UsageError(f"{constant}={size}: {allowed}")
@@ -56,4 +62,5 @@ def resized(constant: str, members: Sequence[str], size: int, taken: Container[s
     prefix = numbered[1] if numbered else f"{members[-1]}_"
     numbers = itertools.count(int(numbered[2]) + 1 if numbered else len(members) + 1)
     further = (name for number in numbers if (name := f"{prefix}{number}") not in taken)
-    return list(itertools.islice(itertools.chain(members, further), size))
+    names = itertools.islice(itertools.chain(members, further), size)
+    return "{" + ", ".join(map(written, names)) + "}"

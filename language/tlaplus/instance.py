@@ -158,9 +158,10 @@ class ModuleSource:
         if is_node_set(value) or self.is_sized(name):
             order = ValueOrder(self._words)
             members = [x if isinstance(x, str) else x.name for x in order.sorted(value or ())]
-            names = resized(name, members, setting, {*self._words, *members})
-            texts = names if is_node_set(value) else [shown(text, order) for text in names]
-            return "{" + ", ".join(texts) + "}"
+            taken = {*self._words, *members}
+            if is_node_set(value):
+                return resized(name, members, setting, taken)
+            return resized(name, members, setting, taken, lambda text: shown(text, order))
         if type(value) is frozenset:
             raise UsageError(
                 f"{name}={setting}: only a set of model values is given by its size; "

@@ -20,7 +20,6 @@ _KEYWORDS = """
 """
 _DEPENDENCIES = {"serde": '{ version = "1", features = ["derive"] }', "serde_json": '"1"'}
 _ROOTS = {"src/lib.rs": "--lib", "src/main.rs": "--bins"}
-_REPLAY = "quorate::saved::replay::<super::Glue>"
 _DERIVED = "Clone, Debug, PartialEq, serde::Deserialize, serde::Serialize"
 
 
@@ -103,16 +102,13 @@ class Rust(NativeLanguage):
     def actions(self, types: SpecTypes, runs: Sequence[str], **parts: str) -> ScaffoldFile:
         """See `NativeLanguage`."""
         variants = [line for pair in self._variants(types) for line in self._variant(*pair)]
-        tests = (
-            f'#[rustfmt::skip]\n#[test]\nfn {run}() {{\n    {_REPLAY}("{run}");\n}}' for run in runs
-        )
         has_results = any(action.has_result for action in types.actions)
         text = filled(
             "native/rust/actions.rs.in",
             answer="serde_json::Value" if has_results else "()",
             records="\n\n".join(self._declarations),
             variants="\n".join(f"    {line}" for line in variants),
-            tests="\n\n".join(tests),
+            tests="\n".join(f"    {run}" for run in runs),
             **parts,
         )
         return self._generated(f"{LIBRARY}/{self.name}/actions.rs", text.rstrip() + "\n")

@@ -47,11 +47,13 @@ func campaign(t *testing.T, spec Spec) {
 		t.Skip(only)
 	}
 	must(os.Stat(spec.Campaign[1])) // This keeps `go test` from caching a pass on an older spec.
-	output, err := exec.Command(command, spec.Campaign...).CombinedOutput()
+	process := exec.Command(command, spec.Campaign...)
+	process.Stderr = os.Stderr // its progress and its errors
+	output, err := process.Output()
 	if err != nil {
 		t.Fatalf("quorate: %v\n%s", err, output)
 	}
-	t.Logf("\n%s", output)
+	fmt.Printf("%s", output)
 }
 
 type savedLine struct {

@@ -50,9 +50,9 @@ final class SavedRuns {
       assumeTrue(false, ONLY);
       return;
     }
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertEquals(0, process.waitFor(), output + "the exit status of quorate");
-    System.out.print(output);
+    Stream<String> lines = process.inputReader(StandardCharsets.UTF_8).lines();
+    String output = String.join("\n", lines.peek(System.out::println).toList());
+    assertEquals(0, process.waitFor(), output + "\nthe exit status of quorate");
   }
 
   private static void replay(Steps glue, JsonObject run) throws IOException {

@@ -1,7 +1,7 @@
 //! Replays saved runs, and has Quorate run its campaign. Keep this file as it is.
 
 use std::io::{self, ErrorKind, Write};
-use std::process::{self, Command};
+use std::process::{self, Command, Stdio};
 use std::{env, fs};
 
 use serde_json::{json, Value};
@@ -17,13 +17,14 @@ pub fn campaign<G: Steps>() {
         return serve::<G>().expect("lines of JSON");
     }
     let command = env::var_os("QUORATE").unwrap_or_else(|| "quorate".into());
-    match Command::new(command).args(CAMPAIGN).output() {
+    let mut process = Command::new(command);
+    match process.args(CAMPAIGN).stderr(Stdio::inherit()).output() {
         Err(error) if error.kind() == ErrorKind::NotFound => say(ONLY),
         ran => {
             let ran = ran.expect("that quorate runs");
-            let output = String::from_utf8_lossy(&[ran.stdout, ran.stderr].concat()).into_owned();
+            let output = String::from_utf8_lossy(&ran.stdout);
             assert!(ran.status.success(), "quorate: {}\n{output}", ran.status);
-            println!("{output}");
+            say(&output);
         }
     }
 }
