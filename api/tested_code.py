@@ -20,8 +20,8 @@ from quorate.support.results import TestedCode
 from .catalog.edits import file_digest
 from .catalog.imports import is_outdated, may_hold_old_data
 from .catalog.loading import source_folders
-from .catalog.saved_runs import doubts_about_runs
 from .observer import current_observer
+from .saved_runs import doubts_about_runs
 
 if TYPE_CHECKING:
     from quorate.reports.judged import JobResult

@@ -8,7 +8,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import ClassVar
 
-from quorate.api.catalog.saved_runs import LIBRARY
+from quorate.api.saved_runs import LIBRARY
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text
 

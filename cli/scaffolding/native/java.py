@@ -90,9 +90,11 @@ class Java(NativeLanguage):
             f'    throw new UnsupportedOperationException("call the code for {action.name}");\n  }}'
             for action, method in self._methods(types)
         )
+        # Java reads an escape even in a comment, and fails if it is cut short.
+        firsts = {name: x.replace("\\", "\\\\") for name, x in types.variables.items()}
         entries = [
             f"        // at first {first}\n        Map.entry({quoted(name)}, IGNORE)"
-            for name, first in types.variables.items()
+            for name, first in firsts.items()
         ]
         text = filled(
             "native/java/Glue.java.in",
@@ -156,7 +158,8 @@ class Java(NativeLanguage):
             for name, own, kind in self._parameters(action, camel)
         ]
         call = f"{method}({', '.join(self._arguments(action, camel))});"
-        lines += "ready.run();", f"return {call}" if action.has_result else call
+        lines.append("ready.run();")
+        lines += [f"return {call}"] if action.has_result else [call, "return null;"]
         return "\n        ".join([f"      case {quoted(action.name)} -> {{", *lines]) + "\n      }"
 
     def _record(self, name: str, fields: Sequence[tuple[str, Shape]]) -> str:

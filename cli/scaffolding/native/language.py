@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
-from quorate.api.catalog.saved_runs import LIBRARY, RUNS
+from quorate.api.saved_runs import LIBRARY, RUNS
 from quorate.language.roles.words import words_in
 
 from ..project import ProjectScaffold, ScaffoldFile, quoted, template

@@ -12,11 +12,11 @@ from pathlib import Path
 from quorate.api.catalog.manifest import ImplementationEntry, Manifest, load
 from quorate.api.catalog.model import Model
 from quorate.api.catalog.registry import from_manifest
-from quorate.api.catalog.saved_runs import LIBRARY, RUNS, files_name, spec_digest
 from quorate.api.catalog.settings import assignments, resolve_settings
 from quorate.api.folders import DEFAULT_TRACE_DIR
 from quorate.api.running import replay
 from quorate.api.running.instances import under_python
+from quorate.api.saved_runs import LIBRARY, RUNS, files_name, spec_digest
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text

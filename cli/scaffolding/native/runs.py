@@ -6,7 +6,7 @@ A run is the lines that Quorate would send, each with the changes that the answe
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from itertools import pairwise
 from random import Random
@@ -85,14 +85,18 @@ class SpecSample:
             for label in sorted(labels[action.name], key=step_text):
                 for name, value in label.parameters:
                     given.setdefault(name, []).append(value)
-            shapes = {str(x): shape_of(map(self._values.marked, some)) for x, some in given.items()}
+            shapes = {str(name): self._shape(some) for name, some in given.items()}
             has_result = semantics.returns(action.name)
             actions.append(TypedAction(action.name, shapes, action.name in choosing, has_result))
         constants = self._values.constant_values().items()
-        fields = tuple((name, shape_of([self._values.marked(x)])) for name, x in constants)
+        fields = tuple((name, self._shape([x])) for name, x in constants)
         first = {name: encode(self._values.written(x)) for name, x in spec.state(0).items()}
         examples = {name: abridged(text, _LONGEST_EXAMPLE) for name, text in first.items()}
         return SpecTypes(Shape(ShapeKind.RECORD, fields), tuple(actions), examples)
+
+    def _shape(self, values: Iterable[Value]) -> Shape:
+        sets = (x for x in self._values.constant_values().values() if isinstance(x, frozenset))
+        return shape_of(map(self._values.marked, values), set(sets))
 
     def cover(self) -> Iterator[SavedRun]:
         """Runs through all transitions or, if those are many, through some of each kind."""
@@ -211,15 +215,14 @@ def pattern(value: Value) -> Any:
             fields = {name: pattern(getattr(value, name)) for name in field_names(value)}
             return _either([fields, {"tag": type(value).__name__, "value": fields}])
         case tuple():
-            return list(map(pattern, value)) or _either([[], {}])
+            return list(map(pattern, value))
     return value
 
 
 def _map_patterns(value: Mapping[Value, Value]) -> Iterator[Any]:
     keys = sorted(value, key=order_key)
     if all(isinstance(key, int | str | Node | Enum) for key in keys):
-        texts = (name_of(x) if isinstance(x, Node | Enum) else str(x) for x in keys)
-        yield {text: pattern(value[key]) for text, key in zip(texts, keys, strict=True)}
+        yield {name_of(x) if isinstance(x, Node | Enum) else x: pattern(value[x]) for x in keys}
     else:
         yield {"#map": {"#set": [[pattern(key), pattern(value[key])] for key in keys]}}
     if isinstance(value, FrozenBag):

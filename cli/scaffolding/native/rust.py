@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import ClassVar
 
 from quorate.api.catalog.manifest import read_table
-from quorate.api.catalog.saved_runs import LIBRARY
+from quorate.api.saved_runs import LIBRARY
 from quorate.support.errors import UsageError
 
 from ..project import ProjectScaffold, ScaffoldFile, filled, quoted
@@ -56,7 +56,8 @@ class Rust(NativeLanguage):
     def implementation(self) -> dict[str, list[str]]:
         """See `NativeLanguage`."""
         test = f"{self.name}_quorate::spec::campaign"
-        return {"command": ["cargo", "test", _ROOTS[self._root], test, "--", "--nocapture"]}
+        options = "--exact", "--nocapture"
+        return {"command": ["cargo", "test", _ROOTS[self._root], test, "--", *options]}
 
     def test_command(self) -> str:
         """See `NativeLanguage`."""

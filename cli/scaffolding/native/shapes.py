@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 from functools import reduce
@@ -39,21 +39,27 @@ class Shape:
         return self.parts[0][1]
 
 
-def shape_of(items: Iterable[Any]) -> Shape:
-    """The type of some values, given as JSON with marked collections."""
-    return reduce(_merged, map(_shape, items), Shape())
+def shape_of(items: Iterable[Any], domains: Container[frozenset[Any]]) -> Shape:
+    """The type of some values, given as JSON with marked collections.
+
+    A record whose fields are one of the `domains` is a map, since a larger instance has more.
+    """
+    return reduce(_merged, (_shape(item, domains) for item in items), Shape())
 
 
-def _shape(item: Any) -> Shape:
+def _shape(item: Any, domains: Container[frozenset[Any]]) -> Shape:
     match item:
         case None:
             return Shape(is_optional=True)
         case {"#set": elements} | {"#tup": elements} | [*elements]:
-            return Shape(ShapeKind.LIST, (("", shape_of(elements)),))
+            return Shape(ShapeKind.LIST, (("", shape_of(elements, domains)),))
         case {"#map": pairs} if all(isinstance(key, int | str) for key, _ in pairs):
-            return Shape(ShapeKind.MAP, (("", shape_of(value for _, value in pairs)),))
+            return Shape(ShapeKind.MAP, (("", shape_of((x for _, x in pairs), domains)),))
+        case Mapping() if frozenset(item) in domains:
+            return Shape(ShapeKind.MAP, (("", shape_of(item.values(), domains)),))
         case Mapping() if "#map" not in item:
-            return Shape(ShapeKind.RECORD, tuple((name, _shape(x)) for name, x in item.items()))
+            fields = ((name, _shape(part, domains)) for name, part in item.items())
+            return Shape(ShapeKind.RECORD, tuple(fields))
     return Shape(_SCALARS.get(type(item), ShapeKind.MIXED))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar
 
-from quorate.api.catalog.saved_runs import LIBRARY
+from quorate.api.saved_runs import LIBRARY
 
 from ..project import ProjectScaffold, ScaffoldFile, filled, quoted
 from .language import NativeLanguage, camel, identifiers

@@ -130,6 +130,13 @@ func fits(shown, want any) bool {
 		}
 		return isObject && len(fields) == len(want)
 	case []any:
+		if isObject { // A sequence is a function on 1..n.
+			numbered := object{}
+			for i, item := range want {
+				numbered[fmt.Sprint(i+1)] = item
+			}
+			return fits(shown, numbered)
+		}
 		for i := range want {
 			isList = isList && i < len(items) && fits(items[i], want[i])
 		}

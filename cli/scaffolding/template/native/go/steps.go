@@ -57,7 +57,7 @@ type Run struct {
 // Folder returns a folder whose files survive a crash, as far as they are synced. It is empty at
 // first. With several nodes, give each the folder with its name in the spec.
 func (r *Run) Folder(name string) string {
-	path := filepath.Join(r.folder, name)
+	path := filepath.Join(r.folder, strings.ReplaceAll(name, "/", "-"))
 	return must(path, os.MkdirAll(path, 0o700))
 }
 

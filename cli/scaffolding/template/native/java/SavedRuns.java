@@ -46,6 +46,9 @@ final class SavedRuns {
     try {
       process = new ProcessBuilder(command).redirectErrorStream(true).start();
     } catch (IOException absent) {
+      if (!System.getenv().getOrDefault("QUORATE", "").isEmpty()) {
+        throw absent;
+      }
       System.out.println(ONLY);
       assumeTrue(false, ONLY);
       return;
@@ -121,6 +124,11 @@ final class SavedRuns {
     if (shown instanceof JsonObject given && want instanceof JsonObject fields) {
       return given.keySet().equals(fields.keySet())
           && fields.keySet().stream().allMatch(name -> fits(given.get(name), fields.get(name)));
+    }
+    if (shown.isJsonObject() && want instanceof JsonArray list) { // It is a function on 1..n.
+      var numbered = new JsonObject();
+      list.forEach(item -> numbered.add(String.valueOf(numbered.size() + 1), item));
+      return fits(shown, numbered);
     }
     if (shown instanceof JsonArray given && want instanceof JsonArray list) {
       return given.size() == list.size()

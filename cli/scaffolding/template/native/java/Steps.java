@@ -84,7 +84,8 @@ public abstract class Steps {
    */
   protected final Path folder(String name) {
     try {
-      return Files.createDirectories(Path.of(player.setup.get("folder").getAsString(), name));
+      String above = player.setup.get("folder").getAsString();
+      return Files.createDirectories(Path.of(above, name.replace('/', '-')));
     } catch (IOException error) {
       throw new UncheckedIOException(error);
     }

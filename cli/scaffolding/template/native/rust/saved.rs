@@ -16,10 +16,11 @@ pub fn campaign<G: Steps>() {
     if env::var_os(lines::CHANNEL).is_some() {
         return serve::<G>().expect("lines of JSON");
     }
-    let command = env::var_os("QUORATE").unwrap_or_else(|| "quorate".into());
-    let mut process = Command::new(command);
+    let named = env::var_os("QUORATE");
+    let is_wanted = matches!(&named, Some(name) if !name.is_empty());
+    let mut process = Command::new(named.unwrap_or_else(|| "quorate".into()));
     match process.args(CAMPAIGN).stderr(Stdio::inherit()).output() {
-        Err(error) if error.kind() == ErrorKind::NotFound => say(ONLY),
+        Err(error) if error.kind() == ErrorKind::NotFound && !is_wanted => say(ONLY),
         ran => {
             let ran = ran.expect("that quorate runs");
             let output = String::from_utf8_lossy(&ran.stdout);
@@ -101,6 +102,11 @@ fn fits(shown: &Value, want: &Value) -> bool {
         }
         (Value::Array(shown), Value::Array(want), _) => {
             shown.len() == want.len() && shown.iter().zip(want).all(|(x, y)| fits(x, y))
+        }
+        // A sequence is a function on 1..n.
+        (Value::Object(_), Value::Array(want), _) => {
+            let numbered = (1..).map(|at: usize| at.to_string()).zip(want.clone());
+            fits(shown, &Value::Object(numbered.collect()))
         }
         (Value::Object(shown), Value::Object(want), None) => {
             let has = |(name, y)| matches!(shown.get::<String>(name), Some(x) if fits(x, y));

@@ -128,7 +128,7 @@ impl Run {
     /// Returns a folder whose files survive a crash, as far as they are synced. It is empty at
     /// first. With several nodes, give each the folder with its name in the spec.
     pub fn folder(&self, name: &str) -> PathBuf {
-        let path = self.folder.join(name);
+        let path = self.folder.join(name.replace('/', "-"));
         fs::create_dir_all(&path).expect("a new folder");
         path
     }

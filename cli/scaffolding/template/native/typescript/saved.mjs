@@ -30,7 +30,8 @@ export function declareTests(spec, start, options) {
   test("campaign", (t) => {
     const command = process.env.QUORATE ?? "quorate";
     const ran = command && spawnSync(command, spec.campaign, { encoding: "utf8" });
-    if (!ran || ran.error?.code === "ENOENT") return t.skip(ONLY);
+    if (!ran || (ran.error?.code === "ENOENT" && !process.env.QUORATE)) return t.skip(ONLY);
+    if (ran.error) throw ran.error;
     assert.ok(ran.status === 0, `quorate: status ${ran.status}\n${ran.stdout}${ran.stderr}`);
     t.diagnostic(ran.stdout);
   });
@@ -77,6 +78,10 @@ function fits(shown, want) {
     );
   }
   if (!(shown instanceof Object && want instanceof Object)) return shown === want;
+  if (Array.isArray(want) && !Array.isArray(shown)) {
+    // A sequence is a function on 1..n.
+    return fits(shown, Object.fromEntries(want.map((item, at) => [at + 1, item])));
+  }
   return (
     Array.isArray(shown) === Array.isArray(want) &&
     Object.keys(shown).length === Object.keys(want).length &&

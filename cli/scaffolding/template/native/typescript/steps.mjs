@@ -56,7 +56,7 @@ export class Run {
    * @returns {string}
    */
   folder(name) {
-    const path = join(this.#folder, name);
+    const path = join(this.#folder, name.replaceAll("/", "-"));
     mkdirSync(path, { recursive: true });
     return path;
   }

@@ -15,9 +15,9 @@ from quorate.support.files import from_here
 from quorate.support.installation import ROOT
 from quorate.support.omissions import Omission, OmissionKind
 
-from .manifest import Manifest
-from .model import Model
-from .registry import from_manifest
+from .catalog.manifest import Manifest
+from .catalog.model import Model
+from .catalog.registry import from_manifest
 
 LIBRARY = "quorate"
 """The folder of the library beside the code. The files of each spec have a folder in it."""
@@ -34,8 +34,9 @@ def spec_digest(manifest: Manifest) -> str:
     """A digest of the spec's own files and of its instances, which is the same on any machine."""
     files = {file.resolve() for file in from_manifest(manifest).files}
     files |= {(manifest.path.parent / x.cfg).resolve() for x in manifest.instances if x.cfg}
-    texts = sorted(x.read_bytes().split() for x in files if x.is_file() and not _is_ours(x))
-    instances = [sorted(entry.parameters.items()) for entry in manifest.instances]
+    texts = sorted(x.read_bytes().splitlines() for x in files if x.is_file() and not _is_ours(x))
+    tests = (code for code in manifest.implementations if code.language and code.parameters)
+    instances = [sorted(entry.parameters.items()) for entry in (*manifest.instances, *tests)]
     absent = sorted(manifest.roles.declared.get(Role.NO_VALUE, ()))
     return hashlib.sha256(repr((texts, instances, absent)).encode()).hexdigest()[:16]
 
