@@ -1,8 +1,8 @@
 """All that differs between Linux and other systems.
 
-On Linux the figures come from `/proc`, which is quicker than loading psutil. Two programs have
-branches of their own: `supervisor.py`, which may import nothing of ours, and the scheduler's
-stand-ins for system calls.
+On Linux the figures come from `/proc`, which is quicker than loading psutil. Three parts have
+branches of their own: `supervisor.py`, which may import nothing of ours, the scheduler's stand-ins
+for system calls, and the watcher of a program's files.
 """
 
 from __future__ import annotations

@@ -30,6 +30,7 @@ OUT_OF_STEP = "has written more than one line in answer to one"
 PIPES = "questions", "answers"
 """The named pipes in the folder of a process, which it may use in place of its standard streams."""
 _CHUNK = 1 << 16
+_GLANCE = 0.05  # seconds between two looks at the input of a program, whose reading wakes nobody
 _FAREWELL = 0.5  # seconds that a program gets to end by itself
 _LAST_WORDS = 0.25  # and to die after a line that is no answer
 _RUNNERS_FAREWELL = 5.0  # and a test runner, which may write a report
@@ -136,9 +137,12 @@ class Channel:
         if not self.has_own_pipes:
             self._questions.write(f"{hello}\n".encode())
         self.send(hello)
-        while not self._wait(self.seconds, is_answered):
-            if not goes_on():
+        deadline = Deadline(self.seconds)
+        while not self._wait(_GLANCE, is_answered):
+            if deadline.is_over and not goes_on():
                 raise self._late()
+            if deadline.is_over:
+                deadline = Deadline(self.seconds)
         self._is_waiting = False
 
     def ask(self, question: str, shape: Shape | None) -> dict[str, Any]:

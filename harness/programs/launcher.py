@@ -10,7 +10,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -112,8 +112,8 @@ class Launcher:
         """True once a node has started. Before that, a death is a mistake in the setup."""
         self.has_died = False
         """True once a death of the process has become a finding."""
-        self.hangs: dict[str, str] = {}
-        """The words for the first hang of each action."""
+        self.hangs: dict[Hashable, str] = {}
+        """The words for the first hang of each step."""
         self.has_files = False
         """True once a node has used its folder."""
         self.file_doubts: dict[Omission, None] = {}
@@ -204,7 +204,11 @@ class Launcher:
         command = replace(command, env={**added, **command.env})
         reader, writer = os.pipe()
         with open(reader, "rb") as unread:
-            process = command.start(stdin=reader, stderr=subprocess.PIPE, pass_fds=descriptors)
+            try:
+                process = command.start(stdin=reader, stderr=subprocess.PIPE, pass_fds=descriptors)
+            except BaseException:
+                os.close(writer)
+                raise
             process.stdin = open(writer, "wb", buffering=0)  # noqa: SIM115 - the process closes it
             channel = Channel(str(command), process, HELLO_SECONDS, home)
             self._channels = [channel, *(other for other in self._channels if other.is_open)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shutil
 import tempfile
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
@@ -101,7 +101,7 @@ class ProgramSession:
         if self.watcher is None:  # The state is nearly always wanted, and this saves a line.
             question["project"] = True
         self._shown = None
-        with self._timed(label.action):
+        with self._timed((label, *before.values())):
             answer = self._run(question, _APPLIED)
         self._shown = answer.get("state")
         if answer.get("refuse") is not None:
@@ -127,18 +127,18 @@ class ProgramSession:
             shutil.rmtree(self._folder, ignore_errors=True)
 
     @contextmanager
-    def _timed(self, action: str) -> Iterator[None]:
-        """An action that has hung before gets less time, since shrinking repeats it often."""
+    def _timed(self, step: Hashable) -> Iterator[None]:
+        """A step that has hung in the same state gets less time, since shrinking repeats it."""
         usual = self._channel.seconds
         hangs = self._launcher.hangs
-        if action in hangs:
+        if hangs and step in hangs:
             self._channel.seconds = min(usual, _REPEATED_HANG)
         try:
             yield
         except CodeFailed as failure:
             if failure.fate is not Fate.HANGS:
                 raise
-            raise CodeFailed(Fate.HANGS, hangs.setdefault(action, str(failure))) from None
+            raise CodeFailed(Fate.HANGS, hangs.setdefault(step, str(failure))) from None
         finally:
             self._channel.seconds = usual
 

@@ -89,6 +89,7 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
     (
         r"[\"']/proc/|sys\.platform [!=]=|\bos\.f(data)?sync\(|import psutil",
         *("system", "support.supervisor"),
+        "harness.programs.watching",  # All of it is about Linux.
     ),
     (r"inspect\.(signature|get_annotations)\(", "annotations", "cli.terminal.options"),
     # `tests/forks.py` sees only the threads of `threading`.

@@ -26,7 +26,7 @@ from quorate.traces.partial_states import Named
 
 from ...judge import Judgement
 from ..runner.cases import OverlapCase
-from .runs import ALL, FAILURES, Failure, ProgramRun, ProgramSubjects, hold_time
+from .runs import ALL, FAILURES, Failure, ProgramRun, ProgramSubjects, hold_time, is_named
 
 _BEFORE = -1  # in place of a point: the whole step is undone
 _AFTER = 0
@@ -49,6 +49,10 @@ class CrashRecord:
     unjudged: set[str] = field(default_factory=set)
     """The actions that have a doubt about a run that has failed."""
     has_files: bool = False
+    struck: set[str] = field(default_factory=set)
+    """The folders that a crash has named."""
+    spared: dict[str, bool] = field(default_factory=dict)
+    """Those that a crash has left alone while they changed. One that a step names has True."""
 
     def doubt(self, doubt: Omission, remedy: str = "") -> None:
         """Note a doubt, which stops only the newest rules."""
@@ -197,8 +201,12 @@ class CrashCase:
         if any(point.text for point in run.watcher.points[known:]):
             record.works_late.add(self._action)
         hosts = run.hosts_of(self.case.then[0])
+        record.struck |= {str(host) for host in hosts}
         for point in run.watcher.points:
             is_of_others = point.inode is not None and not is_within(point.inode, hosts)
+            if is_of_others:
+                top = str(point.inode).partition("/")[0]
+                record.spared[top] = record.spared.get(top) or is_named(top, self.case.steps[0])
             self._points.append(replace(point, text="" if is_of_others else point.text))
 
     def _moment(self, run: ProgramRun, point: int, *, is_answered: bool) -> str:
@@ -314,7 +322,7 @@ class CrashCase:
             self._text += f", then {step_text(label)}"
             run.take(step)
         if not (judgement := run.observe()):
-            return run.failure(case, self._text, judgement)
+            return self._failure_of(run, case, judgement)
         self._text += f", then {case.fault_text} again"
         is_allowed = len(self._paths.taken(state, case.then)) == len(case.then)
         try:
@@ -326,7 +334,13 @@ class CrashCase:
         if not is_allowed:
             run.history.add(Reboot(case.then))
         judgement = run.observe()
-        return None if judgement else run.failure(case, self._text, judgement)
+        return None if judgement else self._failure_of(run, case, judgement)
+
+    def _failure_of(self, run: ProgramRun, case: OverlapCase, found: Judgement) -> Failure | None:
+        if found.is_undecided:
+            note_limit(OmissionKind.UNJUDGED_STATE, [self._action])
+            return None
+        return run.failure(case, self._text, found)
 
     def _later_steps(self, state: State) -> Iterator[Label]:
         """The step again and some other, in an order that depends only on the case."""

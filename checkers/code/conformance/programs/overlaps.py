@@ -10,6 +10,7 @@ from quorate.harness.event_loop.resources import Moment
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Answer, Call, History, Refusal
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import State
 from quorate.support.omissions import Omission, OmissionKind
@@ -129,6 +130,8 @@ class OverlapTrials:
                     text += self._then(run)
                     judgement = run.observe()
                 self._history = run.history
+                if judgement.is_undecided:
+                    note_limit(OmissionKind.UNJUDGED_STATE, [case.actions])
                 if judgement or judgement.is_undecided:
                     return None
                 return run.failure(case, f"{text}, and no order of these steps fits", judgement)

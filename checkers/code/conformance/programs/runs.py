@@ -181,9 +181,8 @@ class ProgramRun:
     # -- a crash -----------------------------------------------------------------------------------
 
     def hosts_of(self, crash: Label) -> list[Inode]:
-        """The folders that a crash names, by an argument or by a word of its action."""
-        names = {*words_in(crash.action), *(show(x).strip("\"'") for _, x in crash.parameters)}
-        return [host for host in self.watcher.files.hosts() if host.name in names]
+        """The folders that a crash names."""
+        return [host for host in self.watcher.files.hosts() if is_named(host.name, crash)]
 
     def recover(self, steps: Sequence[OverlappingStep], way: int) -> None:
         """Take a crash and its restart on the files as the cut has left them.
@@ -215,6 +214,12 @@ class ProgramRun:
         if way == ALL:
             return [ScheduleDecision(change.key, FORGET) for change in exposed]
         return ways[way - 1] if 0 < way <= len(ways) else []
+
+
+def is_named(folder: str, step: Label) -> bool:
+    """True if a folder's name is a word of a step's action, or has an argument between dashes."""
+    arguments = (show(value).strip("\"'") for _, value in step.parameters)
+    return folder in words_in(step.action) or any(f"-{x}-" in f"-{folder}-" for x in arguments)
 
 
 def hold_time(step_seconds: float) -> float:

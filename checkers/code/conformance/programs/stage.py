@@ -215,6 +215,7 @@ class ProgramCrashSearch(ProgramSearch):
         faults = replace(result.faults, crashes=points.total(), crash_points=dict(points))
         omissions = [omission for search in searches for omission in search.record.omissions]
         omissions += cls._limits(work, searches)
+        omissions += _never_struck([search.record for search in searches])
         return replace(with_omissions(result, omissions), faults=faults)
 
     @staticmethod
@@ -242,6 +243,16 @@ class ProgramCrashSearch(ProgramSearch):
             remedy = "let the glue drop the code in the crash, and show its state after the restart"
             doubt = OmissionKind.UNJUDGED_FAULT.of(action, why)
             yield replace(doubt, since="0.4", own_remedy=remedy)
+
+
+def _never_struck(records: Sequence[CrashRecord]) -> Iterator[Omission]:
+    """Name each folder that no crash strikes. It may rightly be that of a node that never fails."""
+    struck = {name for record in records for name in record.struck}
+    for name in sorted({name for record in records for name in record.spared} - struck):
+        is_of_a_node = any(record.spared.get(name) for record in records)
+        omission = OmissionKind.UNFOLLOWED_WRITE.of(f"no crash of the spec names {name}")
+        remedy = "put the name of its node into the name of the folder, as in `n1-log`"
+        yield replace(omission, is_doubt=not is_of_a_node, since="0.4", own_remedy=remedy)
 
 
 @dataclass(eq=False)
