@@ -218,6 +218,7 @@ def test_the_deep_shards_hold_every_file_project_and_mistake_once():
     expected = [*FILES, *(path.relative_to(ROOT).as_posix() for path in projects + patches)]
     expected += (f"tests/checkers/code/generated/seeds/{x:04}" for x in range(0, 9_100, 100))
     expected += (f"tests/checkers/code/generated/seeds/{x}" for x in range(20_000, 20_500, 100))
+    expected += (f"tests/checkers/code/generated/seeds/{x}" for x in range(30_000, 30_300, 100))
     expected += (f"tests/checkers/code/generated/renamed/{x:04}" for x in range(0, 9_100, 1_300))
     units = [unit for shard in shards for job in shard for unit in job.units]
     assert sorted(units) == sorted(expected)

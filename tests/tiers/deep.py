@@ -29,6 +29,7 @@ JOURNALS = ROOT / "out" / "deep"
 LONGEST_JOB = 600
 GENERATED_CASES = 9_100
 TIMED_CASES = range(20_000, 20_500)
+NATIVE_CASES = range(30_000, 30_300)
 BLOCK = 100  # of those cases
 RENAMED_BLOCK = 1_300  # seeds, of which every 26th is also renamed
 RENAMED_EVERY = 26
@@ -81,7 +82,8 @@ def jobs_of_generated_code():
         return Job(unit, command, (unit,), recorded.get(unit, BLOCK_SECONDS[kind]))
 
     jobs = [job("seeds", first, BLOCK) for first in range(0, GENERATED_CASES, BLOCK)]
-    jobs += (job("seeds", first, BLOCK, "--fast") for first in TIMED_CASES[::BLOCK])
+    firsts = *TIMED_CASES[::BLOCK], *NATIVE_CASES[::BLOCK]
+    jobs += (job("seeds", first, BLOCK, "--fast") for first in firsts)
     options = f"--every={RENAMED_EVERY}", "--rename", "--fast"
     firsts = range(0, GENERATED_CASES, RENAMED_BLOCK)
     jobs += (job("renamed", first, RENAMED_BLOCK // RENAMED_EVERY, *options) for first in firsts)

@@ -25,6 +25,8 @@ from .servers import Background, Style
 
 PROGRAM = "PROGRAM"
 SCHEDULED = "SCHEDULED"
+NATIVE = "NATIVE"
+"""A program as a native test is one: with pipes of its own, files and threads."""
 ATTACHMENTS = ("IN_PROCESS", SCHEDULED, "PROCESS_NETWORK", "CLIENT_ONLY", PROGRAM)
 SPLITS = Mistake.SPLIT_BY_CRASH, Mistake.SPLIT_BY_OVERLAP
 NEWEST_RULES = '"0.4"'

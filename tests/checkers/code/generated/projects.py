@@ -7,9 +7,10 @@ import sys
 from pathlib import Path
 
 from .adapters import sources_of
-from .cases import PROGRAM, Case
+from .cases import NATIVE, PROGRAM, Case
 from .designs import Design
 from .drawing import Subject
+from .native_tests import native_sources
 from .specs import FLAW, class_text, configuration_text, module_text
 
 IMPLEMENTATION = "server"
@@ -40,13 +41,14 @@ def write_spec(folder: Path, subject: Subject, design: Design) -> None:
 def write_code(folder: Path, case: Case) -> None:
     """Attach a case's code. Its modules have names of their own, as in separate projects."""
     adapter = f"adapter{case.seed}"
-    if case.attachment == PROGRAM:
+    if case.attachment in (PROGRAM, NATIVE):
         entry = f"command = {json.dumps([sys.executable, '-S', f'{adapter}.py'])}"
     else:
         entry = f'adapter = "{adapter}:Adapter"'
     implementation = f'\n[[implementations]]\nname = "{IMPLEMENTATION}"\n{entry}\n'
+    is_native = case.attachment == NATIVE
     files = {
-        **sources_of(case, model_name(case.subject)),
+        **(native_sources(case) if is_native else sources_of(case, model_name(case.subject))),
         "manifest.toml": _manifest(case.subject) + implementation,
         "pyproject.toml": _settings(case.strict if case.is_strict else "false"),
     }

@@ -8,6 +8,7 @@ from random import Random
 
 from .cases import (
     ATTACHMENTS,
+    NATIVE,
     NEWEST_RULES,
     PROGRAM,
     SCHEDULED,
@@ -54,6 +55,7 @@ CASES_PER_SUBJECT = 25
 _ATTACHMENT_WEIGHTS = (4, 1, 2, 2, 2)  # Scheduled code costs ten times as much as the rest.
 _FIRST_EARLY_SEND = 8000
 _FIRST_TIMED = 20_000
+_FIRST_NATIVE = 30_000
 _SHADOWS = Mistake.FLAW_ON_DISK, Mistake.FLAW_IN_RESULT
 
 _subject_of = lru_cache(maxsize=4)(subject_of)
@@ -64,6 +66,8 @@ def case_of(seed: int, attachment: str | None = None) -> Case:
     subject = _subject_of(seed // CASES_PER_SUBJECT)
     random = Random(f"case {seed}")
     case = _plain_case(random, seed, subject, attachment)
+    if seed >= _FIRST_NATIVE:
+        return _as_native_test(random, case)
     if subject.seed >= FIRST_VARIED:
         case = _varied(random, case)
     return _with_timers(random, case) if seed >= _FIRST_TIMED else case
@@ -263,6 +267,22 @@ def _with_timers(random: Random, case: Case) -> Case:
     wiping = replace(case, mutations=(), style=replace(case.style, patrol=(wipe,)))
     is_visible = wipe.variable in case.reported and wiping.truth.is_harmful
     return wiping if is_visible and random.random() < 0.4 else case
+
+
+def _as_native_test(random: Random, case: Case) -> Case:
+    """Half of these cases split a step, since crashes and overlaps are what this way adds."""
+    design = case.subject.design
+    if design.network in (BAG, MAILBOXES):
+        return case
+    splits = [(split,) for split in _splits(design)]
+    return replace(
+        case,
+        attachment=NATIVE,
+        mutations=random.choice([case.mutations, random.choice(splits or [()])]),
+        strict=NEWEST_RULES,
+        names_network=design.has_network,
+        style=replace(case.style, is_async=True, checks_network=True),
+    )
 
 
 def _mutations(random: Random, subject: Subject) -> tuple[Mutation, ...]:

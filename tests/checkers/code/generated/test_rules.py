@@ -27,6 +27,7 @@ VARIED = [
     (5836, *when_deep(5826, 5833)),  # A guard yields after a loop away from the shortest run.
     (11134,),  # It yields after a loop that lies before a crash.
     (20007, 20008, *when_deep(20001, 20002, 20013)),
+    (30003, 30004, *when_deep(30001, 30002)),
     *when_deep((5076, 5079, 5086), (5801,), (6256,), (6884,), (7047,), (7105,)),
 ]
 
