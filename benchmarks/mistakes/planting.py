@@ -7,6 +7,7 @@ import shutil
 from collections.abc import Iterable
 from pathlib import Path
 
+from quorate.cli.scaffolding.native.plan import renew
 from quorate.support import programs
 
 PROJECTS = Path(__file__).parents[1] / "projects"
@@ -35,6 +36,9 @@ def planted(project: Path, mistake: str | None, folder: Path) -> Path:
     """Copy a project into a folder, with a mistake or without, and return the copy."""
     left_out = shutil.ignore_patterns(".*", "__pycache__")
     copy = Path(shutil.copytree(project, folder / project.name, ignore=left_out))
+    if (copy / "go.mod").exists():  # Its generated files are not kept.
+        for spec in copy.glob("spec/*.tla"):
+            renew(spec)
     if mistake is not None:
         apply_patch(copy / "mistakes" / f"{mistake}.patch", copy)
     return copy

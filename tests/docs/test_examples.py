@@ -38,7 +38,7 @@ def server_of_the_example(name, request, monkeypatch):
         monkeypatch.setenv("QUORATE_POSTGRES", request.getfixturevalue("postgres"))
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", [x for x in NAMES if any((EXAMPLES / x).rglob("*.py"))])
 def test_the_tests_of_an_example_pass(name, tmp_path, monkeypatch):
     copy = planted(EXAMPLES / name, None, tmp_path)
     lift_time_limit(copy)

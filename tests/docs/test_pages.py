@@ -208,6 +208,12 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> No
     assert executed > 0
 
 
+def test_the_guide_for_other_languages_quotes_its_example() -> None:
+    blocks = BLOCK.findall((DOCS / "other-languages.md").read_text(encoding="utf-8"))
+    ((name, text),) = ((name, text) for mark, name, _, text in blocks if mark == "from")
+    edit("from", str(DOCS / name), text)
+
+
 def test_what_is_compared() -> None:
     assert same("a\n...\nb 0.5 s\n", "a\nx\ny\nb 12 s\n")
     assert same("a\n...\n", "a\n")

@@ -1,5 +1,7 @@
 """A Raft in JavaScript, whose nodes run freely."""
 
+import sys
+
 import pytest
 
 from quorate.api.running import nodes
@@ -46,6 +48,41 @@ def test_a_bug_breaks_its_claim(bug, claim):
     with attached(SOURCE, bug) as tester:
         result = run_campaign(tester, {}, shrinks=False, on_progress=stop_at_claim)
     assert claim in [failure.name for failure in result.failures]
+
+
+FILES = """
+const fs = require("fs");
+function load(server, folder) {
+  const file = `${(folders[server] = folder)}/state`;
+  return fs.existsSync(file) ? JSON.parse(fs.readFileSync(file)) : null;
+}
+function save(server, state) {
+  const file = fs.openSync(`${folders[server]}/next`, "w");
+  fs.writeSync(file, JSON.stringify(state));
+  fs.fsyncSync(file);
+  fs.renameSync(`${folders[server]}/next`, `${folders[server]}/state`);
+  const folder = fs.openSync(folders[server]);
+  if (SYNCS) fs.fsyncSync(folder);
+  [file, folder].forEach((descriptor) => fs.closeSync(descriptor));
+  return [];
+}
+const folders = {};
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has seccomp")
+@pytest.mark.parametrize(
+    ("syncs", "power_loss", "fails"),
+    [("true", "true", False), ("false", "true", True), *when_deep(("false", "false", False))],
+)
+def test_a_loss_of_power_takes_what_a_node_has_not_synced(syncs, power_loss, fails):
+    text = SOURCE.read_text().replace("event.stored", "load(event.node, event.folder)")
+    text = text.replace("[{ store: { term, vote, log } }]", "save(server.name, {term, vote, log})")
+    text = text.replace("tick: 10", f"tick: 10, power_loss: {power_loss}")
+    with attached("-e", FILES.replace("SYNCS", syncs) + text) as tester:
+        runs = 100 if fails else by_depth(3, 60)
+        result = run_campaign(tester, {}, runs=runs, stops_at_first=True, shrinks=False)
+    assert [x.kind for x in result.failures[:1]] == [FailureKind.CLAIM] * fails
 
 
 @pytest.mark.parametrize("shrinks", [False, *when_deep(True)])

@@ -46,6 +46,7 @@ impl Registry {
         }
         if has("race") {
             drop(inner);
+            fs::write(self.folder.join("audit"), user)?;
             inner = self.inner.lock().unwrap();
         }
         record(&mut inner, name, user)

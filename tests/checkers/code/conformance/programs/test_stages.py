@@ -1,0 +1,138 @@
+"""The crashes and overlaps of a program, and the findings for its panics, hangs and deaths."""
+
+import platform
+import re
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+
+from quorate.benchmarks.mistakes.planting import EXAMPLES
+from quorate.harness.programs import session
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.harness.programs.driving import HERE as PROGRAMS
+
+__all__ = ["own_imports", "quorate"]
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux has seccomp")
+
+
+@pytest.fixture
+def run(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=400,schedules=60")
+    shutil.copytree(EXAMPLES / "names/spec", ".", dirs_exist_ok=True)
+    manifest = Path("manifest.toml")
+    manifest.write_text(manifest.read_text().partition("[[implementations]]")[0])
+    shutil.copy(Path(__file__).with_name("registry.py"), ".")
+    shutil.copy(PROGRAMS / "steps_library.py", ".")
+
+    def against(words, *command):
+        return quorate(*command, "--against", f"exec:{sys.executable} -S registry.py {words}")
+
+    return against
+
+
+@pytest.fixture
+def conform(run):
+    def in_stage(words, stage, *options):
+        limits = "--time-limit", 900, "--workers", 1, "--fail-fast"
+        return run(words, "conform", "Names.tla", "--stages", stage, *limits, *options)
+
+    return in_stage
+
+
+@pytest.mark.parametrize("words", ["", "sqlite wal", *when_deep("sqlite", "no_sync keeps_power")])
+def test_right_code_survives_each_crash(conform, monkeypatch, words):
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=0,crashes=100", "runs=0"))
+    ran = conform(words, "crashes", "--json", "-")
+    assert ran.status == 0, ran
+    assert {"answer", "write"} <= ran.json["crash_points"].keys()
+    assert ran.json["doubts"] == []
+
+
+@pytest.mark.parametrize(
+    ("mistake", "reason"),
+    [
+        ("no_sync", "the file was not synced"),
+        ("late_sync", "after the answer to Register"),
+        ("in_place", "in the middle of Compact"),
+        ("no_folder_sync", "the folder was not synced"),
+        ("torn_record", "is torn after"),
+        *when_deep(("sqlite no_sync", "was not synced")),
+    ],
+)
+def test_a_mistake_of_durability_is_found_and_replayed(run, conform, mistake, reason):
+    ran = conform(mistake, "crashes", "--json", "-")
+    assert ran.status == 1, ran
+    (group,) = ran.json["groups"]
+    assert reason in group["reason"]
+    assert run(mistake, "replay", group["trace"]).status == 1
+    assert run("", "replay", group["trace"]).status == 0
+
+
+def test_right_code_survives_each_overlap(conform):
+    ran = conform("", "overlaps", "--json", "-")
+    assert ran.status == 0, ran
+    assert ran.json["overlaps"]["cases"] > 5
+
+
+def test_a_race_is_found_while_a_step_is_held_and_says_how_often_it_repeats(run, conform):
+    ran = conform("race", "overlaps", "--json", "-")
+    assert ran.status == 1, ran
+    (group,) = ran.json["groups"]
+    assert "is held before" in group["reason"]
+    assert " of 10 runs" in group["reason"]
+    assert run("race", "replay", group["trace"]).status == 1
+    assert run("", "replay", group["trace"]).status == 0
+
+
+@pytest.mark.parametrize(
+    ("folder", "said"), [("n1-log", "was not synced"), ("log", "no crash of the spec names log")]
+)
+def test_a_crash_strikes_the_folders_of_its_node_and_names_others(conform, folder, said):
+    spec = Path("Names.tla")
+    text = spec.read_text().replace("Crash ==", "Crash(n) ==")
+    spec.write_text(text.replace("Crash \\/", '(\\E n \\in {"n1"} : Crash(n)) \\/'))
+    code = Path("registry.py")
+    folders = f'self.folder = folder + "/{folder}"; os.mkdir(folder + "/n1"); os.mkdir(self.folder)'
+    code.write_text(
+        code.read_text().replace(
+            "self.folder = folder\n        self.names", f"{folders}; self.names"
+        )
+    )
+    assert said in conform("no_sync", "crashes").out
+
+
+def test_a_set_of_strings_grows(conform, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=6")
+    model = Path("Names.cfg")
+    model.write_text(model.read_text().replace("n1, n2", '"n1", "n2"'))
+    ran = conform("", "larger", "-v")
+    assert ran.status == 0, ran
+    assert re.search(r"the random runs took .* Name=[3-9]", ran.out)
+
+
+def test_a_system_without_the_watcher_is_a_doubt(conform, monkeypatch):
+    monkeypatch.setattr(platform, "release", lambda: "4.19.0")
+    ran = conform("no_sync", "crashes", "-v")
+    assert "files cannot be watched: that needs Linux 5.5" in ran.out
+
+
+@pytest.mark.parametrize(
+    ("mistake", "reason"),
+    [
+        ("panic", "LookupError('no release') (registry.py:{line})"),
+        ("death", "ended by signal 6"),
+        ("hang", "no answer within"),
+    ],
+)
+def test_a_failure_of_the_process_is_a_finding_with_its_steps(
+    conform, monkeypatch, mistake, reason
+):
+    monkeypatch.setattr(session, "GRACE", 0)
+    line = Path("registry.py").read_text().partition("# the panic")[0].count("\n") + 1
+    ran = conform(mistake, "transitions")
+    assert ran.status == 1, ran
+    assert reason.format(line=line) in ran.out
+    assert ran.out.index("Register(") < ran.out.rindex("Release(")

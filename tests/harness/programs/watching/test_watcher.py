@@ -1,0 +1,125 @@
+"""The watcher of a real process loses the same writes as the disk of Python code."""
+
+import sys
+from contextlib import closing
+from functools import partial
+from itertools import count
+from pathlib import Path
+
+import pytest
+
+from quorate.language.base.kinds import Kind
+from quorate.language.values.labels import Label
+from quorate.tests.checkers.code.interleaving.test_disks import Forgetful, after_a_crash, tree
+from quorate.tests.depth import by_depth
+from quorate.tests.harness.programs.driving import puppet
+from quorate.tests.harness.programs.watching.operations import perform
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux has seccomp")
+
+HELLO = f"""
+answer["mode"] = "steps"
+sys.path.append({str(Path(__file__).parent)!r})
+import ctypes, mmap, shutil
+from operations import perform
+"""
+START = """
+os.mkdir(event["folder"] + "/data")
+os.chdir(event["folder"] + "/data")
+old = os.open("old", os.O_RDWR | os.O_CREAT)
+os.write(old, b"0123")
+os.sync()
+answer = {}
+"""
+
+
+@pytest.fixture(scope="module")
+def program():
+    apply = "exec(event['action']); answer = {}"
+    with puppet(hello=HELLO, start=START, apply=apply, close="answer = {}") as started:
+        yield started
+
+
+def after_a_cut(program, code, lost=None):
+    """The files that are left, the number of unsynced changes, and the doubts."""
+    with closing(program.start({}, (), watched=True)) as session:
+        session.apply(Label(code, Kind.REQUEST, ()), {}, {})
+        session.watcher.cut()
+        files = session.watcher.files
+        exposed = files.exposed([])
+        chosen = exposed if lost is None else exposed[lost : lost + 1]
+        files.lose([], {change.key: 0 for change in chosen})
+        (folder,) = (path for x, path in files.disk.paths().items() if x.name == "data")
+        return tree(folder), len(exposed), session.watcher.doubts()
+
+
+@pytest.mark.parametrize("seed", range(by_depth(6, 300)))
+@pytest.mark.usefixtures("shared_interception")
+def test_generated_calls_leave_what_they_leave_in_python(program, seed):
+    code = f"perform({seed}, '.')"
+    work = partial(perform, seed)
+    left, changes, doubts = after_a_cut(program, code)
+    assert (left, doubts) == (after_a_crash(work, Forgetful())[0], [])
+    ours = {str(after_a_cut(program, code, lost)[0]) for lost in range(changes + 1)}
+    theirs = set()
+    for lost in count():
+        files, run = after_a_crash(work, Forgetful(lambda at, _, x=lost: 0 if at == x else None))
+        theirs.add(str(files))
+        if not run.told[1:]:
+            break
+    assert ours == theirs
+
+
+@pytest.mark.parametrize(
+    ("code", "left"),
+    [
+        ("os.write(old, b'45')", b"0123"),
+        ("os.write(old, b'45'); os.fdatasync(old)", b"012345"),
+        ("os.write(old, b'45'); os.sync()", b"012345"),
+        ("os.write(old, b'45'); os.fsync(os.open('.', 0))", b"0123"),
+        ("os.write(os.open('old', os.O_WRONLY | os.O_SYNC), b'x')", b"x123"),
+        ("os.pwritev(old, [b'x'], 1, os.RWF_DSYNC)", b"0x23"),
+        ("os.pwritev(old, [b'x'], 1)", b"0123"),
+        ("os.writev(old, [b'4', b'5'])", b"0123"),
+        ("os.ftruncate(old, 1)", b"0123"),
+        ("os.posix_fallocate(old, 0, 9)", b"0123"),
+        ("os.link('old', 'link'); os.symlink('old', 'other')", b"0123"),
+        ("shutil.copy('old', 'copy')", b"0123"),
+        ("os.system('echo new | tee next >&2; mv next old')", b"0123"),
+        ("os.system('echo new | tee next >&2; sync next; mv next old; sync .')", b"new\n"),
+    ],
+)
+def test_each_way_to_write_is_followed(program, code, left):
+    files, _, doubts = after_a_cut(program, code)
+    assert (files, doubts) == ({"old": left}, [])
+
+
+def test_a_mapped_file_is_named_and_stays(program):
+    files, _, (doubt,) = after_a_cut(program, "mmap.mmap(old, 0)[0] = ord('m')")
+    assert files == {"old": b"m123"}
+    assert doubt.is_doubt
+    assert "data/old is mapped into memory" in str(doubt)
+
+
+def test_a_write_through_a_standard_stream_is_named(program):
+    (doubt,) = after_a_cut(program, "os.system('echo 45 >> old')")[2]
+    assert "data/old changed without a call that is watched" in str(doubt)
+
+
+def test_a_synced_file_outside_is_a_doubt_and_a_log_is_not(program, tmp_path):
+    code = f"""
+os.write(old, b'45')
+for name in 'log', 'state':
+    os.write(outside := os.open('{tmp_path}/' + name, os.O_WRONLY | os.O_CREAT), b'x')
+os.fsync(outside)"""
+    log, state = after_a_cut(program, code)[2]
+    assert (log.is_doubt, state.is_doubt) == (False, True)
+    assert "it writes state outside its folder" in str(state)
+
+
+def test_io_uring_is_named_and_loses_nothing():
+    apply = "ctypes.CDLL(None).syscall(425, 0, 0); os.write(old, b'45'); answer = {}"
+    with puppet(hello=HELLO, start=START, apply=apply, close="answer = {}") as program:
+        files, _, (doubt,) = after_a_cut(program, "")
+    assert files == {"old": b"012345"}
+    assert "io_uring" in str(doubt)
