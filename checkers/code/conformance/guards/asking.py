@@ -156,6 +156,8 @@ class GuardDriver:
             step.seen = seen = self._judged(edge)
         except (ReplayStopped, UsageError) as error:
             step.seen = seen = StepJudgement(Reaction.FAILED, because=str(error))
+            if isinstance(error, ReplayStopped):
+                self._note_fate(edge, error, has_answered=True)
         can_go_on = seen.can_go_on and seen.broken is None
         self._state = step.end = self._graph.number(seen.values) if can_go_on else None
         self._record.note_step(self.asked)
@@ -172,7 +174,7 @@ class GuardDriver:
         before, after = map(graph.for_adapter, ends)
         stopped, shown = self._runner.ask(label, before, after, forbidden=bool(edge.dropped))
         if stopped and not stopped.is_refusal:
-            self._record.note_fate([*self._path, edge], stopped)
+            self._note_fate(edge, stopped, has_answered=False)
             reaction = Reaction.REFUSED if stopped.partly else Reaction.FAILED
             return judge.broken_off(reaction, shown, stopped.reason)
         self._record.visible = visible_variables(graph.named(ends[1]), shown)
@@ -180,6 +182,10 @@ class GuardDriver:
         if stopped and stopped.outcome is Outcome.RAISED and not seen.has_moved:
             return replace(seen, can_go_on=False)
         return seen
+
+    def _note_fate(self, edge: Edge, stopped: ReplayStopped, *, has_answered: bool) -> None:
+        refused = [step for step in self.asked if step.reaction is Reaction.REFUSED]
+        self._record.note_fate([*self._path, edge], refused, stopped, has_answered=has_answered)
 
     def _judge_of(self, edge: Edge) -> StepJudge:
         graph = self._graph

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from quorate.harness.lockstep.stops import ReplayStopped
+from quorate.harness.lockstep.stops import ReasonParts, ReplayStopped
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.differences import state_differences
+from quorate.traces.formatting import step_text
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace
 
@@ -25,6 +26,8 @@ from ..result import (
 )
 from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph, guards_of
+
+_REFUSALS = 3  # that a finding lists
 
 
 def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
@@ -64,8 +67,17 @@ def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
     return DivergenceGroup(first, 1, trace, doubt=doubt, guard=MissingGuard(names, claim, attempt))
 
 
-def fatal_step(graph: UnguardedGraph, run: list[Edge], stopped: ReplayStopped) -> DivergenceGroup:
-    """The divergence of a program that has failed in the last step of a run."""
+def fatal_step(
+    graph: UnguardedGraph, run: list[Edge], stopped: ReplayStopped, refused: list[Edge]
+) -> DivergenceGroup:
+    """The divergence of a program that has failed in the last step of a run.
+
+    The steps that it has `refused` on the way may be the cause, but no trace can have them.
+    """
+    if refused:
+        steps = ", ".join(step_text(step.label) for step in refused[-_REFUSALS:])
+        text = f"{stopped.reason}; it has just refused {steps}, which a replay does not ask for"
+        stopped = ReplayStopped(stopped.outcome, ReasonParts(text, fate=stopped.reason_parts.fate))
     *way, last = run
     states = [graph.forms.state(graph.states[step.source]) for step in run]
     labels = [graph.forms.label(step.label) for step in run]

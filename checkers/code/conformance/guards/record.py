@@ -71,7 +71,7 @@ class GuardRecord:
         self._unweighed: set[Edge] = set()  # steps that it has refused, perhaps with good reason
         self._broken: dict[str, list[Edge]] = {}
         self._differing: list[Edge] = []  # a run of the spec that the code has not followed
-        self._fates: dict[str, DivergenceGroup] = {}  # the first of each action
+        self.fates: dict[str, DivergenceGroup] = {}  # the first of each action
         self._named: set[str] = set()  # the broken claims that an undecided guard names
 
     @property
@@ -177,19 +177,23 @@ class GuardRecord:
             self._failed = dict.fromkeys(guards_of(run), why) | self._failed
             self._failed_before_counters.update(self._before_counters(run))
 
-    def note_fate(self, run: list[Edge], stopped: ReplayStopped) -> None:
-        """Note a program that has ended or hung in the last step of a run, if that is so.
+    def note_fate(
+        self, run: list[Edge], refused: list[Edge], stopped: ReplayStopped, *, has_answered: bool
+    ) -> None:
+        """Note a program that has ended or hung in or after the last step of a run, if that is so.
 
-        Blocking is a way to refuse, so only a panic or a death at the first forbidden step counts.
+        Blocking is a way to refuse. And after a forbidden step that it took, code may well fail.
         """
-        fate = stopped.reason_parts.fate
-        action = run[-1].label.action
-        if fate is None:
+        if (fate := stopped.reason_parts.fate) is None:
             return
-        self.blocking.update([action] if run[-1].dropped else [])
+        last = run[-1]
+        causes = [last] if last.dropped else refused[-1:]
+        self.blocking.update(step.label.action for step in causes)
         self.leave_undecided(run, f"it {fate.value} after {_steps(run)}: {stopped.reason}")
-        if fate is not Fate.HANGS and all(map(self.graph.is_of_design, run[:-1])):
-            self._fates.setdefault(action, fatal_step(self.graph, run, stopped))
+        may_refuse = fate is Fate.HANGS and bool(last.dropped) and not has_answered
+        if not may_refuse and all(map(self.graph.is_of_design, run[:-1])):
+            found = fatal_step(self.graph, run, stopped, [] if last.dropped else refused)
+            self.fates.setdefault(last.label.action, found)
 
     def note_aftereffect(self, session: list[Edge]) -> None:
         """Note a surprise at the end of a session, which does not come without its refusals."""
@@ -260,7 +264,7 @@ class GuardRecord:
         findings = [finding_of(graph, run) for run in self.violations.values()]
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
-            findings=(*findings, *self._fates.values()),
+            findings=(*findings, *self.fates.values()),
             omissions=(*self._other_doubts(), *self._limits(), *self._partly_assumed(guards)),
             steps=self.steps,
             is_late=self.is_late,

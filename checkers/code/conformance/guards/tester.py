@@ -96,7 +96,8 @@ class GuardTester:
         """True if the code keeps hanging, or has a failure beside which no other is wanted."""
         if self._hangs >= _HANGS or any(not guards for _, guards in record.violations):
             return True
-        return bool(self._options.strict and self._options.fail_fast and record.violations)
+        has_failed = record.violations or record.fates
+        return bool(self._options.strict and self._options.fail_fast and has_failed)
 
     def _remaining(self, record: GuardRecord) -> Runs:
         """The runs, from the one that was broken off."""

@@ -93,6 +93,9 @@ class Glue:
                 self.change(*arguments, "Nobody")
 
     def change(self, name, old, new):
+        if "leak" in WORDS and self.store.owners.get(name, "Nobody") != old:
+            self.lock.acquire(blocking=False)
+            raise Refusal("and it keeps the lock")
         with nullcontext() if "race" in WORDS else self.lock:
             if self.store.owners.get(name, "Nobody") != old:
                 raise Refusal("it has another owner")
@@ -109,9 +112,10 @@ class Glue:
     def project(self):
         if self.store is None:
             return {"up": False}
-        owner = {name: self.store.owners.get(name, "Nobody") for name in self.names}
+        with self.lock if "locked_state" in WORDS else nullcontext():
+            owner = {name: self.store.owners.get(name, "Nobody") for name in self.names}
         return {"up": True, "owner": owner}
 
 
-SECONDS = 1 if "hang" in WORDS else 600
+SECONDS = 1 if {"hang", "leak"} & {*WORDS} else 600
 serve(Glue, SECONDS, plain=True, concurrent=True, power_loss="keeps_power" not in WORDS)
