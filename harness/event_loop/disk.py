@@ -23,7 +23,7 @@ from quorate.support.plurals import counted
 
 Place = tuple[int, str]
 """The number of a folder and a name in it, which are the same in each run."""
-_SQLITE_HEADER = b"SQLite format 3\0"
+SQLITE_HEADER = b"SQLite format 3\0"
 
 
 @dataclass(eq=False)
@@ -237,11 +237,7 @@ class Disk:
             self.sync(inode)
             inode.data[:] = real
             self.unfollowed[str(inode)] = None
-            if (
-                inode.parent
-                and real.startswith(_SQLITE_HEADER)
-                and inode.name not in self.delegated
-            ):
+            if inode.parent and real.startswith(SQLITE_HEADER) and inode.name not in self.delegated:
                 self.sync(inode.parent)  # A SQLite that reports nothing syncs the folder too.
 
     def _drop_name(self, folder: Inode, name: str) -> None:

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from quorate.support.plurals import counted
 
-from ...event_loop.disk import Change, Disk, Entry, Inode, Naming, Write
+from ...event_loop.disk import SQLITE_HEADER, Change, Disk, Entry, Inode, Naming, Write
 
 _PROGRAM = "the program"
 _KINDS = stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK
@@ -64,6 +64,11 @@ class FollowedFiles:
         """True if there is more than folders."""
         return any(not stat.S_ISDIR(file.inode.mode) for file in self._files.values())
 
+    def words_for(self, inode: Inode | None) -> str:
+        """The words for what a sync covers. The name of the run's folder is random."""
+        is_top = inode is self._root.entries.get(self._folder)
+        return "all files" if inode is None else "the run's folder" if is_top else str(inode)
+
     def has(self, file: RealFile) -> bool:
         """True until a file has lost its last name."""
         return file in self._files.values()
@@ -71,7 +76,7 @@ class FollowedFiles:
     def note_mapping(self, file: RealFile) -> None:
         """Note that the program can write to a file through its memory."""
         file.is_mapped = True
-        if not file.inode.name.endswith(_INDEX):
+        if not self._is_sqlites((file.inode.parent, file.inode.name), _INDEX):
             self.unfollowed[f"{file.inode} is mapped into memory"] = None
 
     def hosts(self) -> list[Inode]:
@@ -142,7 +147,7 @@ class FollowedFiles:
                 self.read_content(file)
         for entry, file in reversed(gone.items()):
             removal = Naming(file.inode, f"the removal of {_shown(entry)}", source=entry)
-            self._record(removal, lasts=entry[1].endswith(_JOURNAL))
+            self._record(removal, lasts=self._is_sqlites(entry, _JOURNAL))
         self._names = found
         named = set(found.values())
         for key in [key for key, file in self._files.items() if file not in named]:
@@ -168,6 +173,14 @@ class FollowedFiles:
         if (is_exchange or is_foreign) and not self.loses_nothing:
             how = "was exchanged with another file" if is_exchange else "was written elsewhere"
             self.unfollowed[f"{file.inode} {how}"] = None
+
+    def _is_sqlites(self, entry: tuple[Inode | None, str], suffix: str) -> bool:
+        """True for a name that is that of a SQLite database with a suffix."""
+        folder, name = entry
+        database = self._names.get((folder, name.removesuffix(suffix))) if folder else None
+        return name.endswith(suffix) and bool(
+            database and _content(database).startswith(SQLITE_HEADER)
+        )
 
     def _is_glues(self, file: RealFile, parent: Inode) -> bool:
         """True for a folder that the glue may have made: right in the run's, or outside that."""
@@ -202,6 +215,7 @@ class FollowedFiles:
                 continue
             try:
                 file = self.find(status) or self._add(inner, status)
+                file.inode.mode = status.st_mode  # A change of its permissions lasts at once.
                 yield (folder, name), file
                 if stat.S_ISDIR(status.st_mode):
                     yield from self._below(file.inode, inner)
@@ -249,12 +263,16 @@ class FollowedFiles:
                 os.chmod(inner, stat.S_IMODE(inode.mode))
             written[inode] = inner
 
-    def keep_truncations(self) -> None:
-        """Let the disk's files be as short as the real ones, if these were only cut."""
+    def keep_truncations(self, synced: Mapping[Inode, int]) -> None:
+        """Let the disk's files be as short as the real ones, if these lost only an unsynced end.
+
+        A glue may cut that off itself, where the spec's crash loses it.
+        """
         for inode, path in self.disk.paths().items():
-            if stat.S_ISREG(inode.mode) and os.path.isfile(path):
+            if inode in synced and stat.S_ISREG(inode.mode) and os.path.isfile(path):
                 real = Path(path).read_bytes()
-                if len(real) < len(inode.data) and inode.data.startswith(real):
+                is_cut = synced[inode] <= len(real) < len(inode.data)
+                if is_cut and inode.data.startswith(real):
                     self.disk.record(Write(inode, offset=len(real)))
 
     def lose(

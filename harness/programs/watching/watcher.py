@@ -182,7 +182,7 @@ class Watcher:
         point = FilePoint(call, file, call.syncs(), inode=file.inode if file else None)
         if call.effect in _SYNCS:
             point.unsynced = list(self.files.disk.unsynced)
-            point.text = f"before the sync of {point.inode or 'all files'}"
+            point.text = f"before the sync of {self.files.words_for(point.inode)}"
         return point
 
     def _note_outside(self, call: PausedCall, status: os.stat_result) -> None:

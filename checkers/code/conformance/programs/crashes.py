@@ -17,6 +17,7 @@ from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
 from quorate.harness.programs.watching.files import is_within
 from quorate.harness.programs.watching.watcher import FilePoint
+from quorate.language.roles.table import Role
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind
@@ -26,6 +27,7 @@ from quorate.traces.partial_states import Named
 
 from ...judge import Judgement
 from ..runner.cases import OverlapCase
+from .refusals import after_refusals
 from .runs import ALL, FAILURES, Failure, ProgramRun, ProgramSubjects, hold_time, is_named
 
 _BEFORE = -1  # in place of a point: the whole step is undone
@@ -48,6 +50,8 @@ class CrashRecord:
     """Each action with file calls, with True if the state after a crash has shown its effect."""
     unjudged: set[str] = field(default_factory=set)
     """The actions that have a doubt about a run that has failed."""
+    unasked: set[str] = field(default_factory=set)
+    """The actions whose forbidden steps have hung or raised."""
     has_files: bool = False
     struck: set[str] = field(default_factory=set)
     """The folders that a crash has named."""
@@ -96,6 +100,9 @@ class CrashCase:
         if found := self._with_each_loss(_AFTER):
             return found
         numbers = [at for at, point in enumerate(self._points, 1) if point.text]
+        is_plain = bool(numbers) and not (self._steps[1:] or self.case.is_of_restart)
+        if is_plain and (found := after_refusals(self.subjects, self.case, record.unasked)):
+            return found
         if len(numbers) > MOST:
             record.doubt(OmissionKind.TOO_MANY_POINTS.of(self._action))
         if numbers and (trouble := self._trial(_BEFORE, 0)):
@@ -300,7 +307,11 @@ class CrashCase:
         if ahead:
             text = f"{', '.join(sorted(ahead))} after a crash inside a step, since no file has it"
             self.record.omissions[OmissionKind.OUT_OF_SCOPE.of(text)] = None
-        if ahead.intersection(case.messages) and not run.session.has_sent:
+        networks = {
+            *case.messages,
+            *self.subjects.instance.roles.names(Role.NETWORK, sorted(ahead)),
+        }
+        if ahead & networks and not run.session.has_sent:
             why = "it sends a message, and Quorate cannot see if that comes before its sync"
             doubt = OmissionKind.UNJUDGED_FAULT.of(self._action, why)
             self.record.doubt(doubt, "let the glue say when the code has sent, with `sent`")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from quorate.harness.event_loop.files import FILES
@@ -17,7 +17,7 @@ from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
 
-from ..runner.cases import LabelFollower, Lanes, OverlapCase, orders
+from ..runner.cases import LabelFollower, Lanes, OverlapCase, OverlappingStep, orders
 from ..runner.skipped import Skipped, skipped
 from .runs import ALL, FAILURES, Failure, ProgramRun, ProgramSubjects, hold_time
 
@@ -94,7 +94,7 @@ class OverlapTrials:
         case = self.case
         points = self._points()
         first = self._paths.taken(case.states[-1], case.steps[:1])
-        if first and are_in_conflict(self._paths, first[0][1], case.lanes[1:]):
+        if first and are_worth_a_queue(self._paths, first[0][1], case.lanes[1:]):
             yield from points[-1:] * _QUEUES
         else:
             yield from points
@@ -188,11 +188,19 @@ class OverlapTrials:
                     self._then(run)
                     run.observe()
             except FAILURES:
-                return skipped(self.subjects, case, [step.label for step in order], history)
+                return self._skipped(order, history)
             if not judge.judge(replace(history, strict=False)):
-                return skipped(self.subjects, case, [step.label for step in order], history)
+                return self._skipped(order, history)
             self.case = replace(case, strict=self.case.strict and bool(judge.judge(history)))
         return None
+
+    def _skipped(self, order: Sequence[OverlappingStep], history: History) -> Skipped:
+        """Code that has refused a forbidden step fails for another reason."""
+        why = skipped(self.subjects, self.case, [step.label for step in order], history)
+        refused = (history.events[x.call] for x in history.events if isinstance(x, Refusal))
+        if any(isinstance(call, Call) and call.label == why.step for call in refused):
+            return Skipped(why.step, self.case.actions, OmissionKind.SEQUENTIAL_FAILURE)
+        return why
 
     def _leave_out(self, why: Skipped) -> None:
         """Nobody can deliver a message before it is sent."""
@@ -208,6 +216,12 @@ def are_in_conflict(paths: LabelFollower, state: State, lanes: Lanes) -> bool:
         return False
     first, second = (paths.taken(state, order) for order in orders(lanes))
     return len(first) < len(lanes) or len(second) < len(lanes) or first[-1][1] != second[-1][1]
+
+
+def are_worth_a_queue(paths: LabelFollower, state: State, lanes: Lanes) -> bool:
+    """True also if one of two steps changes nothing, since it may read or store an old state."""
+    ends = [steps[0][1] for lane in lanes if (steps := paths.taken(state, lane))]
+    return are_in_conflict(paths, state, lanes) or (len(ends) == 2 and ends.count(state) == 1)
 
 
 def behind_last_step(case: OverlapCase) -> OverlapCase | None:

@@ -196,11 +196,12 @@ class ProgramRun:
         hosts = self.hosts_of(crash.label)
         lost = self._losses(hosts, way)
         zeroed = [loss.at for loss in lost if loss.kind == ZEROS]
+        synced = {change.inode: len(change.inode.data) for change in files.disk.unsynced}
         texts = files.lose(hosts, {loss.at: loss.kept for loss in lost}, zeroed)
         self.losses = "".join(f" ({text})" for text in texts)
         if restart:
             self.session.apply(*crash)
-            files.keep_truncations()
+            files.keep_truncations(synced)
             files.rewrite(hosts)
         self.watcher.restore_power()
         for step in restart or [crash]:

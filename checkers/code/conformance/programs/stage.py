@@ -36,7 +36,7 @@ from ..sampling.sampler import OverlapSampler
 from ..sampling.states import GraphStates, RunStates, SampledStates, in_turn
 from .crashes import CrashCase, CrashRecord
 from .findings import group_of, subjects_of
-from .overlaps import OverlapRecord, OverlapTrials, are_in_conflict, behind_last_step
+from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_last_step
 from .runs import FAILURES, Failure, ProgramSubjects
 
 _SHRINKING = 60  # other ways to a case that are tried
@@ -268,7 +268,7 @@ class ProgramOverlapSearch(ProgramSearch):
         pairs = (case for case in sampler.pairs() if not case.is_of_restart)
         for at, case in enumerate(pairs):
             yield case
-            is_contested = are_in_conflict(self.subjects.paths, case.states[-1], case.lanes)
+            is_contested = are_worth_a_queue(self.subjects.paths, case.states[-1], case.lanes)
             queued = behind_last_step(case) if is_contested else None
             if queued and self.subjects.trusted.admit(queued.states[-1], queued.lanes, case.then):
                 yield queued

@@ -94,6 +94,23 @@ def test_each_way_to_write_is_followed(program, code, left):
     assert (files, doubts) == ({"old": left}, [])
 
 
+@pytest.mark.parametrize(("header", "lasts"), [(b"SQLite format 3\0", True), (b"another", False)])
+def test_only_the_removal_of_sqlites_journal_lasts_at_once(program, header, lasts):
+    code = f"os.pwrite(old, {header}, 0); open('old-journal', 'w').close(); os.sync()"
+    files, _, _ = after_a_cut(program, f"{code}; os.remove('old-journal')")
+    assert ("old-journal" not in files) == lasts
+
+
+def test_permissions_survive_a_crash(program):
+    with closing(program.start({}, (), watched=True)) as session:
+        session.apply(Label("os.chmod('old', 0o640); os.sync()", Kind.REQUEST, ()), {}, {})
+        session.watcher.cut()
+        files = session.watcher.files
+        files.lose([], {})
+        (path,) = (path for x, path in files.disk.paths().items() if x.name == "old")
+        assert Path(path).stat().st_mode & 0o777 == 0o640
+
+
 def test_a_mapped_file_is_named_and_stays(program):
     files, _, (doubt,) = after_a_cut(program, "mmap.mmap(old, 0)[0] = ord('m')")
     assert files == {"old": b"m123"}

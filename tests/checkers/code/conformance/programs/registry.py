@@ -1,6 +1,7 @@
 """The registry of `examples/names` as a program. Its arguments name a store and some mistakes."""
 
 import os
+import shutil
 import sqlite3
 import sys
 import threading
@@ -28,7 +29,15 @@ class Log:
             if "torn_record" not in WORDS:
                 log.truncate(log.tell() - len(torn))
         sync(folder, "")
+        with suppress(FileNotFoundError), open(f"{folder}/snapshot") as snapshot:
+            records[:0] = snapshot
         self.owners = dict(record.split()[:2] for record in records)
+
+    def checkpoint(self):
+        self.compact()
+        shutil.copy(self.path, f"{self.folder}/snapshot")
+        os.sync()
+        os.truncate(self.path, 0)
 
     def put(self, name, user):
         with open(self.path, "a") as log:
@@ -80,6 +89,8 @@ class Glue:
         print(action, *arguments)  # noqa: T201 - the code may print
         match action:
             case "Crash":
+                if "clean_shutdown" in WORDS:
+                    self.store.checkpoint()
                 self.store = None
             case "Recover":
                 self.store = (Database if "sqlite" in WORDS else Log)(self.folder)
@@ -98,6 +109,9 @@ class Glue:
             raise Refusal("and it keeps the lock")
         with nullcontext() if "race" in WORDS else self.lock:
             if self.store.owners.get(name, "Nobody") != old:
+                if "logs_first" in WORDS:
+                    with open(self.store.path, "a") as log:
+                        log.write(f"{name} {new}\n")
                 raise Refusal("it has another owner")
             self.store.put(name, new)
 

@@ -42,7 +42,9 @@ def conform(run):
     return in_stage
 
 
-@pytest.mark.parametrize("words", ["", "sqlite wal", *when_deep("sqlite", "no_sync keeps_power")])
+@pytest.mark.parametrize(
+    "words", ["clean_shutdown", "sqlite wal", *when_deep("", "sqlite", "no_sync keeps_power")]
+)
 def test_right_code_survives_each_crash(conform, monkeypatch, words):
     monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=0,crashes=100", "runs=0"))
     ran = conform(words, "crashes", "--json", "-")
@@ -59,6 +61,7 @@ def test_right_code_survives_each_crash(conform, monkeypatch, words):
         ("in_place", "in the middle of Compact"),
         ("no_folder_sync", "the folder was not synced"),
         ("torn_record", "is torn after"),
+        ("logs_first", "after the refusal of Register"),
         *when_deep(("sqlite no_sync", "was not synced")),
     ],
 )
