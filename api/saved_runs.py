@@ -35,8 +35,9 @@ def spec_digest(manifest: Manifest) -> str:
     files = {file.resolve() for file in from_manifest(manifest).files}
     files |= {(manifest.path.parent / x.cfg).resolve() for x in manifest.instances if x.cfg}
     texts = sorted(x.read_bytes().splitlines() for x in files if x.is_file() and not _is_ours(x))
+    instances = [sorted(entry.parameters.items()) for entry in manifest.instances]
     tests = (code for code in manifest.implementations if code.language and code.parameters)
-    instances = [sorted(entry.parameters.items()) for entry in (*manifest.instances, *tests)]
+    instances += (sorted(code.parameters.items()) for code in tests)
     absent = sorted(manifest.roles.declared.get(Role.NO_VALUE, ()))
     return hashlib.sha256(repr((texts, instances, absent)).encode()).hexdigest()[:16]
 

@@ -215,7 +215,7 @@ def pattern(value: Value) -> Any:
             fields = {name: pattern(getattr(value, name)) for name in field_names(value)}
             return _either([fields, {"tag": type(value).__name__, "value": fields}])
         case tuple():
-            return list(map(pattern, value))
+            return list(map(pattern, value)) or _either([[], {"#map": []}])
     return value
 
 

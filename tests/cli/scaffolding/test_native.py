@@ -154,37 +154,47 @@ Init == /\ marks = [n \in {1, 2} |-> 0] /\ flags = [b \in BOOLEAN |-> b] /\ none
 Weigh(w) == UNCHANGED <<marks, flags, none, text>>
 Next == \E w \in [Key -> {0}] : Weigh(w)
 ===="""
-ODD_GLUE = {
-    "go": ('"{}": .*', '"{}": quorate.Decode[any]([]byte(`{}`)),', r"panic\(.*", "return nil"),
-    "rust": ('"{}": .*', '"{}": {},', r"todo!.*", "Ok(()),"),
-    "java": (
-        r'"{}", IGNORE',
-        '"{}", com.google.gson.JsonParser.parseString("""\n{}""")',
-        "throw new.*",
-        "",
-    ),
-    "typescript": ('"?{}"?: IGNORE.*', "{}: {},", "throw new.*", ""),
-}
 ODD_STATE = {"marks": '{"1":0,"2":0}', "flags": '{"false":false,"true":true}', "none": "{}"}
+FROM_JSON = {
+    "go": "quorate.Decode[any]([]byte(`{}`))",
+    "java": 'com.google.gson.JsonParser.parseString("""\n{}""")',
+}
+
+
+def shown_as(language, ran, values):
+    """Finish the glue of the odd spec with some expressions, and replay the saved runs."""
+    glue = Path(re.search(r"(\S+) +the glue,", ran.out)[1])
+    stub = {"go": "return nil", "rust": "Ok(()),"}.get(language, "")
+    text = re.sub(r"(panic\(|todo!|throw new).*", stub, glue.read_text())
+    for name, value in values.items():
+        unknown = rf'({name}"?[:,] +)(quorate.Ignore|ignore\(\)|IGNORE)'
+        text, count = re.subn(unknown, rf"\g<1>{value}", text)
+        assert count == 1
+    glue.write_text(text)
+    return shell(re.search(r"run the campaign:\n +(.*)", ran.out)[1], QUORATE="")
+
+
+@pytest.fixture
+def odd(quorate, service, language):
+    write(Path(), "Odd.tla", ODD_SPEC)
+    write(Path(), "Odd.cfg", 'INIT Init NEXT Next CONSTANT Key = {"k1", "k2"}')
+    return quorate("init", "Odd.tla", "--language", language)
 
 
 @pytest.mark.parametrize("language", EVERY)
-def test_functions_may_be_shown_as_maps_and_arrive_as_such(quorate, service, language):
-    write(Path(), "Odd.tla", ODD_SPEC)
-    write(Path(), "Odd.cfg", 'INIT Init NEXT Next CONSTANT Key = {"k1", "k2"}')
-    ran = quorate("init", "Odd.tla", "--language", language)
-    glue = Path(re.search(r"(\S+) +the glue,", ran.out)[1])
-    variable, shown, *step = ODD_GLUE[language]
-    text = re.sub(*step, glue.read_text())
-    assert re.search(
-        r"map\[|Map<|Record<", Path(re.search(r"(\S+) +the spec's", ran.out)[1]).read_text()
-    )
-    for name, value in ODD_STATE.items():
-        text, count = re.subn(variable.format(name), shown.format(name, value), text)
-        assert count == 1
-    glue.write_text(text)
-    status, output = shell(re.search(r"run the campaign:\n +(.*)", ran.out)[1], QUORATE="")
+def test_functions_may_be_shown_as_maps_and_arrive_as_such(odd, language):
+    actions = Path(re.search(r"(\S+) +the spec's", odd.out)[1])
+    assert re.search(r"map\[|Map<|Record<", actions.read_text())
+    values = {name: FROM_JSON.get(language, "{}").format(x) for name, x in ODD_STATE.items()}
+    status, output = shown_as(language, odd, values)
     assert status == 0, output
+
+
+@pytest.mark.parametrize(("language", "suffix"), [("go", ""), *when_deep(("java", "L"))])
+def test_saved_runs_compare_large_numbers_exactly(odd, language, suffix):
+    edit("quorate/odd/runs.json", '"none":{"#any":[[],{"#map":[]}]}', f'"none":{2**60}')
+    _, output = shown_as(language, odd, {"none": f"{2**60 + 1}{suffix}"})
+    assert f"none is {2**60 + 1} in the code" in output
 
 
 @pytest.mark.parametrize("language", ["go"])

@@ -1,6 +1,7 @@
 package quorate
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -60,7 +61,7 @@ type savedLine struct {
 	line
 	Text      string
 	Forbidden bool
-	Changes   State
+	Changes   json.RawMessage
 	Result    json.RawMessage
 }
 
@@ -71,11 +72,11 @@ func replay(t *testing.T, lines []savedLine, p *player) {
 	for _, l := range lines {
 		l.Folder = folder
 		steps += l.Text
-		answer := Decode[object](encode(p.answer(l.line, func() {})))
+		answer := exactly[object](encode(p.answer(l.line, func() {})))
 		if l.Forbidden && answer["refuse"] != nil {
-			answer = Decode[object](encode(p.answer(line{Type: "project"}, func() {})))
+			answer = exactly[object](encode(p.answer(line{Type: "project"}, func() {})))
 		}
-		for name, value := range l.Changes {
+		for name, value := range exactly[State](l.Changes) {
 			expected[name] = value
 		}
 		if problem := difference(l, answer, expected); problem != "" {
@@ -84,13 +85,24 @@ func replay(t *testing.T, lines []savedLine, p *player) {
 	}
 }
 
+// exactly decodes JSON, if there is any, without rounding its numbers.
+func exactly[T any](text json.RawMessage) (value T) {
+	if text == nil {
+		return value
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	err := decoder.Decode(&value)
+	return must(value, err)
+}
+
 func difference(l savedLine, answer object, expected State) string {
 	for _, key := range []string{"panic", "hang", "refuse"} {
 		if answer[key] != nil {
 			return fmt.Sprintf("the code fails (%s): %s", key, answer[key])
 		}
 	}
-	if l.Result != nil && !fits(answer["result"], Decode[any](l.Result)) {
+	if l.Result != nil && !fits(answer["result"], exactly[any](l.Result)) {
 		return fmt.Sprintf("the code returns %s, but the spec %s", encode(answer["result"]), l.Result)
 	}
 	state, _ := answer["state"].(object)

@@ -8,6 +8,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -134,7 +135,12 @@ final class SavedRuns {
       return given.size() == list.size()
           && IntStream.range(0, list.size()).allMatch(i -> fits(given.get(i), list.get(i)));
     }
-    return shown.equals(want);
+    // Gson compares large numbers only roughly.
+    return shown.equals(want) && !(want instanceof JsonPrimitive number && differs(shown, number));
+  }
+
+  private static boolean differs(JsonElement shown, JsonPrimitive want) {
+    return want.isNumber() && shown.getAsBigDecimal().compareTo(want.getAsBigDecimal()) != 0;
   }
 
   private static Stream<JsonElement> items(JsonElement list) {

@@ -195,7 +195,8 @@ impl<G: Steps> Player<G> {
     /// Begins steps at the same moment, each in a thread.
     fn launch(&self, steps: &[Value], share: fn(&G) -> Task) {
         let absent = Arc::new(AtomicUsize::new(steps.len()));
-        for step in steps.iter().cloned() {
+        for step in steps {
+            let step = step.clone();
             let task = share(self.glue.as_ref().expect("a run"));
             let absent = Arc::clone(&absent);
             let seconds = self.run.seconds;
