@@ -21,8 +21,7 @@ _KEYWORDS = """
     toString transient true try void volatile wait while yield given ready stepName
 """
 _INHERITED = """
-    apply begin concurrent field flaws folder initial keepsPower project quorate read refusals
-    require sent spec start stop trusted zeros
+    apply begin field flaws folder initial project quorate read require sent spec start stop trusted
 """
 _TESTS = "src/test/java"
 _DEPENDENCIES = (
@@ -56,7 +55,7 @@ class Java(NativeLanguage):
     }
     collections: ClassVar = {ShapeKind.LIST: "List<{}>", ShapeKind.MAP: "java.util.Map<String, {}>"}
     keywords = frozenset(_KEYWORDS.split())
-    taken_types = "JsonObject", "TypeToken", "SavedRuns"
+    taken_types = "JsonObject", "Options", "TypeToken", "SavedRuns"
 
     @property
     def _glue_class(self) -> str:

@@ -43,7 +43,7 @@ class Rust(NativeLanguage):
         ShapeKind.MAP: "std::collections::BTreeMap<String, {}>",
     }
     keywords = frozenset(_KEYWORDS.split())
-    taken_types = "Action", "Answer"
+    taken_types = "Action", "Answer", "Options", "Outcome", "Run", "Steps", "Value"
 
     @property
     def _root(self) -> str:

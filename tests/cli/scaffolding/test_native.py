@@ -271,8 +271,7 @@ def test_a_failure_has_its_cause_and_its_line(quorate, command, monkeypatch, lan
     ran = quorate("conform", SPEC, "--fail-fast", "--workers", 1, "--time-limit", 900)
     assert ran.status == 1, ran
     assert ("no answer within" if mistake == "hang" else "no release") in ran.out
-    if (language, mistake) != ("rust", "hang"):  # Rust cannot show another thread's stack.
-        assert f"{file.name}:{line}" in ran.out
+    assert f"{file.name}:{line}" in ran.out
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 
 /** Answers the lines of the mode "steps", from Quorate or from a saved run. Keep it as it is. */
 final class Player {
@@ -59,10 +60,10 @@ final class Player {
   private JsonElement greeting() {
     JsonObject options = object("plain", true);
     options.add("with_states", GSON.toJsonTree(example.spec().withStates()));
-    options.addProperty("concurrent", example.concurrent());
+    options.addProperty("concurrent", example.options.concurrent());
     options.add("trusted", GSON.toJsonTree(example.trusted()));
-    options.addProperty("power_loss", !example.keepsPower());
-    options.addProperty("zeros", example.zeros());
+    options.addProperty("power_loss", !example.options.keepsPower());
+    options.addProperty("zeros", example.options.zeros());
     return GSON.toJsonTree(Map.of("version", 1, "mode", "steps", "options", options));
   }
 
@@ -83,7 +84,8 @@ final class Player {
     for (JsonObject step : steps) {
       THREADS.execute(
           () -> {
-            JsonObject answer = answer(step, example.concurrent() ? THREADS : IN_TURN, together);
+            var threads = example.options.concurrent() ? THREADS : IN_TURN;
+            JsonObject answer = answer(step, threads, together);
             answer.add("id", step.get("id"));
             launched.decrementAndGet();
             lines.send(answer.toString());
@@ -129,10 +131,12 @@ final class Player {
         case "begin" -> begin(line);
         case "apply" -> answer = object("result", apply(line, together));
         case "close" -> close();
-        default -> {}
+        default -> {
+          // Other lines only ask for the state.
+        }
       }
     } catch (Exception error) {
-      boolean isListed = example.refusals().stream().anyMatch(kind -> kind.isInstance(error));
+      boolean isListed = Stream.of(example.options.refusals()).anyMatch(x -> x.isInstance(error));
       if (!isListed && !(error instanceof Steps.Refusal)) {
         throw error;
       }

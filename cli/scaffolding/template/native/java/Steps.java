@@ -4,6 +4,9 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,11 +21,29 @@ import org.junit.jupiter.api.TestFactory;
  *
  * <p>A generated class adds the actions, and the glue extends that. Each run gets a new glue.
  */
+@Steps.Options
 public abstract class Steps {
+  /** Says how the code may be tested. */
+  @Inherited
+  @Retention(RetentionPolicy.RUNTIME)
+  public @interface Options {
+    /** Lists the exceptions by which the code refuses a step. */
+    Class<? extends Exception>[] refusals() default {};
+
+    /** Lets steps overlap, so the glue's methods must be safe for that too. */
+    boolean concurrent() default false;
+
+    /** Makes a crash end only the process, so that unsynced writes survive. */
+    boolean keepsPower() default false;
+
+    /** Lets a file end in zeros after a loss of power. */
+    boolean zeros() default false;
+  }
+
   /** Stands for a variable, or a part of one, that the glue cannot see. */
   protected static final Object IGNORE = Map.of("#ignore", true);
 
-  /** A step of the spec. Read {@code after} only to learn what it chooses, and never copy it. */
+  /** A step of the spec. Read its next state only to learn what it chooses, and never copy it. */
   public record Step(JsonArray choices, JsonObject before, JsonObject after) {}
 
   /** The file of saved runs, the arguments of quorate, and the actions that get a step. */
@@ -38,6 +59,7 @@ public abstract class Steps {
     }
   }
 
+  final Options options = getClass().getAnnotation(Options.class);
   Player player;
 
   abstract Spec spec();
@@ -53,29 +75,9 @@ public abstract class Steps {
   /** Stops the code at the end of a run. */
   protected void stop() throws Exception {}
 
-  /** Returns the exceptions by which the code refuses a step. */
-  protected List<Class<? extends Exception>> refusals() {
-    return List.of();
-  }
-
-  /** Lets steps overlap, so the glue's methods must be safe for that too. */
-  protected boolean concurrent() {
-    return false;
-  }
-
   /** Returns the actions that the code need not refuse, each with the reason. */
   protected Map<String, String> trusted() {
     return Map.of();
-  }
-
-  /** Makes a crash end only the process, so that unsynced writes survive. */
-  protected boolean keepsPower() {
-    return false;
-  }
-
-  /** Lets a file end in zeros after a loss of power. */
-  protected boolean zeros() {
-    return false;
   }
 
   /**

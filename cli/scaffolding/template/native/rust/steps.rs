@@ -49,16 +49,16 @@ pub fn ignore() -> Value {
 
 /// Makes the code take the steps of the spec. Each run gets a new value, which is dropped after it.
 pub trait Steps: Sized + 'static {
-    fn start(run: &Run, constants: Constants) -> Outcome<Self>;
-    fn apply(&mut self, action: Action) -> Outcome;
+    fn start(run: &Run) -> Outcome<Self>;
+    fn apply(&mut self, run: &Run, action: Action) -> Outcome;
     /// Shows the code's state as the spec's variables. One that is left out is not compared.
-    fn project(&self) -> Value;
+    fn project(&self, run: &Run) -> Value;
     fn options() -> Options<Self> {
         Options::default()
     }
 }
 
-type Task = Box<dyn FnOnce(&Value, &AtomicUsize) -> Value + Send>;
+type Task = Box<dyn FnOnce(&Run, &Value, &AtomicUsize) -> Value + Send>;
 
 /// The ways in which the code may be tested.
 pub struct Options<G> {
@@ -87,7 +87,7 @@ impl<G: Steps> Options<G> {
     {
         self.share = Some(|glue| {
             let mut glue = glue.clone();
-            Box::new(move |line, absent| applied(&mut glue, line, absent))
+            Box::new(move |run, line, absent| applied(&mut glue, run, line, absent))
         });
         self
     }
@@ -112,16 +112,15 @@ impl<G: Steps> Options<G> {
 }
 
 /// One run of the code, from its first start to the end of the steps.
-#[derive(Clone, Default, Deserialize)]
-#[serde(default)]
+#[derive(Deserialize)]
 pub struct Run {
+    /// The spec's constants, which differ in larger runs.
+    pub constants: Constants,
     /// The mistakes that the user has switched on.
     pub flaws: Vec<String>,
     /// The spec's first state.
     pub initial: Value,
-    constants: Value,
     folder: PathBuf,
-    seconds: f64,
 }
 
 impl Run {
@@ -154,40 +153,47 @@ pub fn sent() {
 
 /// Answers the lines of the mode "steps", from Quorate or from a saved run.
 struct Player<G> {
-    run: Run,
-    glue: Option<G>,
+    setup: Value,
+    session: Option<(G, Arc<Run>)>,
 }
 
 impl<G: Steps> Player<G> {
     fn new() -> Self {
-        let run = Run::default();
-        Self { run, glue: None }
+        Self {
+            setup: json!({}),
+            session: None,
+        }
+    }
+
+    fn seconds(&self) -> f64 {
+        self.setup["seconds"].as_f64().unwrap_or(10.0)
     }
 
     fn handle(&mut self, line: &Value) -> Value {
         let mut answer = json!({});
         match line["type"].as_str() {
             Some("start") => {
-                self.glue = None;
-                self.run = Run::deserialize(line).expect("the facts of a run");
+                self.session = None;
+                self.setup = line.clone();
             }
             Some("begin") => {
-                self.run.initial = line["state"].clone();
-                let constants = Constants::deserialize(&self.run.constants).expect(OUTDATED);
-                match G::start(&self.run, constants) {
-                    Ok(glue) => self.glue = Some(glue),
+                self.setup["initial"] = line["state"].clone();
+                let run = Run::deserialize(&self.setup).expect(OUTDATED);
+                match G::start(&run) {
+                    Ok(glue) => self.session = Some((glue, Arc::new(run))),
                     Err(Refusal(reason)) => answer["refuse"] = reason.into(),
                 }
             }
             Some("apply") => {
-                let glue = self.glue.as_mut().expect("a run");
-                answer = applied(glue, line, &AtomicUsize::new(1));
+                let (glue, run) = self.session.as_mut().expect("a run");
+                answer = applied(glue, run, line, &AtomicUsize::new(1));
             }
-            Some("close") => self.glue = None,
+            Some("close") => self.session = None,
             _ => {}
         }
         if line["type"] == "project" || (line["project"] == true && answer["refuse"].is_null()) {
-            answer["state"] = self.glue.as_ref().expect("a run").project();
+            let (glue, run) = self.session.as_ref().expect("a run");
+            answer["state"] = glue.project(run);
         }
         answer
     }
@@ -195,12 +201,14 @@ impl<G: Steps> Player<G> {
     /// Begins steps at the same moment, each in a thread.
     fn launch(&self, steps: &[Value], share: fn(&G) -> Task) {
         let absent = Arc::new(AtomicUsize::new(steps.len()));
+        let (glue, run) = self.session.as_ref().expect("a run");
         for step in steps {
             let step = step.clone();
-            let task = share(self.glue.as_ref().expect("a run"));
+            let task = share(glue);
+            let run = Arc::clone(run);
             let absent = Arc::clone(&absent);
-            let seconds = self.run.seconds;
-            thread::spawn(move || respond(&step, seconds, || task(&step, &absent)));
+            let seconds = self.seconds();
+            thread::spawn(move || respond(&step, seconds, || task(&run, &step, &absent)));
         }
     }
 }
@@ -208,7 +216,7 @@ impl<G: Steps> Player<G> {
 const OUTDATED: &str = "the spec as at the last `quorate init --renew`";
 
 /// Takes a step, once none of those that begin with it is `absent`.
-fn applied<G: Steps>(glue: &mut G, line: &Value, absent: &AtomicUsize) -> Value {
+fn applied<G: Steps>(glue: &mut G, run: &Run, line: &Value, absent: &AtomicUsize) -> Value {
     let name = line["action"].as_str().expect("an action");
     let mut fields = line["arguments"].clone();
     if WITH_STATES.contains(&name) {
@@ -223,7 +231,7 @@ fn applied<G: Steps>(glue: &mut G, line: &Value, absent: &AtomicUsize) -> Value 
             thread::yield_now();
         }
     }
-    match glue.apply(action) {
+    match glue.apply(run, action) {
         Ok(result) => json!({ "result": result }),
         Err(Refusal(reason)) => json!({ "refuse": reason }),
     }
@@ -238,7 +246,7 @@ fn serve<G: Steps>() -> io::Result<()> {
             _ if line["type"] == "hello" => lines::send(greeting(&options)),
             (Some(steps), Some(share)) => player.launch(steps, share),
             (None, Some(share)) if line["id"].is_u64() => player.launch(&[line], share),
-            _ => respond(&line, player.run.seconds, || player.handle(&line)),
+            _ => respond(&line, player.seconds(), || player.handle(&line)),
         }
     }
     Ok(())

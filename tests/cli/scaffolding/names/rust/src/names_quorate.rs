@@ -1,49 +1,37 @@
 #[path = "../quorate/names/actions.rs"]
 mod spec;
 
-use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
-
-use serde_json::{json, Value};
-use spec::quorate::{Options, Outcome, Run, Steps};
-use spec::{Action, Constants};
-
 use crate::Registry;
+use spec::*;
+use std::{collections::BTreeMap, sync::Arc};
 
 #[derive(Clone)]
-struct Glue {
-    folder: PathBuf,
-    names: Vec<String>,
-    registry: Option<Arc<Registry>>,
-}
+struct Glue(Option<Arc<Registry>>);
 
 impl Steps for Glue {
-    fn start(run: &Run, constants: Constants) -> Outcome<Self> {
-        let folder = run.folder("data");
-        Ok(Self {
-            registry: Some(Arc::new(Registry::open(&folder)?)),
-            folder,
-            names: constants.name,
-        })
+    fn start(run: &Run) -> Outcome<Self> {
+        Ok(Self(Some(Arc::new(Registry::open(&run.folder("data"))?))))
     }
 
-    fn apply(&mut self, action: Action) -> Outcome {
-        let registry = self.registry.as_ref().ok_or("down");
+    fn apply(&mut self, run: &Run, action: Action) -> Outcome {
+        let registry = self.0.as_ref().ok_or("down");
         match action {
             Action::Register { n, u } => registry?.register(&n, &u)?,
             Action::Release { n, u } => registry?.release(&n, &u)?,
             Action::Compact => registry?.compact()?,
-            Action::Crash => self.registry = None,
-            Action::Recover => self.registry = Some(Arc::new(Registry::open(&self.folder)?)),
+            Action::Crash => self.0 = None,
+            Action::Recover => *self = Self::start(run)?,
         }
         Ok(())
     }
 
-    fn project(&self) -> Value {
-        let owners = match &self.registry {
+    fn project(&self, run: &Run) -> Value {
+        let owners = match &self.0 {
             Some(registry) => registry.inner.lock().unwrap().owners.clone(),
             None => return json!({ "up": false }),
         };
-        let owner: BTreeMap<_, _> = self.names.iter().map(|n| (n, owners.get(n))).collect();
+        let names = run.constants.name.iter();
+        let owner: BTreeMap<_, _> = names.map(|n| (n, owners.get(n))).collect();
         json!({ "up": true, "owner": owner })
     }
 

@@ -1,16 +1,14 @@
 package names;
 
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import quorate.NamesSpec;
 
+@NamesSpec.Options(refusals = IllegalArgumentException.class, concurrent = true)
 class NamesQuorateTest extends NamesSpec {
-  private List<String> names;
   private Registry registry;
 
-  protected void start(Constants constants) throws Exception {
-    names = constants.name();
+  protected void start() throws Exception {
     recover();
   }
 
@@ -39,15 +37,7 @@ class NamesQuorateTest extends NamesSpec {
       return Map.of("up", false);
     }
     Map<String, String> owner = new HashMap<>(field(registry, "owners"));
-    names.forEach(name -> owner.putIfAbsent(name, null));
+    constants.name().forEach(name -> owner.putIfAbsent(name, null));
     return Map.of("up", true, "owner", owner);
-  }
-
-  protected List<Class<? extends Exception>> refusals() {
-    return List.of(IllegalArgumentException.class);
-  }
-
-  protected boolean concurrent() {
-    return true;
   }
 }
