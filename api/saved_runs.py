@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import re
 from collections.abc import Iterator
 from contextlib import suppress
@@ -11,6 +12,7 @@ from pathlib import Path
 
 from quorate.language.roles.table import Role
 from quorate.language.roles.words import words_in
+from quorate.language.spellings.table import is_name_of_none
 from quorate.support.files import from_here
 from quorate.support.installation import ROOT
 from quorate.support.omissions import Omission, OmissionKind
@@ -38,7 +40,8 @@ def spec_digest(manifest: Manifest) -> str:
     instances = [sorted(entry.parameters.items()) for entry in manifest.instances]
     tests = (code for code in manifest.implementations if code.language and code.parameters)
     instances += (sorted(code.parameters.items()) for code in tests)
-    absent = sorted(manifest.roles.declared.get(Role.NO_VALUE, ()))
+    declared = manifest.roles.declared.get(Role.NO_VALUE, ())
+    absent = sorted(name for name in declared if not is_name_of_none(name))  # The runs allow those.
     return hashlib.sha256(repr((texts, instances, absent)).encode()).hexdigest()[:16]
 
 
@@ -59,7 +62,7 @@ def doubts_about_runs(model: Model, name: str) -> Iterator[Omission]:
     with suppress(OSError), file.open("rb") as stream:
         saved = re.search(rb'"spec":\s*"(\w+)"', stream.read(200))
     if saved is None or saved[1].decode() != spec_digest(manifest):
-        state = "is older than the spec" if saved else "is missing or damaged"
-        doubt = OmissionKind.STALE_TRANSLATION.of(f"{from_here(str(file))} {state}")
+        state = "is older than the spec or its manifest" if saved else "is missing or damaged"
+        doubt = OmissionKind.STALE_TRANSLATION.of(f"{from_here(os.path.normpath(file))} {state}")
         remedy = f"run `quorate init {from_here(str(spec))} --renew`"
         yield replace(doubt, own_remedy=remedy, since="0.4")

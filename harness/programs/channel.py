@@ -39,6 +39,7 @@ _FLUSH = (
     "A program must answer each line with one line, and flush its output. "
     "It must not wait for a later event."
 )
+_RUNNER = "A test runner passes no input on. `quorate init --language` writes a test that works."
 _NO_FAILURES = (0, -signal.SIGKILL, -signal.SIGTERM, -signal.SIGINT, -signal.SIGHUP)
 _TYPE_NAMES = {
     dict: "an object",
@@ -334,7 +335,8 @@ class Channel:
 
     def _ended(self) -> ProgramError:
         status = self._process.wait()  # The supervisor holds the pipes until it ends itself.
-        error = self.fault(f"{ending(status)} instead of answering")
+        is_deaf = status == 0 and not (self.received or self.has_own_pipes) and bool(self._answer)
+        error = self.fault(f"{ending(status)} instead of answering", _RUNNER if is_deaf else "")
         if status in _NO_FAILURES:
             return error
         death = ProgramDied(str(error))

@@ -27,6 +27,7 @@ from quorate.harness.programs.values import json_values
 from quorate.language.instance import Instance
 from quorate.language.observable import observable
 from quorate.language.roles.no_value import is_no_value
+from quorate.language.spellings.table import is_name_of_none
 from quorate.language.values.core import FrozenBag, Node, State, Value, order_key
 from quorate.language.values.enums import name_of
 from quorate.language.values.labels import Label
@@ -206,7 +207,7 @@ def pattern(value: Value) -> Any:
             return _either([name_of(value), name_of(value).lower(), *own])
         case Node() | str():
             name = value.name if isinstance(value, Node) else str(value)
-            return _either([name, None] if is_no_value(value) else [name])
+            return _either([name, None] if is_no_value(value) or is_name_of_none(name) else [name])
         case frozenset():
             return {"#set": [pattern(element) for element in sorted(value, key=order_key)]}
         case Mapping():

@@ -107,7 +107,6 @@ def command(quorate, service, language):
     text = re.sub("# no_value.*", 'no_value = ["Nobody"]', manifest.read_text())
     manifest.write_text(text.replace("# grow", "grow"))
     lift_time_limit(Path())
-    assert quorate("init", SPEC, "--renew").status == 0
     return re.search(r"run the campaign:\n +(.*)", ran.out)[1]
 
 
