@@ -10,11 +10,13 @@ import pytest
 
 from quorate.language.base.kinds import Kind
 from quorate.language.values.labels import Label
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.checkers.code.interleaving.test_disks import Forgetful, after_a_crash, tree
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.programs.driving import puppet
 from quorate.tests.harness.programs.watching.operations import perform
 
+__all__ = ["intercepted_once"]
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux has seccomp")
 
 HELLO = f"""
@@ -54,7 +56,6 @@ def after_a_cut(program, code, lost=None):
 
 
 @pytest.mark.parametrize("seed", range(by_depth(6, 300)))
-@pytest.mark.usefixtures("shared_interception")
 def test_generated_calls_leave_what_they_leave_in_python(program, seed):
     code = f"perform({seed}, '.')"
     work = partial(perform, seed)
