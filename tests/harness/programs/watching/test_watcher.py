@@ -22,8 +22,13 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux has 
 HELLO = f"""
 answer["mode"] = "steps"
 sys.path.append({str(Path(__file__).parent)!r})
-import ctypes, mmap, shutil
+import ctypes, mmap, shutil, struct
 from operations import perform
+
+def pwritev2(flags):  # Some builds of Python lack these flags.
+    data = ctypes.create_string_buffer(b"x")
+    vector = struct.pack("PN", ctypes.addressof(data), 1)
+    ctypes.CDLL(None).pwritev2(old, vector, 1, ctypes.c_long(1), flags)
 """
 START = """
 os.mkdir(event["folder"] + "/data")
@@ -79,8 +84,8 @@ def test_generated_calls_leave_what_they_leave_in_python(program, seed):
         ("os.write(old, b'45'); os.sync()", b"012345"),
         ("os.write(old, b'45'); os.fsync(os.open('.', 0))", b"0123"),
         ("os.write(os.open('old', os.O_WRONLY | os.O_SYNC), b'x')", b"x123"),
-        ("os.pwritev(old, [b'x'], 1, os.RWF_DSYNC)", b"0x23"),
-        ("os.pwritev(old, [b'x'], 1)", b"0123"),
+        ("pwritev2(flags=2)", b"0x23"),
+        ("pwritev2(flags=0)", b"0123"),
         ("os.writev(old, [b'4', b'5'])", b"0123"),
         ("os.ftruncate(old, 1)", b"0123"),
         ("os.posix_fallocate(old, 0, 9)", b"0123"),
