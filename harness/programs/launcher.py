@@ -194,7 +194,7 @@ class Launcher:
         descriptors: Sequence[int] = (),
     ) -> Channel:
         """Start a process in a folder of its own, and wait for its answer to `hello`."""
-        home = Path(tempfile.mkdtemp(prefix="", dir=self._homes()))
+        home = Path(tempfile.mkdtemp(prefix="", dir=self.folder()))
         (home / TEMPORARY).mkdir()
         for name in PIPES:
             os.mkfifo(home / name)
@@ -242,7 +242,7 @@ class Launcher:
             raise channel.fault(f"{OUT_OF_STEP}, somewhere in this run", hint)
         self._idle.append(channel)
 
-    def _homes(self) -> Path:
+    def folder(self) -> Path:
         """A temporary folder, which lasts until `close`."""
         if self._folder is None:
             self._folder = self._resources.enter_context(scratch_folder())
