@@ -263,6 +263,8 @@ def check_code(
         seed: int = 0,
         runs: int | None = None,
         fail_fast: bool = False,
+        quick: bool = False,
+        soak: bool = False,
     ) -> Conformance | NodeResult:
         result = conformed(
             _configured(request.config, spec, cfg),
@@ -277,6 +279,8 @@ def check_code(
             seed=seed,
             runs=runs,
             fail_fast=fail_fast,
+            quick=quick,
+            soak=soak,
             progress=_progress_lines(request),
         )
         _record_evidence(request.node, result)

@@ -136,6 +136,8 @@ def conformed(
     seed: int = 0,
     runs: int | None = None,
     fail_fast: bool = False,
+    quick: bool = False,
+    soak: bool = False,
     progress: ProgressCallback | None = None,
 ) -> Conformance | NodeResult:
     """Run the campaign of an implementation, and require agreement with the spec.
@@ -157,6 +159,8 @@ def conformed(
         workers=1,
         time_limit=_positive(time_limit),
         fail_fast=fail_fast,
+        quick=quick,
+        soak=soak,
         trace_dir=trace_dir,
         progress=progress,
     )

@@ -29,10 +29,11 @@ class CiConfiguration:
     includes instances with `fast = false`. `workers` defaults to the number of processors.
     `time_limit` applies to each search, `code_time` to each implementation and `total_time` to the
     whole run; they are in seconds, and 0 means no limit. `max_states` applies to each instance.
-    `stages`, `seed` and `fail_fast` are those of the campaigns on code. With `strict`, a missing
-    guard or a wrong result fails, and any other doubt that no manifest accepts keeps the project
-    from passing. "0.4" has the rules of that version, and True those of 0.3. None leaves the choice
-    to the `pyproject.toml` above each manifest.
+    `stages`, `seed`, `fail_fast`, `quick` and `soak` are those of the campaigns on code.
+
+    With `strict`, a missing guard or a wrong result fails, and any other doubt that no manifest
+    accepts keeps the project from passing. "0.4" has the rules of that version, and True those of
+    0.3. None leaves the choice to the `pyproject.toml` above each manifest.
     """
 
     manifests: tuple[str, ...]
@@ -47,6 +48,8 @@ class CiConfiguration:
     seed: int = 0
     strict: Strictness | None = None
     fail_fast: bool = False
+    quick: bool = False
+    soak: bool = False
 
     def validate(self) -> None:
         """Raise ManifestError for an invalid value."""

@@ -88,6 +88,8 @@ def ci(
     stages: Iterable[str] | None = None,
     seed: int | None = None,
     fail_fast: bool = False,
+    quick: bool = False,
+    soak: bool = False,
     since: str | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[Sequence[JobResult]]:
@@ -111,6 +113,8 @@ def ci(
         stages=names,
         seed=seed,
         fail_fast=fail_fast or None,
+        quick=quick or None,
+        soak=soak or None,
     )
     shard = CiShard.named(part)
     return judge_project(

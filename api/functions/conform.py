@@ -100,6 +100,8 @@ class _ConformOptions(TypedDict, total=False):
     max_states: int | None
     time_limit: float | None
     fail_fast: bool
+    quick: bool
+    soak: bool
     trace_dir: PathLike | None
     cfg: PathLike | None
     progress: ProgressCallback | None
@@ -148,6 +150,8 @@ def conform(
     max_states: int | None = None,
     time_limit: float | None = None,
     fail_fast: bool = False,
+    quick: bool = False,
+    soak: bool = False,
     trace_dir: PathLike | None = None,
     cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
@@ -181,6 +185,8 @@ def conform(
         runs=runs,
         stages=arguments.stages_of(stages),
         fail_fast=fail_fast,
+        quick=quick,
+        soak=soak,
     )
     flaws = arguments.names_of("flaws", flaws)
     folder = arguments.optional_path("trace_dir", trace_dir)

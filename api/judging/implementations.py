@@ -82,7 +82,7 @@ class ConformanceJob:
     """An implementation to run a campaign on, or to replay `trace` on.
 
     A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed`,
-    `fail_fast` and `cores` are its options. `strict` is the setting of the project.
+    `fail_fast`, `quick`, `soak` and `cores` are its options. `strict` is the project's setting.
     """
 
     manifest: Manifest
@@ -98,6 +98,8 @@ class ConformanceJob:
     meter: SharedMeter | None = None
     """Receives the progress of a campaign that runs on this machine."""
     fail_fast: bool = False
+    quick: bool = False
+    soak: bool = False
 
     @property
     def engine(self) -> str:
@@ -213,9 +215,13 @@ def _of_nodes(
         asked = conform.ConformRequest(
             case.code.name,
             code_time=limits.time_limit or 0,
+            workers=None,
+            cores=case.cores,
             seed=case.seed,
             stages=case.stages,
             fail_fast=case.fail_fast,
+            quick=case.quick,
+            soak=case.soak,
             meter=case.meter,
         )
         return judge.campaign(asked, trace_dir)
@@ -261,6 +267,8 @@ def _source(model: Model, name: str) -> str | None:
 def _recalled(
     case: ConformanceJob, model: Model, limits: CheckLimits, source: str | None
 ) -> JobResult | None:
+    if case.soak and case.trace is None:  # Its purpose is to use the time.
+        return None
     entry = None if source is None else read_entry(_key(case, model, limits, source), JobResult)
     if entry is None:
         return None
@@ -306,10 +314,11 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
     known = code.expected, code.mistakes.get(entry.name), _said(entry, code)
     given = sorted(entry.parameters.items()), sorted(code.parameters.items())
     far = limits.max_states, limits.time_limit, budget()
-    campaign = None
+    campaign: tuple[object, ...] = ()
     if not case.trace:
         counts = CampaignCounts.configured()
         campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts)
+        campaign += (case.quick,)
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
     return hashlib.sha256(repr((source, facts, campaign, case.strict)).encode()).hexdigest()
 
@@ -334,6 +343,8 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         cores=case.cores,
         strict=case.strict,
         fail_fast=case.fail_fast,
+        quick=case.quick,
+        soak=case.soak,
         meter=case.meter,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)

@@ -135,6 +135,8 @@ def judge_implementations(
             stages=stages,
             seed=configuration.seed,
             fail_fast=configuration.fail_fast,
+            quick=configuration.quick,
+            soak=configuration.soak,
             cores=cores,
             strict=strictness(case.manifest, configuration),
             meter=SharedMeter() if cluster is None and case.trace is None else None,

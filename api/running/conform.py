@@ -24,7 +24,7 @@ from quorate.reports.json_objects import Json, conformance_json
 from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.omissions import Cause, Omission, OmissionKind, as_limits
 from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
 from quorate.support.results import Status
@@ -70,6 +70,10 @@ STEP_LIMIT = 10.0
 _CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
 _LATE = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
+_SMALL_PASS = replace(
+    OmissionKind.OUT_OF_SCOPE.of("the runs after the small pass", cause=Cause.CHOSEN),
+    own_remedy="leave out --quick",
+)
 _HIGHER_OPTION = "give a higher --time-limit, or a higher `time_limit` in Python"
 _HIGHER_SETTING = "raise `code_time` in [tool.quorate], now {}"
 _ANY_LIMIT = "give a high {}: without one, each search gets two minutes"
@@ -103,6 +107,21 @@ class ConformRequest:
     fail_fast: bool = False
     meter: ProgressMeter | None = None
     """Receives the progress in place of the observer."""
+    quick: bool = False
+    """True for the small pass alone."""
+    soak: bool = False
+    """True to go on with fresh runs until the time limit."""
+
+    @property
+    def most_workers(self) -> int:
+        """The processes for code that allows several."""
+        return self.workers or min(self.cores or usable_cores(), _CORES)
+
+    @property
+    def flags(self) -> list[str]:
+        """The options without a value that change which runs are taken."""
+        given = {"--fail-fast": self.fail_fast, "--quick": self.quick, "--soak": self.soak}
+        return [flag for flag, is_on in given.items() if is_on]
 
     @property
     def selected(self) -> tuple[CampaignStage, ...]:
@@ -126,12 +145,28 @@ class ConformRequest:
             return self.time_limit
         return default if self.code_time is None else self.code_time or None
 
+    def validate(self) -> None:
+        """Raise UsageError for options that contradict each other."""
+        if self.quick and self.soak:
+            raise UsageError("--quick ends a campaign early and --soak prolongs it: give only one")
+        if self.soak and self.seconds(SECONDS if self.by_itself else None) is None:
+            raise UsageError("--soak needs an end: give --time-limit, or set `code_time`")
+
     def in_project(self, model: Model) -> ConformRequest:
         """The request with the `code_time` of a model's project. Raises ManifestError."""
         return self if self.time_limit else replace(self, code_time=code_time_of(model))
 
     def advised(self, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
-        """The omissions, of which those about time name the setting that has applied."""
+        """The omissions, of which those about time name the setting that has applied.
+
+        The small pass alone explains what was never reached, so that is no doubt then.
+        """
+        if self.quick:
+            explained = (
+                replace(x, is_doubt=False) if x.cause is Cause.NEVER_REACHED else x
+                for x in omissions
+            )
+            omissions = _SMALL_PASS, *explained
         _, seconds = self.limits
         if self.time_limit is not None:
             remedy = _HIGHER_OPTION
@@ -314,6 +349,7 @@ def run(
     quiet: bool,
 ) -> tuple[ConformanceReport, str]:
     """Run a campaign. Return the report, and the reason if traces were not saved."""
+    asked.validate()
     clock = Deadline()
     if asked.strict is None:
         asked = replace(asked, strict=strictness(model))
@@ -515,11 +551,7 @@ def _shared_claims(model: Model, chosen: Sequence[ChosenInstance]) -> list[str] 
 
 
 def _workers(asked: ConformRequest, adapter: Adapter) -> int:
-    if asked.workers:
-        return asked.workers
-    if adapter.control is Control.SCHEDULED:
-        return min(asked.cores or usable_cores(), _CORES)
-    return 1
+    return asked.most_workers if adapter.control is Control.SCHEDULED else asked.workers or 1
 
 
 def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instance | None:
@@ -605,6 +637,4 @@ def _command(
         words += ["--schedules", str(asked.schedules)]
     if asked.seed:
         words += ["--seed", str(asked.seed)]
-    if asked.fail_fast:
-        words.append("--fail-fast")
-    return shlex.join(words)
+    return shlex.join([*words, *asked.flags])

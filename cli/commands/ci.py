@@ -119,6 +119,8 @@ def command(
     stages: options.StagesOption = None,
     seed: options.CampaignSeedOption = None,
     fail_fast: options.FailFastOption = False,
+    quick: options.QuickOption = False,
+    soak: options.SoakOption = False,
     junit: Annotated[str | None, options.output_option("Write JUnit XML.")] = None,
     sarif: Annotated[str | None, options.output_option("Write SARIF.")] = None,
     markdown: Annotated[str | None, options.output_option("Write a Markdown summary.")] = None,
@@ -137,6 +139,8 @@ def command(
         stages=stages,
         seed=seed,
         fail_fast=fail_fast,
+        quick=quick,
+        soak=soak,
         since=since,
     )
     return _show(result, writers)

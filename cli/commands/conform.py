@@ -29,7 +29,9 @@ from ..terminal.options import (
     JsonOption,
     MaxStatesOption,
     ModelArgument,
+    QuickOption,
     SetOption,
+    SoakOption,
     StagesOption,
     TimeLimitOption,
     TraceDirOption,
@@ -96,6 +98,8 @@ def command(
     json: JsonOption = None,
     cfg: CfgOption = None,
     fail_fast: FailFastOption = False,
+    quick: QuickOption = False,
+    soak: SoakOption = False,
 ) -> Result[ConformanceReport]:
     """Make an implementation take a model's steps, and compare the states after each."""
     output = JsonOutput(json)
@@ -117,6 +121,8 @@ def command(
         max_states=max_states,
         time_limit=time_limit,
         fail_fast=fail_fast,
+        quick=quick,
+        soak=soak,
         trace_dir=trace_dir,
     )
     return show(result, output, _details)

@@ -27,6 +27,7 @@ READ = "read"
 """The action of the requests that the option `answers` adds."""
 TICK = "tick"
 """The timer that the driver itself keeps running, for nodes with the option `tick`."""
+_FAILING = 10  # writes in a row, so that neither a retry nor the closing of a file hides the first
 
 
 class EventKind(Enum):
@@ -56,6 +57,7 @@ class NodeEvent(NamedTuple):
     node crashes after that many points of this event, or at its end if it has fewer. A CRASH
     has one too, for the unsynced writes that are `kept`. DONE names the `work` that has ended.
     If `slow` is not 0, the work that the node begins takes time, and other events can come first.
+    `failing_write` is the number, from 1, of the event's first write or sync that fails.
     """
 
     kind: EventKind
@@ -68,6 +70,7 @@ class NodeEvent(NamedTuple):
     cut: CrashPoint | None = None
     work: int = 0
     slow: float = 0
+    failing_write: int = 0
 
 
 class Outgoing(NamedTuple):
@@ -116,6 +119,15 @@ class Reaction:
 
     The first reaction after that work has all variables that were reported meanwhile.
     """
+    writes: int = 0
+    """The writes and syncs that the node has tried in an event with a `failing_write`."""
+    ends_cluster: bool = False
+    """True if the panic has ended the process in which all nodes live."""
+
+    def write_fails(self, event: NodeEvent) -> bool:
+        """Count a write or a sync. True if it has to fail."""
+        self.writes += event.failing_write > 0
+        return 0 < event.failing_write <= self.writes < event.failing_write + _FAILING
 
 
 class RecordedEvent(NamedTuple):

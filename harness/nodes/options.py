@@ -27,7 +27,17 @@ _LISTS = (
     "reimport",
     "survives",
 )
-_SWITCHES = ("colocated", "connections", "leases", "restarts", "power_loss", "slow_work", "prints")
+_SWITCHES = (
+    "colocated",
+    "connections",
+    "leases",
+    "restarts",
+    "power_loss",
+    "failing_writes",
+    "lasting_partitions",
+    "slow_work",
+    "prints",
+)
 _NEEDS = {guarantee.name.lower(): guarantee for guarantee in NetworkGuarantee}
 
 
@@ -61,6 +71,10 @@ class NodeOptions:
     """True to crash and restart all hosts, and False for none. By default, as the spec does."""
     power_loss: bool = False
     """True if a `SocketNode` or a program loses unsynced writes in a crash, unlike `kill -9`."""
+    failing_writes: bool = False
+    """True to let a write or a sync fail. The node may stop then, but must not acknowledge."""
+    lasting_partitions: bool = False
+    """True if a connected majority has to make progress while some links stay cut."""
     slow_work: bool = True
     """False if the work that a node hands over, such as a write to its disk, never takes time."""
     reimport: tuple[str, ...] = ()

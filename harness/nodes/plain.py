@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import errno
 import inspect
+import os
 import random
 from collections.abc import Callable, Mapping
 from itertools import count
@@ -76,8 +78,12 @@ class PlainNode(FreeNode):
 
     def store(self, value: object) -> None:
         """Replace the node's durable state. A crash can come between a `send` and this call."""
-        if self._cluster.passes_point():
-            self._cluster.disks[self.name] = copied(value)
+        cluster = self._cluster
+        if not cluster.passes_point():
+            return
+        if cluster.reaction.write_fails(cluster.event):
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+        cluster.disks[self.name] = copied(value)
 
     def work(self, then: Callable[[], object]) -> None:
         """Begin work that may take time, such as a write. `then` is called when it has ended."""
@@ -115,6 +121,7 @@ class PlainCluster:
     """The nodes of one run. While it is open, the module `random` follows its seed."""
 
     def __init__(self, node_class: type[PlainNode], setup: ClusterSetup) -> None:
+        self.event = NodeEvent(EventKind.START, "", 0)
         self.reaction = Reaction()
         self.disks: dict[str, object] = {}
         self._node_class = node_class
@@ -122,7 +129,6 @@ class PlainCluster:
         self._nodes: dict[str, PlainNode] = {}
         self._work: dict[int, Callable[[], object]] = {}
         self._work_numbers = count(1)
-        self._last_point: int | None = None
         self._outputs = {name: NodeOutput(is_shown=setup.options.prints) for name in setup.nodes}
         self._watchdog = Watchdog()
         self._callers_random = random.getstate()
@@ -140,12 +146,12 @@ class PlainCluster:
         return self._is_up()
 
     def _is_up(self) -> bool:
-        return self._last_point is None or self.reaction.points <= self._last_point
+        return self.event.cut is None or self.reaction.points <= self.event.cut.effects
 
     def handle(self, event: NodeEvent) -> Reaction:
         """See `Cluster`."""
         reaction = self.reaction = Reaction()
-        self._last_point = None if event.cut is None else event.cut.effects
+        self.event = event
         try:
             with self._outputs[event.node]:
                 self._watchdog.call = reaction

@@ -29,11 +29,13 @@ from .events import (
     RecordedEvent,
     Request,
 )
-from .schedule import NodeStep
+from .schedule import Link, NodeStep
 
 Watch = Callable[[RecordedEvent], str | None]
 """Sees each event, and returns the name of a claim that it breaks."""
 
+STOPPED = "the end of the nodes' process"
+"""Stands for what is violated in a run that a failed write has ended. It is no failure."""
 _STARTING = 200  # timers that a node gets to finish its start, after a crash inside an event
 _MOST_WORK = 10_000  # pieces of work that end within one step
 _UNREPORTED = object()
@@ -71,6 +73,10 @@ class NodeStatus:
     """The work that is under way, by the key of its timer. Work without one ends in this step."""
     withheld: dict[str, Any] | None = None
     """The variables that it has reported since it became busy; None unless it is."""
+    failing_write: int = 0
+    """The number of its coming write or sync that fails, if one does."""
+    has_failed_write: bool = False
+    """True from a failed write until the next crash. Its state counts as half-done meanwhile."""
 
 
 class NodeRun:
@@ -104,8 +110,10 @@ class NodeRun:
         self.has_streams = False
         self.orders_connections = True
         """See `NodeSchedule`. Two nodes may have many connections."""
-        self.on_change: Callable[[], None] = lambda: None
-        """Is called after each step that changes a state."""
+        self.severed: tuple[Link, ...] = ()
+        """See `NodeSchedule`."""
+        self.with_faults: Callable[[NodeStep], NodeStep] = lambda step: step
+        """Adds faults to each step, whoever has chosen it."""
         self.needs = self.options.guarantees
         self._cluster = cluster
         self._watch = watch
@@ -152,6 +160,9 @@ class NodeRun:
             return False
         if (now := self._time_of(step)) is None:
             return False
+        step = self.with_faults(step)
+        if step.failing_write and self.options.failing_writes:
+            self.nodes[step.node].failing_write = step.failing_write
         if not step.serial:
             step = step._replace(serial=self.next_serial)
         self._serial = step.serial
@@ -178,8 +189,6 @@ class NodeRun:
             self.next_request = step.request.id + 1
             if step.request.action in self.options.once:
                 self._used_up.add(step.request.action)
-        if self.changed:
-            self.on_change()
         return True
 
     def _is_possible(self, step: NodeStep) -> bool:
@@ -308,10 +317,20 @@ class NodeRun:
         raise UsageError(f"{node} never rests: each piece of its work begins another")
 
     def _record(self, event: NodeEvent, sent_by: int | None = None) -> None:
-        reaction = self._cluster.handle(event)
         status = self.nodes[event.node]
+        if status.failing_write and event.cut is None:
+            event = event._replace(failing_write=status.failing_write)
+        reaction = self._cluster.handle(event)
+        if event.failing_write:
+            status.failing_write = max(event.failing_write - reaction.writes, 0)
+            status.has_failed_write |= not status.failing_write
+        has_stopped = status.has_failed_write and bool(reaction.panic) and not reaction.goes_on
+        if status.has_failed_write:
+            reaction = replace(reaction, panic="", goes_on=False)
         if reaction.work or status.withheld is not None:
             reaction = self._with_work(status, event, reaction)
+        if status.has_failed_write:
+            reaction = replace(reaction, is_busy=True)
         if event.slow and not reaction.work:
             event = event._replace(slow=0)
         recorded = RecordedEvent(event, reaction, sent_by)
@@ -325,8 +344,15 @@ class NodeRun:
         if reaction.sent:
             self._post(event, reaction)
         self.history.append(recorded)
+        if has_stopped and reaction.ends_cluster:
+            self.violated = self.violated or STOPPED
         if not status.is_up:
+            status.failing_write = 0
+            status.has_failed_write = False
             self._after_crash(event)
+        elif has_stopped:
+            self._happen(NodeEvent(EventKind.CRASH, event.node, event.now, cut=CrashPoint(0)))
+            self._start_again(event)
 
     def _with_work(self, status: NodeStatus, event: NodeEvent, reaction: Reaction) -> Reaction:
         """Note the work that a reaction begins, and mark the reaction if the node is busy."""
@@ -403,12 +429,15 @@ class NodeRun:
                 if event.kind is not EventKind.CRASH:
                     self._drain(node, peer)
                 self._disconnect(node, peer)
-        if event.kind is EventKind.CRASH:
-            return
+        if event.kind is not EventKind.CRASH:
+            self._start_again(event)
+
+    def _start_again(self, event: NodeEvent) -> None:
+        node = event.node
         self._happen(NodeEvent(EventKind.START, node, event.now))
         status = self.nodes[node]
         for _ in range(_STARTING):
-            if status.has_reported or not status.timers or self._is_timed:
+            if status.has_reported or not status.timers or self._is_timed or self.violated:
                 return
             self._fire(node, None)
 

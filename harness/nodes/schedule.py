@@ -11,6 +11,8 @@ from typing import NamedTuple
 from ..simulation.steps import CrashPoint
 from .events import EventKind, Request
 
+Link = tuple[str, str]
+
 
 class NodeStep(NamedTuple):
     """One choice, for a `node` whose clock then shows `at`. A TIMEOUT fires its earliest timer.
@@ -20,7 +22,8 @@ class NodeStep(NamedTuple):
     step sent on this link. With `again`, a copy stays on its way. A DISCONNECT breaks both ends.
 
     Work that the node begins takes up to `slow` milliseconds, or else ends within the step. Its end
-    counts as a timer, so no step has the kind DONE.
+    counts as a timer, so no step has the kind DONE. If `failing_write` is n, the node's nth write
+    or sync from now on fails, in this step or a later one.
     """
 
     kind: EventKind
@@ -33,6 +36,7 @@ class NodeStep(NamedTuple):
     cut: CrashPoint | None = None
     serial: int = 0
     slow: float = 0
+    failing_write: int = 0
 
 
 @dataclass(frozen=True)
@@ -40,6 +44,7 @@ class NodeSchedule:
     """The steps of a cluster with a `seed`, after all its nodes have started.
 
     If it `settles`, a time without faults follows, in which the cluster has to make progress.
+    The links that are `severed`, each from a sender to a receiver, stay cut in that time.
     """
 
     seed: int
@@ -47,3 +52,4 @@ class NodeSchedule:
     settles: bool = False
     orders_connections: bool = True
     """False for a schedule of a release in which `order` held only within each connection."""
+    severed: tuple[Link, ...] = ()

@@ -28,7 +28,9 @@ from .timing import TIMEOUT
 
 FAULTS = Faults(stale=0.02, partition=0.5, one_way=0.4, crash=0.7, within=0.025)
 SLOW_WORK = "steps with slow work"
-"""The name under which such steps are counted."""
+CLOCK_JUMPS = "clock jumps"
+CRASHES_WITHIN = "crashes within an event"
+"""The names under which these are counted."""
 _DISTURBED_EVERY = 10
 _IDLE = 12 * TIMEOUT  # Faults end after so long without a change of state.
 _PATIENCE = 200 * TIMEOUT
@@ -52,6 +54,14 @@ class Environment:
     crashing: frozenset[str]
     returning: frozenset[str]
     request: Callable[[NodeRun, Random, str], NodeStep | None]
+
+    def slowed(self, step: NodeStep, random: Random) -> NodeStep:
+        """A step whose work takes a moment, so that messages overtake it, but hardly a timer."""
+        return step._replace(slow=round(random.uniform(0.01, 1) * self.timeout / TIMEOUT, 3))
+
+    def can_restart(self, node: str) -> bool:
+        """True if a node may crash, and come back."""
+        return node in self.crashing and node in self.returning
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -200,12 +210,11 @@ class NodeSimulator:
             if self._mix.probed and self._random.random() < self._mix.probed:
                 self._plan(self._now, self._probe, None)
         if run.has_left_work:
-            self._count(SLOW_WORK)
             self._aim_at_work(step)
         elif run.changed and run.nodes[step.node].work:
             self._aim_at_change_during_work(step.node)
         if step.cut is not None and step.kind is not EventKind.CRASH:
-            self._count("crashes within an event")
+            self._count(CRASHES_WITHIN)
             if self._random.random() < 0.5:
                 self._plan(self._now, self._crash, step.node)
         return bool(run.changed or run.sent or run.has_left_work)
@@ -238,6 +247,8 @@ class NodeSimulator:
 
     def _send(self, envelope: Envelope) -> None:
         letter = SentMessage(envelope.sender, envelope.to, envelope)
+        if (envelope.sender, envelope.to) in self._run.severed:
+            return
         if self._is_settling:  # in order, and quickly even if the time-outs were overestimated
             self._plan(self._now + min(1, 1 / self._unit), self._arrive, letter)
         elif envelope.stream is None:
@@ -401,7 +412,7 @@ class NodeSimulator:
 
     def _jump(self, node: str) -> None:
         """Let one clock run ahead until its node acts."""
-        self._count("clock jumps")
+        self._count(CLOCK_JUMPS)
         status = self._run.nodes[node]
         for _ in range(_LONGEST_JUMP):
             if not status.timers:
@@ -414,7 +425,7 @@ class NodeSimulator:
         faults = self._mix.faults
         if not faults.crash or self._random.random() >= weight * faults.within:
             return None
-        if node not in self._world.crashing & self._world.returning:
+        if not self._world.can_restart(node):
             return None
         return CrashPoint(1 + int(self._random.expovariate(0.5)), self._kept())
 

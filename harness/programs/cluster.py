@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 import random
 import shutil
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ..nodes.events import (
@@ -84,6 +85,16 @@ class ProgramCluster:
 
     def handle(self, event: NodeEvent) -> Reaction:
         """See `Cluster`."""
+        if not event.failing_write or self._watcher is None:
+            return self._handle(event)
+        counted = Reaction()
+        self._watcher.fails = partial(counted.write_fails, event)
+        try:
+            return replace(self._handle(event), writes=counted.writes)
+        finally:
+            self._watcher.fails = bool
+
+    def _handle(self, event: NodeEvent) -> Reaction:
         try:
             if event.cut is None:
                 reaction = self._whole(event, self.channel.exchange(self._line(event)))
@@ -93,7 +104,7 @@ class ProgramCluster:
             if not self._launcher.has_worked:
                 raise
             self._launcher.has_died = True
-            return Reaction(panic=death.panic)
+            return Reaction(panic=death.panic, ends_cluster=True)
         self._launcher.has_worked = True
         self._messages += len(reaction.sent)
         if self._messages > MOST_MESSAGES:

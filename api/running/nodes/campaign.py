@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
+from itertools import count, cycle
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate.checkers.code.nodes.campaign import RUNS, NodeTester, run_campaign
+from quorate.checkers.code.nodes.batches import NodeCampaign
+from quorate.checkers.code.nodes.campaign import RUNS, NodeTester
 from quorate.checkers.code.nodes.results import NodeResult
 from quorate.checkers.code.stages import progress_line
 from quorate.checkers.code.switches import node_switches
@@ -19,7 +22,7 @@ from quorate.support.plurals import counted
 from quorate.traces.trace import Trace
 
 from ...folders import DEFAULT_TRACE_DIR
-from ...observer import notify, progress_meter, running_user_code
+from ...observer import ProgressMeter, progress_meter, running_user_code
 from ..conform import SECONDS, ConformRequest
 from .clusters import ClusterPlan
 from .guides import GuideTraces, add_searched, stored_guides
@@ -30,6 +33,8 @@ _SEARCH_SECONDS = 20
 _GUIDE_SHARE = 1 / 3  # of the time
 _OTHER_SIZES_SHARE = 0.2  # of the runs
 _NAMED = 4  # unused guides
+_QUICK = 3  # The small pass has one in so many runs.
+_SOAK_SEEDS = 1 << 20  # further seeds that belong to each given one
 
 
 class _CampaignPart(NamedTuple):
@@ -55,70 +60,124 @@ def require_options(asked: ConformRequest) -> None:
                 f"{option} is for step-by-step adapters, and {asked.against} has free nodes: "
                 "their campaign takes --runs, --seed, --time-limit and --fail-fast"
             )
-    if asked.workers not in (None, 1):
-        notify("note: --workers is not used, since the runs of free nodes build on each other")
 
 
 def run(
     plan: ClusterPlan, asked: ConformRequest, trace_dir: Path | None, *, quiet: bool
 ) -> NodeReport:
     """Run a campaign, and save its failures. Raises UsageError, SpecErrors."""
-    has_default_limit = asked.by_itself and asked.runs is None
-    deadline = Deadline(asked.seconds(SECONDS if has_default_limit else None))
-    listed = (manifest.nodes.runs for manifest in (*plan.named.lineage, *plan.model.lineage))
-    runs = asked.runs or next(filter(None, listed), RUNS)
-    total = NodeResult()
+    asked.validate()
     lines = NodeLines(plan)
-    testers: list[NodeTester] = []
     with asked.meter or progress_meter(quiet=quiet) as progress, running_user_code():
-
-        def tell(result: NodeResult) -> None:
-            failed = "".join(f"; {failure.name} fails" for failure in result.failures[:1])
-            done = total.runs + result.runs
-            detail = f"{done:,} of {counted(runs, 'run')}{failed}"
-            progress.say(progress_line("runs", done / runs, deadline, detail))
-
+        clusters = _Clusters(plan, asked, progress)
         try:
             with plan.tester() as trial:
                 trial.try_briefly()  # A mistake in the glue is told before the slower work begins.
-            progress.say("gathering traces")
-            guides = _guides(plan, runs, deadline)
-            parts = _parts(plan, guides.traces, runs)
             with lines.recording():
-                for number, part in enumerate(parts):
-                    share = part.runs / sum(later.runs for later in parts[number:])
-                    resized = plan.resized(part.sizes)
-                    with resized.testing() as tester:
-                        result = run_campaign(
-                            tester,
-                            part.guides,
-                            seed=asked.seed,
-                            runs=part.runs,
-                            deadline=deadline.within(deadline.remaining * share),
-                            stops_at_first=asked.fail_fast,
-                            on_progress=tell,
-                        )
-                    total = _added(total, result) if testers else result
-                    testers.append(tester)
-                    if result.failures or result.was_interrupted:
-                        break
+                clusters.run_all()
         except KeyboardInterrupt:
-            if not testers:
+            if not clusters.testers:
                 return unstarted(plan, _command(plan, asked))
-            total.was_interrupted = True
+            clusters.total.was_interrupted = True
+        total = clusters.total
+        testers = clusters.testers
         total.evidence = lines.evidence
         total.switched_off = tuple(node_switches(testers[0].options))
         report = reported(
-            resized,
+            clusters.latest,
             testers[-1] if total.failures else testers[0],
-            replace(total, seconds=deadline.elapsed),
+            replace(total, seconds=clusters.deadline.elapsed),
             command=_command(plan, asked),
             folder=trace_dir or DEFAULT_TRACE_DIR,
             sizes=[len(tester.layout.hosts) for tester in testers],
-            left_out=_left_out(guides, total, asked),
+            left_out=_left_out(clusters.guides, total, asked),
+            is_quick=asked.quick,
         )
     summary = replace(report.summary, omissions=asked.advised(report.summary.omissions))
     return replace(report, summary=summary)
+
+
+class _Clusters:
+    """The `total` of the runs so far, and the `testers` of their clusters."""
+
+    def __init__(self, plan: ClusterPlan, asked: ConformRequest, progress: ProgressMeter) -> None:
+        has_default_limit = asked.soak or (asked.by_itself and asked.runs is None)
+        listed = (manifest.nodes.runs for manifest in (*plan.named.lineage, *plan.model.lineage))
+        runs = asked.runs or next(filter(None, listed), RUNS)
+        self.deadline = Deadline(asked.seconds(SECONDS if has_default_limit else None))
+        self.total = NodeResult()
+        self.testers: list[NodeTester] = []
+        self.guides = GuideTraces()
+        self.latest = self._plan = plan
+        self._asked = asked
+        self._progress = progress
+        self._runs = max(runs // _QUICK, min(runs, 2)) if asked.quick else runs
+
+    def run_all(self) -> None:
+        """The guides are gathered only if the first runs have not ended the campaign."""
+        seed = self._asked.seed
+        parts = [_CampaignPart({}, {}, self._runs)]
+        with self._campaign({}, seed) as campaign:
+            campaign.open(self._runs)
+            if not campaign.is_over:
+                self._gather_guides(campaign)
+                parts = _parts(self._plan, self.guides.traces, self._runs)
+                campaign.go_on(parts[0].runs, parts[0].guides)
+        for part in parts[1:]:
+            self._run_part(part, seed)
+        if self._asked.soak and not self.total.is_late:
+            self._soak(parts)
+
+    def _gather_guides(self, campaign: NodeCampaign) -> None:
+        self._progress.say("gathering traces")
+        campaign.tester.system.close()  # Searches fork, and run without its interception.
+        try:
+            self.guides = _guides(self._plan, self._runs, self.deadline)
+        except KeyboardInterrupt:
+            campaign.total.was_interrupted = True
+
+    def _soak(self, parts: Sequence[_CampaignPart]) -> None:
+        """Repeat the parts with further seeds. Only the time limit ends that, and cuts nothing."""
+        steered = self.total.steered
+        for seed, part in zip(count(self._asked.seed * _SOAK_SEEDS + 1), cycle(parts)):
+            if self._is_over or self.deadline.is_over:
+                break
+            self._run_part(part, seed)
+            del self.testers[len(parts) : -1]
+        self.total = replace(self.total, steered=steered, is_late=False)
+
+    @property
+    def _is_over(self) -> bool:
+        return bool(self.total.failures) or self.total.was_interrupted
+
+    def _run_part(self, part: _CampaignPart, seed: int) -> None:
+        if not (self._is_over or self.total.is_late):
+            with self._campaign(part.sizes, seed) as campaign:
+                campaign.open(min(part.runs, 2))
+                campaign.go_on(part.runs, part.guides)
+
+    @contextmanager
+    def _campaign(self, sizes: Mapping[str, int], seed: int) -> Iterator[NodeCampaign]:
+        asked = self._asked
+        self.latest = self._plan.resized(sizes)
+        with self.latest.testing() as tester:
+            campaign = NodeCampaign(
+                tester, seed, self.deadline, asked.most_workers, asked.fail_fast, self._tell
+            )
+            yield campaign
+            result = campaign.finished(shrinks=True)
+        if self.testers:
+            coverage = self.total.coverage.with_cluster(result.coverage)
+            result = replace(self.total.plus(result), coverage=coverage)
+        self.total = result
+        self.testers.append(tester)
+
+    def _tell(self, result: NodeResult) -> None:
+        failed = "".join(f"; {failure.name} fails" for failure in result.failures[:1])
+        done = self.total.runs + result.runs
+        detail = f"{done:,} of {counted(max(self._runs, done), 'run')}{failed}"
+        share = 0 if self._asked.soak else done / self._runs
+        self._progress.say(progress_line("runs", share, self.deadline, detail))
 
 
 def _guides(plan: ClusterPlan, runs: int, deadline: Deadline) -> GuideTraces:
@@ -146,35 +205,6 @@ def _parts(plan: ClusterPlan, guides: Mapping[str, Trace], runs: int) -> list[_C
     return [_CampaignPart({}, fitting, runs - sum(part.runs for part in others)), *others]
 
 
-def _added(total: NodeResult, more: NodeResult) -> NodeResult:
-    """The result of the usual cluster, with the runs and failures of another."""
-    scenarios = {name: runs + more.scenarios.get(name, 0) for name, runs in total.scenarios.items()}
-    return replace(
-        total,
-        failures=[replace(x, found_in_run=total.runs + x.found_in_run) for x in more.failures],
-        coverage=total.coverage.with_cluster(more.coverage),
-        steered=total.steered + more.steered,
-        scenarios=scenarios,
-        never_compacted=tuple(x for x in total.never_compacted if x in more.never_compacted),
-        runs=total.runs + more.runs,
-        events=total.events + more.events,
-        distinct_states=total.distinct_states + more.distinct_states,
-        happened=total.happened + more.happened,
-        settled=total.settled + more.settled,
-        undecided_progress=total.undecided_progress + more.undecided_progress,
-        left_down=total.left_down + more.left_down,
-        unretrieved=total.unretrieved | more.unretrieved,
-        error=more.error,
-        answers=total.answers + more.answers,
-        has_written=total.has_written or more.has_written,
-        has_seen_effect=total.has_seen_effect or more.has_seen_effect,
-        undecided_histories=total.undecided_histories + more.undecided_histories,
-        is_deterministic=total.is_deterministic and more.is_deterministic,
-        is_late=total.is_late or more.is_late,
-        was_interrupted=more.was_interrupted,
-    )
-
-
 def _left_out(guides: GuideTraces, result: NodeResult, asked: ConformRequest) -> Iterator[Omission]:
     used = {trace.name for trace in result.steered if trace.has_steered}
     unused = [name for name in (*guides.traces, *guides.missing) if name not in used]
@@ -200,6 +230,4 @@ def _command(plan: ClusterPlan, asked: ConformRequest) -> str:
         words += ["--time-limit", f"{seconds:g}"]
     if asked.seed:
         words += ["--seed", str(asked.seed)]
-    if asked.fail_fast:
-        words.append("--fail-fast")
-    return shlex.join(words)
+    return shlex.join([*words, *asked.flags])

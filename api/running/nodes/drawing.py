@@ -77,8 +77,10 @@ def _label(event: NodeEvent, idle: int) -> Label:
 
 
 def _effects(recorded: RecordedEvent) -> Iterator[Label]:
-    """The answers of an event, the work that it begins, and the panic or crash that ends it."""
+    """An event's failed write, its answers, the work that it begins, and its panic or crash."""
     event, reaction, _ = recorded
+    if 0 < event.failing_write <= reaction.writes:
+        yield _at(event.node, "fail", Kind.INTERNAL, f"write or sync {event.failing_write}")
     for answer in reaction.answers:
         value = "refused" if answer.is_refusal else _text(answer.value)
         yield _at(event.node, "answer", Kind.INTERNAL, f"#{answer.id}, {value}")

@@ -109,6 +109,8 @@ def _headline(failure: NodeFailure, tester: NodeTester) -> str:
             return f"{failure.history[-1].event.node} has panicked: {error}"
         case FailureKind.ANSWERS:
             return "the clients' answers are not linearizable"
+        case FailureKind.PROGRESS if failure.schedule.severed:
+            return "a connected majority makes no progress while a partition lasts"
         case FailureKind.PROGRESS:
             return "the cluster makes no progress after the faults have ended"
 
@@ -128,6 +130,10 @@ def _details(
         yield "the nodes' clocks can drift apart: if reads rely on them, set the option `leases`"
     if tester.options.power_loss:
         yield "crashes lose unsynced writes, since the option `power_loss` is set"
+    if links := ", ".join(f"{sender} to {to}" for sender, to in failure.schedule.severed):
+        yield f"these links stay cut, since the option `lasting_partitions` is set: {links}"
+    if any(step.failing_write for step in failure.schedule.steps):
+        yield "a write or a sync fails, since the option `failing_writes` is set"
     if plan.resizing:
         yield plan.resizing
     if plan.flaws:

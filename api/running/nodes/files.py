@@ -7,6 +7,7 @@ Files of earlier releases lack `orders_connections`, which `NodeSchedule` explai
 Each step has a `kind`, a `node`, a `serial` and the time `at`. A delivery has its `peer`, the
 `origin` of the message, and `again` if a copy stays. `request` is a request, `cut` a crash inside
 the step, and `slow` the most milliseconds that its work takes. A missing key is zero or empty.
+`failing_write` and, beside the steps, `severed` are as in `NodeStep` and `NodeSchedule`.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from quorate.harness.nodes.events import EventKind, Request
-from quorate.harness.nodes.schedule import NodeSchedule, NodeStep
+from quorate.harness.nodes.schedule import Link, NodeSchedule, NodeStep
 from quorate.harness.simulation.steps import CrashPoint
 from quorate.traces.itf.document import OF_NODES, ItfDocument, is_index, object_at, text_at
 from quorate.traces.itf.files import encode_header
@@ -22,8 +23,8 @@ from quorate.traces.itf.untyped import for_display
 from quorate.traces.itf.values import Json, fail
 from quorate.traces.trace import Trace
 
-VERSION = 2
-"""Adds `slow` to the steps. A schedule without slow work is still written as version 1."""
+VERSION = 3
+"""Version 2 adds `slow`, and 3 `failing_write` and `severed`. A file has the lowest one."""
 _LATEST = 1 << 53  # milliseconds
 
 
@@ -47,7 +48,7 @@ def encode_failure(trace: Trace, saved: SavedFailure) -> dict[str, Json]:
         values = {name: for_display(value) for name, value in trace.named(index).items()}
         states.append({"#meta": about} | values)
     nodes = {
-        "version": VERSION if any(step.slow for step in saved.schedule.steps) else 1,
+        "version": _version(saved.schedule),
         "failure": saved.name,
         "repeats": saved.repeats,
         "seed": saved.schedule.seed,
@@ -55,8 +56,16 @@ def encode_failure(trace: Trace, saved: SavedFailure) -> dict[str, Json]:
         "orders_connections": saved.schedule.orders_connections,
         "steps": [_encode_step(step) for step in saved.schedule.steps],
     }
+    if saved.schedule.severed:
+        nodes["severed"] = [list(link) for link in saved.schedule.severed]
     meta = encode_header(trace.meta) | {OF_NODES: nodes}
     return {"#meta": meta, "vars": list(trace.variables), "states": states}
+
+
+def _version(schedule: NodeSchedule) -> int:
+    if schedule.severed or any(step.failing_write for step in schedule.steps):
+        return VERSION
+    return 2 if any(step.slow for step in schedule.steps) else 1
 
 
 def _encode_step(step: NodeStep) -> dict[str, Json]:
@@ -86,6 +95,7 @@ def decode_failure(document: ItfDocument) -> SavedFailure:
         steps=steps,
         settles=_switch(item, "settles", where),
         orders_connections=_switch(item, "orders_connections", where),
+        severed=_links(item.get("severed", []), f"{where}, severed"),
     )
     return SavedFailure(name, schedule, _switch(item, "repeats", where))
 
@@ -110,7 +120,19 @@ def _step(found: Json, where: str) -> NodeStep:
         cut=None if cut is None else CrashPoint(*cut),
         serial=_count(item, "serial", where),
         slow=_milliseconds(item, "slow", where),
+        failing_write=_count(item, "failing_write", where),
     )
+
+
+def _links(found: Json, where: str) -> tuple[Link, ...]:
+    links = []
+    for link in found if isinstance(found, list) else [None]:
+        match link:
+            case [str(sender), str(receiver)]:
+                links.append((sender, receiver))
+            case _:
+                raise fail(where, "a list of pairs of nodes", found)
+    return tuple(links)
 
 
 def _milliseconds(item: dict[str, Any], key: str, where: str) -> float:

@@ -7,8 +7,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.checkers.code.nodes.results import ClaimCoverage, NodeResult
+from quorate.checkers.code.nodes.search import FAILED_WRITES, LASTING_PARTITIONS
 from quorate.checkers.code.nodes.tester import NodeTester
 from quorate.checkers.result import INTERRUPTED
+from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.harness.servers.leases import reset_in_place
 from quorate.language.instance import Instance
@@ -28,6 +30,12 @@ _COMPACTED_UNSEEN = (
     "entries were compacted before any report had shown them, so compact in a later event, and "
     "report all durable variables as `NotDurable` if writes take time"
 )
+
+_FOR_FAILING_WRITES = (
+    "let nodes restart, and have them write with `store` or to their folder; a program needs files "
+    "and the option `power_loss`"
+)
+_FOR_LASTING_PARTITIONS = "give the spec a rule of progress, and the campaign more runs"
 
 
 @dataclass(frozen=True)
@@ -67,6 +75,7 @@ def reported(
     replayed: str = "",
     sizes: Iterable[int] = (),
     left_out: Iterable[Omission] = (),
+    is_quick: bool = False,
 ) -> NodeReport:
     """Judge a result, and save its failures in `folder`. Clusters of further `sizes` have run."""
     described = [
@@ -77,6 +86,8 @@ def reported(
     hosts = tuple(tester.layout.hosts)
     sizes = tuple(sorted({len(hosts), *sizes}))
     tried = _tried(result, counted_nodes(sizes))
+    if is_quick:
+        tried = f"a small pass of {tried}"
     judged = *result.coverage.judged, *result.coverage.judged_in_part
     omissions = (*_of_claims(result.coverage), *_of_runs(result, tester), *left_out)
     if failures:
@@ -161,7 +172,7 @@ def _why_undecided(result: NodeResult) -> str:
         has_worked = False
         lack = "its progress could not be judged"
     else:
-        has_worked = bool(coverage.reached) and result.distinct_states > 1
+        has_worked = bool(coverage.reached) and result.has_changed
         lack = "no run has led to a witness, and the spec has no rule of progress"
     if has_worked or result.has_written:
         return ""
@@ -250,7 +261,22 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
     yield OmissionKind.NODE_RACES.of(_untried_races(result, tester))
     if result.happened[SLOW_WORK] and result.coverage.has_waited_for_work:
         yield OmissionKind.BUSY_NODE.of()
-    yield from tester.system.file_omissions(power_loss=options.power_loss)
+    yield from result.omissions
+    if not result.failures:
+        yield from _untried_faults(result, options)
+
+
+def _untried_faults(result: NodeResult, options: NodeOptions) -> Iterator[Omission]:
+    """A doubt for each fault that the user has asked for, and that has never happened."""
+    for is_wanted, fault, remedy in (
+        (options.failing_writes, FAILED_WRITES, _FOR_FAILING_WRITES),
+        (options.lasting_partitions, LASTING_PARTITIONS, _FOR_LASTING_PARTITIONS),
+    ):
+        if is_wanted and not result.happened[fault]:
+            untried = OmissionKind.OUT_OF_SCOPE.of(
+                f"{fault} were asked for, but none has happened", cause=Cause.NEVER_REACHED
+            )
+            yield replace(untried, is_doubt=True, own_remedy=remedy)
 
 
 def _untried_races(result: NodeResult, tester: NodeTester) -> str:

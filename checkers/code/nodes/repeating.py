@@ -26,11 +26,12 @@ def failure_of(run: NodeRun, violation: Violation, faulty_steps: int | None) -> 
     is_stuck = faulty_steps is not None and run.violated is None and violation.name != LINEARIZABLE
     steps = tuple(run.steps[:faulty_steps] if is_stuck else run.steps)
     history = run.history[: len(steps) + _SHOWN_WHILE_SETTLING] if is_stuck else run.history
+    severed = run.severed if is_stuck else ()
     return NodeFailure(
         kind=violation.kind,
         name=violation.name,
         text=violation.text,
-        schedule=NodeSchedule(run.setup.seed, steps, is_stuck, run.orders_connections),
+        schedule=NodeSchedule(run.setup.seed, steps, is_stuck, run.orders_connections, severed),
         history=tuple(history[: violation.events]),
         states=(),
         steps_before_shrinking=len(steps),
@@ -70,7 +71,7 @@ def repeated(
         violation = tester.violation(run)
         faulty_steps = len(run.steps) if schedule.settles else None
         if violation is None and schedule.settles:
-            violation = tester.settle(run, result, deadline)
+            violation = tester.settle(run, result, deadline, schedule.severed)
     if violation is None and name == LINEARIZABLE:
         violation = tester.judge_answers(run, result, deadline)
     result.runs += 1
@@ -132,8 +133,10 @@ class FailureShrinker:
                     self._tried(rest)
 
     def _drop_details(self) -> None:
-        """Try without each copy of a message, each crash inside an event, and each slow work."""
+        """Try without each copy of a message, crash in an event, slow work and failed write."""
         for step in self._steps:
-            for plain in (step._replace(again=False, cut=None), step._replace(slow=0)):
+            quick = step._replace(slow=0)
+            whole = step._replace(again=False, cut=None)
+            for plain in (whole, quick, step._replace(failing_write=0)):
                 if plain != step and step in self._steps:
                     self._tried(tuple(plain if other == step else other for other in self._steps))

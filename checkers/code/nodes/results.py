@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from enum import Enum
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.nodes.events import RecordedEvent
 from quorate.harness.nodes.schedule import NodeSchedule
+from quorate.support.omissions import Omission
 from quorate.traces.partial_states import Named
 
 from ..switches import SwitchedOff
@@ -85,6 +86,25 @@ class ClaimCoverage:
     judged_in_part: tuple[str, ...] = ()
     """The claims among `lacking` and `undefined` of which some conjuncts were judged."""
 
+    def with_changes(self, before: ClaimCoverage, after: ClaimCoverage) -> ClaimCoverage:
+        """Add what other runs in this cluster have changed, which also began with `before`."""
+        names = (field.name for field in fields(self))
+        merged = replace(self, **{x: _merged(x, self, before, after) for x in names})
+
+        def open_gaps(gaps: Mapping[str, _T]) -> dict[str, _T]:
+            return {name: gap for name, gap in gaps.items() if name not in merged.reached}
+
+        unjudged = {*merged.lacking, *merged.optional, *merged.undefined}
+        return replace(
+            merged,
+            judged=tuple(name for name in merged.judged if name not in unjudged),
+            lacking=open_gaps(merged.lacking),
+            undefined=open_gaps(merged.undefined),
+            optional=open_gaps(merged.optional),
+            unreached=tuple(x for x in merged.unreached if x not in {*merged.reached, *unjudged}),
+            vacuous=tuple(name for name in merged.vacuous if name not in merged.judged),
+        )
+
     def with_cluster(self, other: ClaimCoverage) -> ClaimCoverage:
         """Add the runs of a cluster of another size. A claim is judged only if it is in both."""
         reached = tuple(dict.fromkeys((*self.reached, *other.reached)))
@@ -105,6 +125,20 @@ class ClaimCoverage:
             compacted_unseen=self.compacted_unseen | other.compacted_unseen,
             has_waited_for_work=self.has_waited_for_work or other.has_waited_for_work,
         )
+
+
+def _merged(name: str, *versions: ClaimCoverage) -> Any:
+    """A field of the first version, with what the third has added to the second or taken away."""
+    own, before, after = (getattr(version, name) for version in versions)
+    if isinstance(own, bool):
+        return own if before == after else after
+    kept = [key for key in own if key in after or key not in before]
+    keys = dict.fromkeys([*kept, *(key for key in after if key not in before)])
+    if isinstance(own, Mapping):
+        is_own = (key for key in own if key not in after or own[key] != before.get(key))
+        values = {**after, **{key: own[key] for key in is_own}}
+        return {key: values[key] for key in keys}
+    return type(own)(keys)
 
 
 @dataclass(frozen=True)
@@ -144,7 +178,8 @@ class NodeResult:
     """The sequences that a scenario needs compacted, and that no node has reported so."""
     runs: int = 0
     events: int = 0
-    distinct_states: int = 0
+    has_changed: bool = False
+    """True if some node has reported another state than its first."""
     happened: Counter[str] = field(default_factory=Counter)
     """The numbers of events and faults, by kind."""
     settled: int = 0
@@ -177,7 +212,42 @@ class NodeResult:
     seconds: float = 0.0
     unretrieved: frozenset[str] = frozenset()
     """The exceptions that lay in a node's futures at the end of a run."""
+    omissions: tuple[Omission, ...] = ()
+    """What the crashes have not done to the nodes' files, and failures that did not repeat."""
     evidence: Evidence = field(default_factory=Evidence)
     """The lines that a campaign has run."""
     switched_off: tuple[SwitchedOff, ...] = ()
     """The options with which the user has narrowed it."""
+
+    def plus(self, more: NodeResult) -> NodeResult:
+        """Add later runs, but not their coverage. A failure that has a known name is left out."""
+        known = {failure.name for failure in self.failures}
+        new = [
+            replace(failure, found_in_run=self.runs + failure.found_in_run)
+            for failure in more.failures
+            if failure.name not in known
+        ]
+        sums = {name: getattr(self, name) + getattr(more, name) for name in _ADDED}
+        unions = {name: getattr(self, name) | getattr(more, name) for name in _JOINED}
+        return replace(
+            self,
+            failures=self.failures + new,
+            scenarios={x: runs + more.scenarios.get(x, 0) for x, runs in self.scenarios.items()},
+            never_compacted=tuple(x for x in self.never_compacted if x in more.never_compacted),
+            never_permitted=tuple(x for x in self.never_permitted if x in more.never_permitted),
+            omissions=tuple(dict.fromkeys(self.omissions + more.omissions)),
+            error=more.error,
+            is_deterministic=self.is_deterministic and more.is_deterministic,
+            **sums,
+            **unions,
+        )
+
+
+_ADDED = (
+    *("steered", "runs", "events", "happened", "settled", "undecided_progress", "left_down"),
+    *("answers", "undecided_histories"),
+)
+_JOINED = (
+    *("has_changed", "has_written", "has_seen_effect"),
+    *("is_late", "was_interrupted", "unretrieved"),
+)

@@ -9,7 +9,7 @@ from random import Random
 from quorate.harness.guarantees import NetworkGuarantee
 from quorate.harness.nodes.events import EventKind
 from quorate.harness.nodes.run import Envelope, NodeRun, delivery, reading
-from quorate.harness.nodes.schedule import NodeStep
+from quorate.harness.nodes.schedule import Link, NodeStep
 from quorate.language.observable.reported.live import NotReported
 from quorate.language.observable.reported.protocol import Scenario
 from quorate.language.values.core import Node
@@ -23,8 +23,6 @@ _PATIENCE = 12  # typical time-outs for a waypoint
 _GRACE = 1 / 8
 """The part of a typical time-out for which any node's clock runs after a message or a request."""
 
-_Link = tuple[str, str]
-
 
 class _GivenUpError(Exception):
     """A waypoint was not reached, or the run has failed."""
@@ -37,14 +35,16 @@ class ScenarioRun:
         self, tester: NodeTester, run: NodeRun, random: Random, check: Callable[[], object]
     ) -> None:
         self.random = random
+        self.slow: Collection[str] = ()
+        """The hosts whose work takes time."""
         self._tester = tester
         self._run = run
         self._check = check
-        self._held: set[_Link] = set()
+        self._held: set[Link] = set()
         self._delayed: set[Envelope] = set()
         self._lost: set[Envelope] = set()
         self._overtaken: set[Envelope] = set()
-        self._delaying: set[_Link] = set()
+        self._delaying: set[Link] = set()
         self._has_missed = False
         self._grace = _GRACE * tester.world.timeout
         self._awake_until = dict.fromkeys(run.nodes, 0.0)
@@ -133,8 +133,7 @@ class ScenarioRun:
     def restart(self, node: Node) -> None:
         """See `SteeredRun`."""
         host = self._tester.layout.host_of[node]
-        world = self._tester.world
-        if host in world.crashing & world.returning:
+        if self._tester.world.can_restart(host):
             self._take(NodeStep(EventKind.CRASH, host))
             self._take(NodeStep(EventKind.START, host))
             self._await_reports()
@@ -147,7 +146,7 @@ class ScenarioRun:
         """The hosts of some nodes, in an order that does not depend on that of a set."""
         return sorted({self._tester.layout.host_of[node] for node in nodes})
 
-    def _links(self, senders: Collection[Node], receivers: Collection[Node]) -> list[_Link]:
+    def _links(self, senders: Collection[Node], receivers: Collection[Node]) -> list[Link]:
         return list(product(self._hosts(senders), self._hosts(receivers)))
 
     def _opened(self, senders: Collection[Node], receivers: Collection[Node]) -> list[Envelope]:
@@ -158,6 +157,8 @@ class ScenarioRun:
 
     def _take(self, step: NodeStep) -> bool:
         self._check()
+        if step.node in self.slow and step.kind in (EventKind.DELIVER, EventKind.REQUEST):
+            step = self._tester.world.slowed(step, self.random)
         is_taken = self._run.take(step)
         if self._run.violated is not None:
             raise _GivenUpError

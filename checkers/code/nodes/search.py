@@ -1,4 +1,4 @@
-"""Makes random and steered runs of free nodes, and gathers their failures."""
+"""Makes all kinds of run of free nodes, and gathers their failures."""
 
 from __future__ import annotations
 
@@ -6,12 +6,13 @@ from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from random import Random
 
 from quorate.harness.nodes.events import EventKind, RecordedEvent
 from quorate.harness.nodes.run import NodeRun
-from quorate.harness.nodes.schedule import NodeSchedule
-from quorate.harness.nodes.simulator import FaultMix, NodeSimulator
+from quorate.harness.nodes.schedule import NodeSchedule, NodeStep
+from quorate.harness.nodes.simulator import SLOW_WORK, FaultMix, NodeSimulator
 from quorate.harness.simulation.session import LINEARIZABLE, SETTLES
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, Limit
@@ -19,17 +20,25 @@ from quorate.support.memory import collecting_seldom
 from quorate.support.processes import announce_finding
 from quorate.traces.trace import Trace
 
-from .novelty import RareStates, StateAbstraction
 from .repeating import FailureShrinker, failure_of, states_of
 from .results import NodeFailure, NodeResult, SteeredTrace
+from .rounds import Rounds
 from .scenarios import ScenarioRun
 from .steering import Attempt, Progress, Steering
 from .tester import NodeTester
 from .waypoints import waypoints_of
 
-_LENGTHS = (150, 400, 1000)  # steps of a random run
+FAILED_WRITES = "failed writes"
+LASTING_PARTITIONS = "lasting partitions"
+"""The names under which these are counted."""
+_LENGTHS = (150, 400)  # steps of a timed run
+_ROUND_LENGTHS = (30, 100, 200, 300)  # The first is for protocols that decide once.
 _TAILS = (0, 40, 150)  # random steps after a trace
+_FAILING = (0, 0.02, 0.1)  # the chance, at each step, that one of the node's next writes fails
+_SLOW_NODES = 0.7
+_SETTLING_SHARE = 0.15
 _COMPARED_RUNS = 3
+_COMPARED_STEPS = 300
 _FIRST_SHRINKING = 120_000  # events
 _LATER_SHRINKING = 40_000
 _SEEDS = 1 << 31
@@ -98,16 +107,41 @@ class Guide:
 class NodeSearch:
     """Each method adds a run to the `result`, and may raise LimitReached."""
 
-    def __init__(self, tester: NodeTester, seed: int, deadline: Deadline) -> None:
+    def __init__(self, tester: NodeTester, seed: int | str, deadline: Deadline) -> None:
         self.result = NodeResult(never_requested=tester.workload.impossible)
         self.found: set[str] = set()
         self._tester = tester
         self._random = Random(seed)
         self._deadline = deadline
         self._clock = Deadline()
-        self._rare = RareStates()
+        self._seen: Counter[Hashable] = Counter()
         self._scenario_runs: Counter[str] = Counter()
+        self._compared = _COMPARED_RUNS
+        self._is_undecided = False
+        self._settling = 0  # events
+        self._has_streams = tester.has_streams
         tester.monitor.muted.clear()
+
+    def branch(self, seed: str, scenario_runs: int, *, compares: bool) -> NodeSearch:
+        """A search with a result of its own, which knows of this one's runs and of no others.
+
+        It passes over some `scenario_runs`, which other branches take.
+        """
+        tester = self._tester
+        tester.has_streams = self._has_streams
+        tester.monitor.compacted.clear()
+        new = NodeSearch(tester, seed, self._deadline)
+        new.found |= self.found
+        new._seen += self._seen
+        new._scenario_runs += self._scenario_runs
+        new._compared = int(compares and self.result.is_deterministic)
+        new._is_undecided = self._is_undecided
+        new.result.scenarios = dict.fromkeys(self.result.scenarios, 0)
+        new.result.never_compacted = self.result.never_compacted
+        for _ in range(scenario_runs):
+            new._scenario_runs.update(filter(None, [new.next_scenario()]))
+        tester.monitor.muted |= self.found
+        return new
 
     def plan_scenarios(self) -> None:
         """Note in the result the scenarios that apply, and the sequences that they compact."""
@@ -127,7 +161,7 @@ class NodeSearch:
         return min(useful, key=runs.__getitem__, default=None)
 
     @contextmanager
-    def limited(self) -> Iterator[None]:
+    def limited(self, *, has_failed: bool = False) -> Iterator[None]:
         """Leave a block at the time limit, an interrupt, or an error that would hide a failure."""
         try:
             with collecting_seldom():
@@ -137,25 +171,31 @@ class NodeSearch:
         except KeyboardInterrupt:
             self.result.was_interrupted = True
         except UsageError as error:
-            if not self.result.failures:
+            if not (has_failed or self.result.failures):
                 raise
             self.result.error = str(error).partition("\n")[0]
 
-    def random_run(self) -> None:
-        """A run under random faults. Every second one first returns to a rare state."""
-        random = self._random
-        path = self._rare.path_to_one(random) if random.random() < 0.5 else None
-        path = path or NodeSchedule(random.randrange(_SEEDS), ())
-        with self._running(path.seed) as run:
-            for step in path.steps:
-                run.take(step)
-            self._disturb(run, _LENGTHS[0] if path.steps else random.choice(_LENGTHS))
+    def run_in_rounds(self) -> None:
+        """A run of random moves, in which clocks stand still if the options allow that."""
+        with self._running(self._random.randrange(_SEEDS)) as run:
+            self._go_on(run, self._random.choice(_ROUND_LENGTHS))
+            failure = self._conclude(run, settles=self._may_settle)
+        self.add(failure)
+        self._compare_if_early(run)
+
+    def timed_run(self) -> None:
+        """A run under random faults, in which all clocks run."""
+        with self._running(self._random.randrange(_SEEDS)) as run:
+            self._disturb(run, self._random.choice(_LENGTHS))
             failure = self._conclude(run, settles=True)
         self.add(failure)
         self._compare_if_early(run)
 
-    def steered_run(self, guide: Guide) -> None:
-        """A run along a trace. Random steps may follow, since the code can be a step behind."""
+    def steered_run(self, guide: Guide, *, goes_on: bool = False) -> None:
+        """A run along a trace. Random steps may follow, since the code can be a step behind.
+
+        If it `goes_on`, they also follow the time without faults.
+        """
         monitor = self._tester.monitor
         claim = guide.best.claim
         monitor.wanted.add(claim)
@@ -167,7 +207,10 @@ class NodeSearch:
             progress = steering.follow(guide.waypoints)
             tail = _TAILS[guide.best.attempts % len(_TAILS)]
             self._disturb(run, tail)
-            failure = self._conclude(run, settles=not tail)
+            failure = None if tail else self._settled(run)
+            if goes_on and not (tail or failure or run.severed):
+                self._go_on(run, self._random.choice(_ROUND_LENGTHS[:-1]))
+            failure = failure or self._conclude(run, settles=False)
             is_reproduced = claim in monitor.reached_now or bool(failure and failure.name == claim)
         self.add(failure and replace(failure, steered_by=guide.best.name))
         monitor.wanted.discard(claim)
@@ -176,14 +219,18 @@ class NodeSearch:
         self._compare_if_early(run)
 
     def scenario_run(self, name: str) -> None:
-        """A run through a scenario, which random steps may follow."""
+        """A run through a scenario, which random steps may follow. Later ones have slow disks."""
         tester = self._tester
+        random = self._random
         self._scenario_runs[name] += 1
-        with self._running(self._random.randrange(_SEEDS)) as run:
-            steered = ScenarioRun(tester, run, self._random, self._deadline.check)
+        with self._running(random.randrange(_SEEDS)) as run:
+            steered = ScenarioRun(tester, run, random, self._deadline.check)
+            if self._scenario_runs[name] % 2 == 0:
+                steered.slow = {node for node in run.nodes if random.random() < _SLOW_NODES}
             self.result.scenarios[name] += steered.follow(tester.monitor.scenarios[name])
-            self._disturb(run, self._random.choice(_TAILS[:2]))
-            failure = self._conclude(run, settles=True)
+            is_first = self._scenario_runs[name] == 1
+            self._go_on(run, random.choice(_TAILS[:2]))
+            failure = self._conclude(run, settles=is_first or self._may_settle)
         self.add(failure and replace(failure, steered_by=name))
         self._compare_if_early(run)
 
@@ -191,52 +238,83 @@ class NodeSearch:
     def _running(self, seed: int) -> Iterator[NodeRun]:
         monitor = self._tester.monitor
         result = self.result
-        reached: dict[Hashable, int] = {}
-        abstraction = StateAbstraction()
-
-        def note_change() -> None:
-            shares = [monitor.share(host) for host in run.nodes]
-            reached.setdefault(abstraction.of(shares), len(run.steps))
-
         self._deadline.check()
         with self._tester.running(seed) as run:
-            run.on_change = note_change
             result.runs += 1
             try:
                 yield run
             finally:
                 result.events += len(run.history)
-                for kind, number in Counter(x.event.kind for x in run.history).items():
-                    result.happened[_WORDS[kind]] += number
+                result.happened.update(_WORDS[event.kind] for event, _, _ in run.history)
+                result.happened.update(SLOW_WORK for step in run.steps if step.slow)
+                failed = (0 < x.event.failing_write <= x.reaction.writes for x in run.history)
+                result.happened.update(FAILED_WRITES for has_failed in failed if has_failed)
         result.never_compacted = tuple(
             name for name in result.never_compacted if name not in monitor.compacted
         )
-        self._rare.add(seed, run.steps, reached)
-        result.distinct_states = len(self._rare.visits)
+        self._has_streams = self._tester.has_streams
+
+    def _let_writes_fail(self, run: NodeRun) -> None:
+        if run.options.failing_writes:
+            run.with_faults = partial(self._with_failing_write, self._random.choice(_FAILING))
+
+    def _with_failing_write(self, chance: float, step: NodeStep) -> NodeStep:
+        if self._random.random() < chance and self._tester.world.can_restart(step.node):
+            return step._replace(failing_write=1 + int(self._random.expovariate(0.4)))
+        return step
 
     def _compare_if_early(self, run: NodeRun) -> None:
-        if self.result.runs <= _COMPARED_RUNS:
-            steps = tuple(run.steps[: _LENGTHS[-1]])
+        if self.result.runs <= self._compared:
+            steps = tuple(run.steps[:_COMPARED_STEPS])
             self._compare(NodeSchedule(run.setup.seed, steps), run.history)
+
+    def _go_on(self, run: NodeRun, steps: int) -> None:
+        if run.options.is_timed:
+            self._disturb(run, 2 * steps)
+        elif steps:
+            self._let_writes_fail(run)
+            rounds = Rounds(self._tester, run, self._random, self._seen, self._deadline.check)
+            rounds.play(steps)
+            self.result.happened += rounds.happened
 
     def _disturb(self, run: NodeRun, steps: int) -> None:
         if steps:
+            self._let_writes_fail(run)
             mix = FaultMix.drawn(self._random, run)
             world = self._tester.world
             simulator = NodeSimulator(run, world, mix, self._random, self.result.happened)
             simulator.disturb(steps, self._deadline.check)
 
-    def _conclude(self, run: NodeRun, *, settles: bool) -> NodeFailure | None:
-        """End the faults and judge the run."""
+    @property
+    def _may_settle(self) -> bool:
+        """True while the times without faults have had no more than their share of the events."""
+        is_asked = self._tester.options.lasting_partitions
+        return is_asked or self._settling <= _SETTLING_SHARE * self.result.events
+
+    def _settled(self, run: NodeRun) -> NodeFailure | None:
+        """End the faults, and demand progress."""
         tester = self._tester
-        violation = tester.violation(run)
+        was_stuck = SETTLES in self.found or self._is_undecided  # That takes long.
+        if run.violated is not None or (was_stuck and not tester.monitor.is_lagging()):
+            return None
+        run.with_faults = lambda step: step
         faulty_steps = len(run.steps)
-        was_stuck = SETTLES in self.found or self.result.undecided_progress  # That takes long.
-        if violation is None and settles and (not was_stuck or tester.monitor.is_lagging()):
-            violation = tester.settle(run, self.result, self._deadline)
-        if violation is None and LINEARIZABLE not in self.found:
-            violation = tester.judge_answers(run, self.result, self._deadline)
+        severed = tester.partitions.drawn(self._random)
+        violation = tester.settle(run, self.result, self._deadline, severed)
+        self._settling += len(run.steps) - faulty_steps
+        self._is_undecided |= self.result.undecided_progress > 0
+        if run.severed and tester.monitor.has_goals:
+            self.result.happened[LASTING_PARTITIONS] += 1
         return violation and failure_of(run, violation, faulty_steps)
+
+    def _conclude(self, run: NodeRun, *, settles: bool) -> NodeFailure | None:
+        """Judge a run."""
+        if settles and (failure := self._settled(run)):
+            return failure
+        violation = self._tester.violation(run)
+        if violation is None and LINEARIZABLE not in self.found:
+            violation = self._tester.judge_answers(run, self.result, self._deadline)
+        return violation and failure_of(run, violation, None)
 
     def add(self, failure: NodeFailure | None) -> None:
         """Keep the first failure of a name. Its cluster must have closed without an error."""
@@ -263,14 +341,23 @@ class NodeSearch:
                 run.take(step)
             return run.history
 
-    def finished(self, *, shrinks: bool) -> NodeResult:
-        """The result, with its coverage, and with the states of each failure."""
+    def taken_stock(self) -> NodeResult:
+        """The result, with the coverage of the runs so far."""
         tester = self._tester
         result = self.result
         result.coverage = tester.monitor.coverage()
+        result.has_changed = tester.monitor.has_seen_change
         result.unretrieved = tester.system.unretrieved()
+        result.omissions = tuple(tester.system.file_omissions(power_loss=tester.options.power_loss))
         result.never_permitted = tester.workload.forbidden
         result.never_crashed = tuple(x for x in tester.layout.hosts if x not in tester.crashing)
+        return result
+
+    def finished(self, *, shrinks: bool, total: NodeResult | None = None) -> NodeResult:
+        """The result, or a `total` of branches, with the states of each failure."""
+        tester = self._tester
+        result = self.result = total or self.taken_stock()
+        self.found.update(failure.name for failure in result.failures)
         for at, failure in enumerate(result.failures):
             tester.monitor.muted.update(result.coverage.judged, self.found)
             tester.monitor.muted.discard(failure.name)

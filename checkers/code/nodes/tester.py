@@ -10,9 +10,10 @@ from functools import cached_property, partial
 from random import Random
 from typing import TYPE_CHECKING, NamedTuple, Self
 
-from quorate.harness.nodes.events import READ, ClusterSetup, NodeSystem, RecordedEvent
+from quorate.harness.nodes.events import READ, ClusterSetup, EventKind, NodeSystem, RecordedEvent
 from quorate.harness.nodes.options import NodeOptions
-from quorate.harness.nodes.run import NodeRun, Watch
+from quorate.harness.nodes.run import STOPPED, NodeRun, Watch
+from quorate.harness.nodes.schedule import Link, NodeStep
 from quorate.harness.nodes.simulator import Environment, FaultMix, NodeSimulator
 from quorate.harness.nodes.timing import MEASURED_STEPS, typical_timeout
 from quorate.harness.servers.leases import WriteWatch
@@ -28,6 +29,7 @@ from .claims import ClaimMonitor
 from .claims.half_done import HalfDoneStates
 from .clients import Workload
 from .layout import ClusterLayout
+from .partitions import LastingPartitions
 from .results import FailureKind, NodeResult
 
 if TYPE_CHECKING:
@@ -73,6 +75,7 @@ class NodeTester:
             self._answering = instance.answering_class() if self.options.answers == "spec" else None
             self.layout = ClusterLayout(semantics, self.options)
             self.crashing = self.layout.fault_targets(Kind.CRASH)
+            self.partitions = LastingPartitions(self.layout, self.options)
             new_monitor = partial(ClaimMonitor, instance, self.layout, self.options)
             self.monitor = new_monitor()
             self._half_done = HalfDoneStates(new_monitor)
@@ -87,9 +90,9 @@ class NodeTester:
     def __exit__(self, error_type: object, *_: object) -> None:
         self.system.close()
         if error_type is None:
-            self._refuse_databases()
+            self.refuse_databases()
 
-    def _refuse_databases(self) -> None:
+    def refuse_databases(self) -> None:
         """A reset would not do: a node goes on after the point of its crash, and would write."""
         if function := self._databases.written():
             raise UsageError(
@@ -143,7 +146,7 @@ class NodeTester:
             self.has_streams |= run.has_streams
         self._runs += 1
         if run.violated or self._runs.bit_count() == 1:  # Asking takes longer than most runs.
-            self._refuse_databases()
+            self.refuse_databases()
 
     def _see(self, recorded: RecordedEvent) -> str | None:
         if recorded.reaction.panic and RAISES not in self.monitor.muted:
@@ -165,14 +168,19 @@ class NodeTester:
 
     def violation(self, run: NodeRun) -> Violation | None:
         """The claim or the panic that has ended a run."""
-        if run.violated is None:
+        if run.violated in (None, STOPPED):
             return None
         if run.violated == RAISES:
             return Violation(FailureKind.PANIC, RAISES, run.history[-1].reaction.panic)
         return Violation(FailureKind.CLAIM, run.violated)
 
-    def settle(self, run: NodeRun, result: NodeResult, deadline: Deadline) -> Violation | None:
-        """End the faults, and demand progress unless a node stays down. Raises LimitReached."""
+    def settle(
+        self, run: NodeRun, result: NodeResult, deadline: Deadline, severed: tuple[Link, ...] = ()
+    ) -> Violation | None:
+        """End the faults, and demand progress unless a node stays down. Raises LimitReached.
+
+        The `severed` links stay cut. A node restarts if a failed write may have stopped it.
+        """
         monitor = self.monitor
         if any(not x.is_up and name not in self.world.returning for name, x in run.nodes.items()):
             result.left_down += 1
@@ -184,7 +192,11 @@ class NodeTester:
                     return f"{name} has not reported a state since its start"
             return monitor.unsettled()
 
-        monitor.faults_end()
+        for name, status in run.nodes.items():
+            if status.has_failed_write or status.failing_write:
+                run.take(NodeStep(EventKind.CRASH, name))
+        run.severed = severed
+        monitor.faults_end(self.partitions.majorities(severed))
         simulator = NodeSimulator(run, self.world, FaultMix(), Random(run.setup.seed), Counter())
         has_settled = simulator.settle(
             lambda: not (open_work() or monitor.overdue()), deadline.check

@@ -8,6 +8,7 @@ import os
 import pickle
 import random
 import shutil
+import sqlite3
 import struct
 import sys
 import threading
@@ -24,6 +25,7 @@ from quorate.support.stalls import abandon_thread
 
 from ...event_loop.frames import caller
 from ...event_loop.loop import SimulatedLoop
+from ...event_loop.resources import Point, PointKind
 from ...event_loop.schedule import FORGET, Schedule, ScheduleDecision
 from ...event_loop.scheduler import (
     NEVER,
@@ -107,6 +109,7 @@ class NodeLife:
         self._work = SlowWork()
         self._has_lost_connection = False
         """True if a connection has ended in this event, or while work was under way until now."""
+        self._has_failed_write = False
         self._is_over = False
         """True once nothing counts that its code still does."""
         self.unretrieved: list[str] = []
@@ -124,7 +127,7 @@ class NodeLife:
         run.stored.is_excused = self._survives
         run.drivers.on_grpc = self._refuse_grpc
         run.hosts.owner = lambda _: self._host
-        run.hosts.on_point = lambda *_: self._pass_point()
+        run.hosts.on_point = lambda _, point: self._before_write(point)
         run.databases.watch(is_on=True)
         run.files.is_on = True
         run.files.names_lines = False
@@ -186,7 +189,8 @@ class NodeLife:
         self._raise_mistake()
         if self._run.files.disk.unsynced and not self._setup.options.power_loss:
             self._run.files.disk.settle(lambda _: True)  # Each write looks at all unsynced ones.
-        if crashes and not self._is_over:
+        has_stopped = self._has_failed_write and event.kind is EventKind.CRASH
+        if (crashes and not self._is_over) or has_stopped:
             self._crash()
         if self._host.dead:
             self.close()
@@ -258,6 +262,17 @@ class NodeLife:
         self._reaction.points += 1
         self._slices.note_activity()
 
+    def _before_write(self, point: Point) -> None:
+        """Raises HostDied if the node crashes before a point, and the disk's error if it fails."""
+        self._pass_point()
+        if not self._reaction.write_fails(self._event):
+            return
+        self._has_failed_write = True
+        if point.kind is PointKind.COMMIT:
+            raise sqlite3.OperationalError("database or disk is full")
+        number = errno.EIO if point.kind is PointKind.SYNC else errno.ENOSPC
+        raise OSError(number, os.strerror(number))
+
     def _guard(self, path: str, folder: int | None) -> None:
         """End the test before the node changes a file that is not its own. Raises HostDied."""
         if folder is not None:
@@ -288,7 +303,9 @@ class NodeLife:
             self._fail(error, is_fatal=False)
 
     def _survives(self, error: BaseException) -> bool:
-        """True for the ways in which the handler of a broken connection usually ends."""
+        """True for the usual ends of a broken connection's handler, and after a failed write."""
+        if self._has_failed_write:
+            return True
         if any(kind.__name__ in self._setup.options.survives for kind in type(error).__mro__):
             return True
         if isinstance(error, _PARSING_ERRORS):

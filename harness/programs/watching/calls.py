@@ -203,8 +203,8 @@ class Listener:
         has_sync_flag = name == "pwritev2" and bool(arguments[-1] & _SYNCING_WRITE)
         return PausedCall(key, thread, call.effect, link, has_sync_flag)
 
-    def resume(self, call: PausedCall, *, skips: bool = False) -> None:
-        """Let a call happen. If it `skips`, it only seems to succeed."""
+    def resume(self, call: PausedCall, *, skips: bool = False, error: int = 0) -> None:
+        """Let a call happen. If it `skips`, it only seems to succeed, or fails with an `error`."""
         with suppress(FileNotFoundError):  # Its thread has ended, or makes the call again.
-            response = _RESPONSE.pack(call.key, 0, 0, 0 if skips else _CONTINUE)
+            response = _RESPONSE.pack(call.key, 0, -error, 0 if skips else _CONTINUE)
             fcntl.ioctl(self.descriptor, _SEND, response)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -56,6 +57,8 @@ class Watcher:
         """The calls since `watch`."""
         self.held: FilePoint | None = None
         self.is_cut = False
+        self.fails: Callable[[], bool] = bool
+        """Is asked at each point if the call fails."""
         self._root = root
         self._files: FollowedFiles | None = None
         self._stop_at = 0
@@ -127,6 +130,10 @@ class Watcher:
             self.listener.resume(call, skips=self.is_cut and call.effect in _SYNCS)
             return
         self.points.append(point)
+        if self.fails():
+            error = errno.EIO if point.kind is PointKind.SYNC else errno.ENOSPC
+            self.listener.resume(call, skips=True, error=error)
+            return
         if len(self.points) != self._stop_at:
             self._perform(point)
             return

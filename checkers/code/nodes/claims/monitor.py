@@ -21,6 +21,7 @@ from quorate.support.suggestions import unknown
 from quorate.traces.partial_states import IGNORE, AnyOf, Named
 
 from ..layout import ClusterLayout
+from ..partitions import Majority
 from ..results import ClaimCoverage
 from .shares import ClusterShares
 from .timeline import Timeline
@@ -123,10 +124,24 @@ class ClaimMonitor:
         """The values that a host has reported. It is the same object while they stay the same."""
         return self._cluster.shares[host].values
 
+    def unsaved(self, host: str) -> frozenset[str]:
+        """The variables that a host has reported with another value on its disk."""
+        return frozenset(self._cluster.shares[host].durable)
+
     @property
     def ever_reported(self) -> frozenset[str]:
         """The variables that some node has reported in some run."""
         return frozenset(self._cluster.ever_reported)
+
+    @property
+    def has_seen_change(self) -> bool:
+        """True if some node has changed a variable in some run."""
+        return bool(self._cluster.ever_changed)
+
+    @property
+    def has_goals(self) -> bool:
+        """True if the spec has a rule of progress that is not skipped."""
+        return bool(self._goals)
 
     @property
     def reached_now(self) -> set[str]:
@@ -210,8 +225,9 @@ class ClaimMonitor:
         false = tracker.false.difference(self._lagging, self.muted)
         self.broken = [name for name in self._semantics.claims if name in false] if false else []
 
-    def faults_end(self) -> None:
-        """Measure progress from the present state."""
+    def faults_end(self, majorities: Sequence[Majority] = ()) -> None:
+        """Measure progress from the present state. Of `majorities`, if given, one will do."""
+        self._majorities = majorities
         self._calm = self._timeline.now
         self._unmet = list(self._goals)
         self._asked: ObservedState | None = None
@@ -222,7 +238,7 @@ class ClaimMonitor:
         """A sentence on the progress that is missing since `faults_end`; empty if none is."""
         if self._asked is not self._timeline.now:
             self._asked = self._timeline.now
-            self._unmet = [goal for goal in self._unmet if self._is_unmet(goal)]
+            self._unmet = [goal for goal in self._unmet if not self._is_met(goal)]
         if not self._unmet:
             return ""
         goal = self._unmet[0]
@@ -231,18 +247,31 @@ class ClaimMonitor:
         silent = ", ".join(sorted(self._cluster.silent))
         return f"{text}, and no state has come from {silent}" if silent else text
 
-    def _is_unmet(self, goal: str) -> bool:
-        """False also for a goal that cannot be judged, which the coverage names."""
-        holds, read, gap = self._semantics.truth(
-            goal, (self._calm.values, self._timeline.now.values)
+    def _is_met(self, goal: str) -> bool:
+        """A host that is cut off is taken to be like each of its peers in the majority."""
+        if not self._majorities:
+            return self._holds(goal, self._timeline.now.values)
+        return any(
+            all(self._holds(goal, self._mirrored(peers)) for peers in majority)
+            for majority in self._majorities
         )
+
+    def _mirrored(self, peers: Mapping[str, str]) -> Named:
+        state = self._timeline.now.values
+        for host, peer in peers.items():
+            state = self._cluster.mirrored(state, host, peer)
+        return state
+
+    def _holds(self, goal: str, state: Named) -> bool:
+        """True also for a goal that cannot be judged, which the coverage names."""
+        holds, read, gap = self._semantics.truth(goal, (self._calm.values, state))
         if gap:
             self._tracker.note(goal, cause_of(gap, self._timeline.now))
-            return False
-        if not holds or not read.isdisjoint(self._timeline.now.observation.awaited):
             return True
+        if not holds or not read.isdisjoint(self._timeline.now.observation.awaited):
+            return False
         self._ever_met.add(goal)
-        return False
+        return True
 
     def is_lagging(self) -> bool:
         """True if a claim that may lag is false now, and is not muted."""
@@ -252,7 +281,7 @@ class ClaimMonitor:
         """A claim that may lag, but has been false for all or most of the time without faults."""
         for name, since in self._false_since.items():
             is_late = since < 0 or self._timeouts - since >= max(since, _PATIENCE)
-            if is_late and name not in self.muted:
+            if is_late and name not in self.muted and not self._majorities:
                 return name
         return None
 
@@ -323,7 +352,7 @@ class ClaimMonitor:
             constant=tuple(sorted(constant & claimed)),
             ambiguous=tuple(self._semantics.guesses()),
             has_waited_for_work=self._has_waited_for_work,
-            has_progress_rule=bool(self._goals),
+            has_progress_rule=self.has_goals,
             is_progress_judged=bool(
                 self._ever_met or set(self._goals).difference(lacking, undefined)
             ),

@@ -166,6 +166,12 @@ class ClusterShares:
                 state[name] = state[name].with_item(key, value)
         return state
 
+    def mirrored(self, state: Named, host: str, model: str) -> Named:
+        """A state in which a host has the entries of another."""
+        shared = self.shares[host].values.keys() & self.shares[model].values.keys()
+        entries = {name: self._part(model, name, state[name]) for name in shared}
+        return self.with_share(state, host, entries)
+
     def _initial(self, host: str, name: str) -> Value:
         return self._part(host, name, self._semantics.variables[name].initial)
 
