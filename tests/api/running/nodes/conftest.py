@@ -32,6 +32,6 @@ def project(quorate, monkeypatch):
     """The command, in a copy of the project."""
     shutil.copytree(Path(__file__).parent / "tally", ".", dirs_exist_ok=True)
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1')
-    monkeypatch.setattr("quorate.checkers.code.nodes.campaign._ATTEMPTS", by_depth(3, 30))
+    monkeypatch.setattr("quorate.checkers.code.nodes.campaign.ATTEMPTS", by_depth(3, 30))
     extend_manifest("")
     return quorate

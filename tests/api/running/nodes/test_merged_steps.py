@@ -23,7 +23,7 @@ def _vote(quorate, monkeypatch):
     settings = '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\nstrict = true'
     Path("pyproject.toml").write_text(settings)
     change("manifest.toml", '"python"', repr(sys.executable))
-    monkeypatch.setattr("quorate.checkers.code.nodes.campaign._ATTEMPTS", by_depth(4, 30))
+    monkeypatch.setattr("quorate.checkers.code.nodes.campaign.ATTEMPTS", by_depth(4, 30))
     monkeypatch.setattr("quorate.checkers.code.nodes.search._FIRST_SHRINKING", 0)
 
 

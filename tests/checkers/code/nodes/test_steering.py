@@ -25,7 +25,7 @@ def _without_chance(monkeypatch):
     monkeypatch.setattr(search, "_TAILS", (0,))
     monkeypatch.setattr(search, "_FIRST_SHRINKING", 0)
     monkeypatch.setattr(search, "_LATER_SHRINKING", 0)
-    monkeypatch.setattr(campaign, "_ATTEMPTS", by_depth(6, 30))
+    monkeypatch.setattr(campaign, "ATTEMPTS", by_depth(6, 30))
 
 
 def replayed(trace, flaws, servers=None):
@@ -99,7 +99,7 @@ JOINT = {"membership": "joint", "max_applied": 2}
     ],
 )
 def test_a_flaw_that_needs_an_exact_moment_is_found(monkeypatch, model, name, parameters):
-    monkeypatch.setattr(campaign, "_ATTEMPTS", 100)
+    monkeypatch.setattr(campaign, "ATTEMPTS", 100)
     trace = nodes.guides_of(model, searches=False)[name]
     glue = CoreCase(model, tuple(parameters.items())).nodes
     with nodes.tester_of(model, glue, parameters, trace.meta.flaws) as tester:
