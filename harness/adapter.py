@@ -412,6 +412,9 @@ class LayeredSession(ABC):
     def attach(self, driver: Any, spec: AttachedSpec | None) -> None:
         """Called before `begin`, with the session's `SessionDriver`."""
 
+    def lose_messages(self, key: int, before: Named, after: Named) -> None:  # noqa: B027
+        """Drop the messages that a fault takes from another key than the selected one."""
+
 
 class AsyncSession(Protocol):
     """A `Session` whose methods are coroutines; those of the optional protocols may be, too."""

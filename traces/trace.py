@@ -137,6 +137,8 @@ class StepOverlap:
        `lost-answer`. The moments of the last are the commits of the step.
     4. The steps of `then` follow once all has ended. `messages` are the variables of the network.
     5. The moments are the step's awaits, or else the points of a `resource`, such as `files`.
+    6. Unless `second_key` is 0, a second key has come the same way. The lane with that number,
+       counted from 1, is that key's, if there is one.
     """
 
     start: int
@@ -148,6 +150,7 @@ class StepOverlap:
     then: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
     resource: str = ""
+    second_key: int = 0
 
 
 @dataclass(frozen=True)

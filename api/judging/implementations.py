@@ -100,6 +100,8 @@ class ConformanceJob:
     fail_fast: bool = False
     quick: bool = False
     soak: bool = False
+    failures: tuple[str, ...] = ()
+    """The files that campaigns have saved. A new one outdates a pass, since it would run first."""
 
     @property
     def engine(self) -> str:
@@ -181,7 +183,7 @@ def judge_code(
             return replace(found, tested=_tested(model, case.code.name))
         source = _source(model, case.code.name) if cache else None
         if case.trace is None:
-            found = _driven(case, model, limits, trace_dir)
+            found = _driven(case, model, limits, trace_dir, cache=cache)
         else:
             found = _replayed(case, model, case.trace)
         found = replace(found, tested=_tested(model, case.code.name))
@@ -318,7 +320,7 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
     if not case.trace:
         counts = CampaignCounts.configured()
         campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts)
-        campaign += (case.quick,)
+        campaign += case.quick, case.failures
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
     return hashlib.sha256(repr((source, facts, campaign, case.strict)).encode()).hexdigest()
 
@@ -326,7 +328,9 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
 # -- the campaign ---------------------------------------------------------------------------------
 
 
-def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path) -> JobResult:
+def _driven(
+    case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: Path, *, cache: bool
+) -> JobResult:
     if not (case.manifest.instances or case.manifest.extends):
         needed = (name for name, parameter in model.parameters.items() if parameter.default is None)
         if unset := [name for name in needed if name not in case.code.parameters]:
@@ -340,6 +344,7 @@ def _driven(case: ConformanceJob, model: Model, limits: CheckLimits, trace_dir: 
         seed=case.seed,
         stages=case.stages,
         listed=True,
+        cache=cache,
         cores=case.cores,
         strict=case.strict,
         fail_fast=case.fail_fast,

@@ -129,9 +129,12 @@ def judge_implementations(
     stages = None if configuration.stages is None else stages_named(configuration.stages)
     cores = (configuration.workers or usable_cores()) // max(len(driven) - len(elsewhere), 1)
     cores = max(cores, 1) if cluster is None else 1
+    folder = Path(configuration.trace_dir)
+    earlier = write_times(folder)
     cases = [
         replace(
             case,
+            failures=tuple(x.name for x in earlier if f".{ENGINE}." in x.name),
             stages=stages,
             seed=configuration.seed,
             fail_fast=configuration.fail_fast,
@@ -150,8 +153,6 @@ def judge_implementations(
     budget = CiLimits(total, configuration.code_time or None, configuration.max_states or _MOST)
     if any(result.reason == INTERRUPTED for result in judged):
         return [case.unanswered(INTERRUPTED) for case in cases]
-    folder = Path(configuration.trace_dir)
-    earlier = write_times(folder)
     clock = Deadline(total)
     results = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
     campaigns = [case for case in cases if case.trace is None]

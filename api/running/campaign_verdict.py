@@ -87,6 +87,8 @@ def summary(report: ConformanceReport) -> str:
             agreed = f"{name} takes the steps that the spec allows, but lacks a needed guard"
         elif bug := bug_phrase(report.omissions):
             agreed = f"{name} reaches the states of the spec, but {bug}"
+        if report.asked.quick:
+            agreed += " in a small pass"
         return "; ".join(reasons) or f"{agreed}: {result.tried}"
     if result.agreement.status is Status.USAGE:
         return group.first.reason
@@ -226,5 +228,6 @@ def coverage_line(report: ConformanceReport) -> str:
     if CampaignStage.TRANSITIONS not in result.stages:
         edges = counted(transitions.edges, "transition")
         return f"the spec has {edges} between {states}; {report.seconds:.1f} s"
-    told = f"the code agreed on {transitions.covered:,} of the spec's {transitions.wanted:,} {what}"
+    wanted = transitions.edges if report.asked.quick else transitions.wanted
+    told = f"the code agreed on {transitions.covered:,} of the spec's {wanted:,} {what}"
     return f"{told}, between {states}; {report.seconds:.1f} s"

@@ -111,6 +111,8 @@ class ConformRequest:
     """True for the small pass alone."""
     soak: bool = False
     """True to go on with fresh runs until the time limit."""
+    cache: bool = True
+    """False to draw the runs of the spec anew."""
 
     @property
     def most_workers(self) -> int:
@@ -354,8 +356,9 @@ def run(
     if asked.strict is None:
         asked = replace(asked, strict=strictness(model))
     with asked.meter or progress_meter(quiet=quiet) as progress:
+        folder = trace_dir or DEFAULT_TRACE_DIR
         chosen, found = past_finally(
-            model, settings, lambda variant: _campaign(variant, settings, asked, progress)
+            model, settings, lambda variant: _campaign(variant, settings, asked, progress, folder)
         )
     result = found.conformance
     instance = found.instance
@@ -374,7 +377,7 @@ def run(
         for number, group in enumerate(groups)
     }
     traces = {str(number): group.trace for number, group in enumerate(groups)}
-    saved, problem = save(traces, names, lambda _: instance, trace_dir or DEFAULT_TRACE_DIR)
+    saved, problem = save(traces, names, lambda _: instance, folder)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
     tolerated = []
     taken = set(names.values())
@@ -439,7 +442,11 @@ def _saved_doubt(
 
 
 def _campaign(
-    model: Model, settings: CheckSettings, asked: ConformRequest, progress: ProgressMeter
+    model: Model,
+    settings: CheckSettings,
+    asked: ConformRequest,
+    progress: ProgressMeter,
+    folder: Path,
 ) -> tuple[list[ChosenInstance], CampaignResult]:
     from quorate.checkers.code.conformance import CoverageGoal
     from quorate.checkers.code.conformance.campaign import run_campaign
@@ -447,6 +454,8 @@ def _campaign(
     from quorate.checkers.code.conformance.result import with_evidence
     from quorate.harness.evidence.record import recording
 
+    from ..cache.runs import kept_runs
+    from .replay import saved_failures
     from .small_instances import InstanceChooser
 
     kinds = [goal.value for goal in CoverageGoal]
@@ -478,12 +487,19 @@ def _campaign(
         are_stages_named=bool(asked.stages),
         strict=asked.strict or False,
         fail_fast=asked.fail_fast,
+        quick=asked.quick,
+        soak=asked.soak,
     )
     family = _family(model, chosen)
+    if asked.cache:
+        family = replace(family, kept=kept_runs(model))
     module = None
     if not isinstance(adapter, RemoteAdapter):
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
         family = replace(family, threshold=partial(_threshold, module))
+        glue = [Path(file) for file in [getattr(module, "__file__", None)] if file]
+        saved = saved_failures(model, asked.against, settings.flaws, folder, glue)
+        options = replace(options, saved=tuple(saved))
     spec = next(iter(model.classes), None)
     with recording(adapter, spec, module, is_campaign=True) as record, running_user_code():
         found = run_campaign([small.explored for small in chosen], adapter, options, family)

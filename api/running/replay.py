@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -19,6 +19,7 @@ from quorate.harness.flaws import STUCK, FlawTester, lacks
 from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
 from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
 from quorate.harness.replay import IMPLEMENTATION, ReplayResult, omitting, replay_alone
+from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
 from quorate.reports.summaries import ReplaySummary
@@ -44,8 +45,10 @@ from ..observer import (
 from .coroutines import model_of_trace
 from .instances import CORRECT, implementation, runnable, under_python, with_flaws
 from .lifts import RefiningImplementation, lift_of
-from .saving import SUFFIX
+from .saving import SUFFIX, saved_of
 from .second_opinion import doubts_along
+
+_SAVED = 8  # failures that run before a campaign
 
 
 @dataclass(frozen=True)
@@ -460,3 +463,29 @@ def decoded(document: ItfDocument, instance: Instance) -> Trace:
     if needs_retaking(document, instance):
         return with_capacity(instance, lambda: retaken(document, instance))
     return with_capacity(instance, lambda: itf.decode(document, instance.ir, instance.universe))
+
+
+def saved_failures(
+    model: Model, against: str, flaws: Sequence[str], folder: Path, glue: Sequence[Path]
+) -> Iterator[tuple[Instance, Trace]]:
+    """Yield the latest failures of an implementation.
+
+    After a change of the spec, the manifest or the `glue`, a run may no longer be a fair test.
+    """
+    inputs = [*model.files, *(manifest.path for manifest in model.lineage), *glue]
+    changed = max(map(_written, inputs), default=0)
+    fresh = [path for path in saved_of(model, folder) if _written(path) > changed]
+    for path in sorted(fresh, key=_written, reverse=True)[:_SAVED]:
+        with suppress(UsageError, SpecErrors):  # The folder may hold the files of other tools.
+            document = read_document(path)
+            about = document.required_header()
+            is_its = f" --against {against} " in f"{about.command} "
+            if is_its and about.engine == "conform" and set(about.flaws) == set(flaws):
+                loaded = load(document, model)
+                yield loaded.instance, loaded.trace
+
+
+def _written(path: Path) -> int:
+    with suppress(OSError):
+        return path.stat().st_mtime_ns
+    return 0

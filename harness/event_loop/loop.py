@@ -40,7 +40,7 @@ from .frames import (
     program_lines,
     responsible_line,
 )
-from .hosts import Hosts
+from .hosts import Hosts, task_of
 from .patience import Patience
 from .schedule import STALL
 from .scheduler import (
@@ -219,6 +219,9 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.hidden: object = None
         """A task that only drives the program, and is left out of tables."""
         self.parks = False
+        self.held_tasks: set[object] = set()
+        self.held_turns: list[Any] = []
+        """The tasks that stand still, and the callbacks that would have let them go on."""
         """True once there is a dead or a held group."""
         self._timer_keys: dict[int, str] = {}
         self._logged: dict[DeterministicTask, set[CodeType]] = {}
@@ -281,6 +284,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 self._decide(scheduler.last, timer=True)
             if self.parks:
                 self._park()
+            if self.held_tasks:
+                self.hold_turns()
             found = ready() if self.network.stirred else []
             if found or fires or self._ready or self._stopping:
                 return found
@@ -344,6 +349,13 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             elif group.dead or (group.held and steps):
                 self._ready.remove(handle)
                 group.parked.append(handle)
+
+    def hold_turns(self) -> None:
+        """Keep the `held_tasks` from their next turn."""
+        for handle in [*self._ready]:
+            if task_of(handle) in self.held_tasks:
+                self._ready.remove(handle)
+                self.held_turns.append(handle)
 
     def release(self, group: TaskGroup, most: int) -> None:
         """Let some of the callbacks that a held group has missed run in the next turn."""

@@ -154,7 +154,11 @@ class StepMoments:
             self._kept.append(self.stop)
 
     def let_go(self) -> None:
-        """Let a round trip go on that `preempt` or `hold` has kept."""
+        """Let go on what `preempt`, `suspend` or `hold` has kept."""
+        loop = self._loop
+        loop.held_tasks = set()
+        loop._ready.extend(loop.held_turns)
+        loop.held_turns = []
         while self._kept:
             self._kept.pop().gate.held = False
 
@@ -268,6 +272,11 @@ class StepMoments:
         self._stopped = set()
         if stopped:
             self._loop.idle().add_done_callback(lambda _: stopped.clear())
+
+    def suspend(self) -> None:
+        """Keep the working tasks at their awaits until `let_go`."""
+        self._loop.held_tasks = {x for x in self.working() if isinstance(x, asyncio.Task)}
+        self._loop.hold_turns()
 
     def _before_turn(self) -> None:
         if self._outer is not None:

@@ -50,6 +50,8 @@ class ComparedVariableCounts:
     """By action, the forbidden steps that were refused after a part had changed the state."""
     pending: set[str] = field(default_factory=set)
     """The tasks, timers and threads that were unfinished at the end of a step."""
+    leave_tasks: set[str] = field(default_factory=set)
+    """The actions after which a task on the scheduled loop was waiting."""
     early: set[str] = field(default_factory=set)
     """The actions whose work was done only some time after they had answered."""
     can_tear: bool = False
@@ -131,6 +133,7 @@ class ComparedVariableCounts:
         self.can_tear |= other.can_tear
         self.halfway += other.halfway
         self.pending |= other.pending
+        self.leave_tasks |= other.leave_tasks
         self.early |= other.early
         self.results.add(other.results)
         self.readings.add(other.readings)

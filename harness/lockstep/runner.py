@@ -380,6 +380,8 @@ class Runner:
 
     def _step_of_key(self, session: SessionRun, step: KeyedStep) -> None:
         session.select_key(step.key)
+        for key, after in step.struck.items():
+            session.lose_messages(key, step.before[key], after)
         session.take(step.label, step.before[step.key], step.after)
         if effects := session.effects():
             reason = f"beyond the spec's step it did: {', '.join(effects)}"

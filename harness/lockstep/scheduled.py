@@ -360,6 +360,12 @@ class ScheduledSession:
         waiting = (name for name in every if not name.startswith(steered))
         return [name if name.startswith(THREAD_PREFIX) else f"task {name}" for name in waiting]
 
+    @property
+    def has_tasks(self) -> bool:
+        """True if some task of the code or of the adapter is waiting."""
+        loop = self._now.loop
+        return any(not task.done() and task is not loop.hidden for task in loop.tasks)
+
     def linger(self) -> None:
         """Let pending work run on after the last step."""
         now = self._now

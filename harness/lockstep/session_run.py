@@ -30,6 +30,7 @@ from ..adapter import (
     ForkableSession,
     HasTimers,
     JudgesProperty,
+    LayeredSession,
     ListsEffects,
     ReportsEffects,
     ReportsQuiescence,
@@ -259,6 +260,8 @@ class SessionRun:
         self.background.enter()
         self._returned = self._work(label, apply)
         self._settle(label)
+        if self._scheduled is not None and self._scheduled.has_tasks:
+            self.compared.leave_tasks.add(label.action)
 
     @_unless_unreached
     def finish(self, last: Named, seconds: float, *, passive: bool) -> None:
@@ -390,6 +393,11 @@ class SessionRun:
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         session = cast(SelectsKey, self._session)
         self._work("select_key", lambda: session.select_key(key))
+
+    def lose_messages(self, key: int, before: Named, after: Named) -> None:
+        """See `LayeredSession`. Any other session sees to its messages itself."""
+        if self._scheduled is not None and isinstance(self._scheduled.session, LayeredSession):
+            self._scheduled.session.lose_messages(key, before, after)
 
     @property
     def result(self) -> object:

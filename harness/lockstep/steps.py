@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -42,13 +42,17 @@ class ForbiddenStep(NamedTuple):
 
 
 class KeyedStep(NamedTuple):
-    """A step of one key. `before` has the states of all keys, and `judge` gets their new ones."""
+    """A step of one key. `before` has the states of all keys, and `judge` gets their new ones.
+
+    A fault also strikes the other keys. `struck` has the states in which it leaves them.
+    """
 
     key: int
     label: Label
     before: Sequence[Named]
     after: Named
     judge: Callable[[Sequence[Named], object], None]
+    struck: Mapping[int, Named]
 
 
 class UncomparedStep(NamedTuple):

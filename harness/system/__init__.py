@@ -11,6 +11,7 @@ from ..adapter import StepRefused
 from .base import System, latency
 from .calls import Call, Calls
 from .hosts import HostGroup, host
+from .keys import current_key
 from .network import Network
 
 __all__ = [
@@ -22,6 +23,7 @@ __all__ = [
     "StepRefused",
     "System",
     "any_of",
+    "current_key",
     "host",
     "latency",
 ]

@@ -6,7 +6,7 @@ one mechanism follows sets, bags and queues in both languages. Only the code add
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
@@ -19,6 +19,7 @@ from quorate.traces.plain_values import as_mapping
 
 from ..adapter import StepRefused
 from .hosts import impossible
+from .keys import current_key
 from .sockets import Packet
 from .values import SpecValues
 
@@ -61,23 +62,29 @@ class Network:
         self._keys: tuple[Value, ...] = ()
         self._values: SpecValues
         self._parts: dict[Value, Network] = {}
-        self._held: list[HeldMessage] = []
+        self._by_key = defaultdict[int, list[HeldMessage]](list)
 
-    def send(self, message: Any, payload: Any = _SAME) -> None:
+    @property
+    def _held(self) -> list[HeldMessage]:
+        return self._by_key[current_key()]
+
+    def send(self, message: Any, payload: Any = _SAME, *, key: int | None = None) -> None:
         """Hold a message, which is written as in the spec.
 
-        Its delivery gets the `payload`, which by default is the message itself.
+        Its delivery gets the `payload`, which by default is the message itself. With several keys,
+        it belongs to the `current_key`, unless you give the number of another.
         """
         if self._parts:
             raise TypeError(f"`{self._variable}` is a map: write `self.{self._variable}[to].send`")
         shown = self._values.message(self._variable, len(self._keys), message)
-        for older in [held for held in self._held if self._is_set and held.message == shown]:
-            self._held.remove(older)
+        queue = self._held if key is None else self._by_key[key]
+        for older in [held for held in queue if self._is_set and held.message == shown]:
+            queue.remove(older)
             if isinstance(older.payload, Packet):
                 older.payload.leave()
         if isinstance(payload, Packet):
             payload.is_held = True
-        self._held.append(HeldMessage(shown, message if payload is _SAME else payload))
+        queue.append(HeldMessage(shown, message if payload is _SAME else payload))
 
     def __getitem__(self, key: Any) -> Network:
         """The part behind a key of the variable."""
@@ -150,7 +157,7 @@ class Network:
         for queue, old, new in self._queues(before, after):
             if old != new:
                 found = (queue._find(message, at, is_needed=True) for at, message in enumerate(new))
-                queue._held = [one.held for one in found if one]
+                queue._held[:] = [one.held for one in found if one]
 
     @property
     def _is_ordered(self) -> bool:

@@ -7,6 +7,7 @@ import inspect
 import shutil
 import tempfile
 from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager
 from functools import partial
 from itertools import count
 from pathlib import Path
@@ -29,6 +30,7 @@ from ..lockstep.setup import NO_NUMBER
 from ..user_errors import raised_by_code
 from .calls import Calls
 from .hosts import IS_PROJECTING, HostGroup, RunningHost, called, impossible
+from .keys import KEY, on_key
 from .network import Network, Taken, put_back
 from .plan import CHOICES, INTERCEPT, PAYLOAD, Method, StepPlan, SystemPlan
 from .sockets import HeldTraffic, Packet
@@ -57,6 +59,7 @@ class SystemSession(LayeredSession):
         self._initial: Named = {}
         self._folder: Path | None = None
         self._is_set_up = False
+        self._key = 0
         glue.flaws = flaws
         glue._spawned = []
 
@@ -138,7 +141,26 @@ class SystemSession(LayeredSession):
 
     # -- steps -------------------------------------------------------------------------------------
 
+    def select_key(self, key: int) -> None:
+        """See `SelectsKey`."""
+        self._key = key
+
+    def _on_key(self) -> AbstractContextManager[None]:
+        """Overlapping steps bring their own keys."""
+        return on_key(self._key if KEY.get() is None else KEY.get())
+
+    def lose_messages(self, key: int, before: Named, after: Named) -> None:
+        """See `LayeredSession`."""
+        with on_key(key):
+            for name, network in self._networks.items():
+                network.take(before[name], after[name], (), is_fault=True)
+
     async def apply(self, label: Label, before: Named, after: Named) -> object:
+        """See `Session`."""
+        with self._on_key():
+            return await self._apply(label, before, after)
+
+    async def _apply(self, label: Label, before: Named, after: Named) -> object:
         """Take a step. Only a request returns before the work that it has caused is done.
 
         Any other step that is refused in an overlap may have come too early, and is offered again.
@@ -281,14 +303,16 @@ class SystemSession(LayeredSession):
             return self._awaited_state()
         token = IS_PROJECTING.set(True)
         try:
-            return self._completed(self.glue.project())
+            with self._on_key():
+                return self._completed(self.glue.project())
         finally:
             IS_PROJECTING.reset(token)
 
     async def _awaited_state(self) -> Any:
         token = IS_PROJECTING.set(True)
         try:
-            return self._completed(await self.glue.project())
+            with self._on_key():
+                return self._completed(await self.glue.project())
         finally:
             IS_PROJECTING.reset(token)
 

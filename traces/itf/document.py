@@ -134,6 +134,8 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         raise fail(f"{where}, then", "a list of steps", then)
     if type(messages) is not list or not all(type(message) is str for message in messages):
         raise fail(f"{where}, messages", "a list of variables", messages)
+    if not is_index(second_key := item.get("second_key", 0)):
+        raise fail(f"{where}, second_key", "the number of a lane", second_key)
     last = tuple(label(step, f"{where}, then") for step in then)
     resource, number = _point(item, cast(int, moment), where)
     return StepOverlap(
@@ -146,6 +148,7 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         then=last,
         messages=tuple(messages),
         resource=resource,
+        second_key=cast(int, second_key),
     )
 
 

@@ -25,6 +25,7 @@ from ...folders import DEFAULT_TRACE_DIR
 from ...observer import ProgressMeter, progress_meter, running_user_code
 from ..conform import SECONDS, ConformRequest
 from .clusters import ClusterPlan
+from .failures import saved_failures
 from .guides import GuideTraces, add_searched, stored_guides
 from .lines import NodeLines
 from .verdict import NodeReport, reported, unstarted
@@ -74,7 +75,7 @@ def run(
             with plan.tester() as trial:
                 trial.try_briefly()  # A mistake in the glue is told before the slower work begins.
             with lines.recording():
-                clusters.run_all()
+                clusters.run_all(trace_dir or DEFAULT_TRACE_DIR)
         except KeyboardInterrupt:
             if not clusters.testers:
                 return unstarted(plan, _command(plan, asked))
@@ -113,11 +114,13 @@ class _Clusters:
         self._progress = progress
         self._runs = max(runs // _QUICK, min(runs, 2)) if asked.quick else runs
 
-    def run_all(self) -> None:
+    def run_all(self, folder: Path) -> None:
         """The guides are gathered only if the first runs have not ended the campaign."""
         seed = self._asked.seed
         parts = [_CampaignPart({}, {}, self._runs)]
         with self._campaign({}, seed) as campaign:
+            for saved in saved_failures(self._plan, campaign.tester, folder):
+                campaign.repeat(saved.name, saved.schedule)
             campaign.open(self._runs)
             if not campaign.is_over:
                 self._gather_guides(campaign)

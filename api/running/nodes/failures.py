@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import platform
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
+from glob import escape
 from pathlib import Path
 
 from quorate.checkers.code.nodes.repeating import states_of
@@ -16,7 +18,7 @@ from quorate.support.errors import UsageError, abridged
 from quorate.support.escaping import plain
 from quorate.support.files import from_here
 from quorate.support.version import VERSION
-from quorate.traces.itf.document import document_of
+from quorate.traces.itf.document import document_of, read_document
 from quorate.traces.itf.files import render_json, write_atomically
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import NODES_ENGINE, TraceMeta, stored
@@ -25,10 +27,10 @@ from ...catalog.named_code import replay_command
 from ...catalog.objects import IN_MEMORY
 from ...folders import require_writable
 from ..instances import CORRECT
-from ..saving import joined_name
+from ..saving import SUFFIX, joined_name
 from .clusters import ClusterPlan
 from .drawing import drawn, values_read
-from .files import SavedFailure, encode_failure
+from .files import SavedFailure, decode_failure, encode_failure
 
 _LONGEST = 200  # characters of a panic's first line
 _MOST_FUNCTIONS = 6
@@ -79,10 +81,7 @@ def summarised(
     )
     if folder is None:
         return summary, ""
-    model = plan.named.manifest.name if plan.named.manifest else plan.named.spec_name
-    against = plan.against.removesuffix(CORRECT)
-    code = " ".join(Path(word).name for word in against.split())
-    path = folder / joined_name(filter(None, [model, code, replayed, *plan.flaws, failure.name]))
+    path = _path(plan, folder, replayed, failure.name)
     try:
         require_writable(folder, f"--trace-dir {folder}", create=True)
         write_atomically(path, render_json(encoded))
@@ -90,8 +89,26 @@ def summarised(
         return summary, str(error)
     if IN_MEMORY in plan.against + plan.named.name:  # No command can name it.
         return replace(summary, path=path), ""
-    again = replay_command(path, plan.named.name, against)
+    again = replay_command(path, plan.named.name, plan.against.removesuffix(CORRECT))
     return replace(summary, path=path, replay=again), ""
+
+
+def _path(plan: ClusterPlan, folder: Path, replayed: str, name: str) -> Path:
+    model = plan.named.manifest.name if plan.named.manifest else plan.named.spec_name
+    code = " ".join(Path(word).name for word in plan.against.removesuffix(CORRECT).split())
+    return folder / joined_name(filter(None, [model, code, replayed, *plan.flaws, name]))
+
+
+def saved_failures(plan: ClusterPlan, tester: NodeTester, folder: Path) -> Iterator[SavedFailure]:
+    """Yield the failures that campaigns have saved for this code, in a cluster like this one."""
+    start = _path(plan, folder, "", "").name.removesuffix(SUFFIX)
+    for path in sorted(folder.glob(f"{escape(start)}.*{SUFFIX}")):
+        with suppress(UsageError):  # A damaged file is written anew if the failure comes again.
+            document = read_document(path)
+            about = document.required_header()
+            is_alike = about.parameters == stored(tester.instance.parameters)
+            if document.is_of_nodes and is_alike and about.flaws == plan.flaws:
+                yield decode_failure(document)
 
 
 def _is_stricter(failure: NodeFailure, tester: NodeTester) -> bool:

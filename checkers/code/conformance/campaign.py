@@ -28,6 +28,7 @@ from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explor
 from .larger.driving import CodeUnderTest
 from .larger.stage import LargerSearch
 from .result import Conformance
+from .saved_failures import first_failure
 from .totals import with_broken_claims, with_contacts
 from .transitions.stage import TransitionSearch
 from .turns import Turns
@@ -122,7 +123,9 @@ class _Campaign:
         work.options = replace(work.options, progress=self._turns.tell)
         self._transitions = TransitionSearch(work, work.whole, amount=1)
         self._turns.tasks[0].searches[work.whole] = self._transitions
+        self._turns.tasks[0].small.add(work.whole)
         self._was_interrupted = False
+        self._saved: Finding | None = None
 
     def completed(self) -> CampaignResult:
         """Run the stages, up to an interrupt, and add them up."""
@@ -133,7 +136,7 @@ class _Campaign:
             try:
                 with strict_awaiting(work.adapter) if is_scheduled else nullcontext():
                     self._run()
-                late += () if self._turns.has_failure else self._late_work()
+                late += () if self._turns.has_failure or self._saved else self._late_work()
             except KeyboardInterrupt:
                 self._was_interrupted = True
                 work.reasons.append(Reason(str(INTERRUPTION)))
@@ -148,6 +151,11 @@ class _Campaign:
     def _run(self) -> None:
         """Forbidden steps come last. Other work follows them only if they have left no damage."""
         turns = self._turns
+        options = self._work.options
+        self._saved = first_failure(self._work)
+        if self._saved and (options.fail_fast or options.quick):
+            turns.ran.append(self._saved.stage)
+            return
         turns.begin()
         turns.use_spare_time()
         if self._can_run_again_alone() and not turns.has_failure and self._is_hindered():
@@ -155,6 +163,8 @@ class _Campaign:
         turns.take_final()
         if turns.can_go_on and self._transitions.still_agrees():
             turns.use_spare_time()
+        if options.soak and turns.is_complete and self._transitions.still_agrees():
+            turns.soak()
 
     def _is_hindered(self) -> bool:
         return bool(self._work.reasons) or any(x.hindrances() for x in self._turns.searches)
@@ -200,7 +210,8 @@ class _Campaign:
         begun = self._begun()
         for task in self._turns.tasks[1:]:
             searches = begun.get(task.part.work, ())
-            if not task.is_done or any(search.is_cut_short for search in searches):
+            is_cut_short = any(search.is_cut_short for search in task.searches.values())
+            if not task.is_extra and (not task.is_done or is_cut_short):
                 yield lack_of_time(task.part.work.value, sum(x.tested for x in searches))
 
     def _unrun_stages(self, result: Conformance) -> list[Omission]:
@@ -231,6 +242,8 @@ class _Campaign:
         wrong = list(work.compared.results.wrong())
         findings = filter(None, (search.finding for search in self._turns.searches))
         found = next((x for x in findings if not transitions.has_failed_before(x.stage)), None)
+        if not (found or result.divergences):
+            found = self._saved
         if wrong and work.options.strict and not (found or result.divergences):
             found = self._wrong_result(wrong.pop(0))
         groups = (replace(result_group(x, work.whole.instance), doubt=x.doubt) for x in wrong)

@@ -35,6 +35,9 @@ class Work(Enum):
         return CampaignStage.CRASHES if self is Work.LOST_ANSWERS else CampaignStage[self.name]
 
 
+_SMALL = {Work.CRASHES: 200, Work.OVERLAPS: 220, Work.GUARDS: 2000}
+
+
 @dataclass(frozen=True)
 class Part:
     """Some work, with its weight in the division of time. Its `amount` is for all its instances."""
@@ -44,6 +47,12 @@ class Part:
     amount: int = 0
     is_in_larger: bool = False
     """True if it begins in the states that the runs in larger instances have reached."""
+
+    @property
+    def small_amount(self) -> int:
+        """Its amount in the small pass."""
+        most = _SMALL.get(self.work, self.amount)
+        return min(self.amount, most // _IN_LARGER if self.is_in_larger else most)
 
     @property
     def is_final(self) -> bool:

@@ -105,6 +105,8 @@ class CampaignWork:
     larger: list[StartStates] = field(default_factory=list)
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
     reasons: list[str] = field(default_factory=list)
+    is_small: bool = True
+    """True during the small pass, in which each search does a part of its work."""
 
     def __post_init__(self) -> None:
         options = self.options
@@ -174,6 +176,11 @@ class Search(ABC):
     @abstractmethod
     def advance(self, turn: Turn) -> None:
         """Go on where the last turn has stopped. A KeyboardInterrupt loses no finding."""
+
+    def grow(self, amount: int) -> None:
+        """Take up the full amount after the small pass."""
+        self.is_done &= amount <= self.amount or self.finding is not None
+        self.amount = amount
 
     @classmethod
     def summed(

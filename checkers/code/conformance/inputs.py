@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 
 from quorate.language.instance import Instance
 from quorate.support.limits import Deadline
 from quorate.support.omissions.strictness import Strictness
-from quorate.traces.trace import Setting
+from quorate.traces.trace import Setting, Trace
 
 from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ..result_parts import CoverageGoal
 from ..stages import CampaignStage
+from .larger.kept_runs import KeptRuns
 from .python_graph import python_graph
 
 
@@ -38,6 +39,12 @@ class ConformanceOptions:
     """True if a missing guard or a wrong result is a failure, and not only a doubt."""
     fail_fast: bool = False
     """True if a stage ends at its first failure, and looks for no other or shorter one."""
+    quick: bool = False
+    """True if the campaign ends after its small pass."""
+    soak: bool = False
+    """True if it goes on with further seeds until its time limit."""
+    saved: Sequence[tuple[Instance, Trace]] = ()
+    """Earlier failures, each with its instance, which run first."""
 
 
 @dataclass(frozen=True)
@@ -66,6 +73,7 @@ class InstanceFamily:
     make: Callable[[Mapping[str, Setting]], Instance]
     properties: Collection[str] | None
     threshold: Callable[[], int] = lambda: 0
+    kept: KeptRuns = field(default_factory=KeptRuns)
 
 
 def explore(

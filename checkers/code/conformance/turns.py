@@ -1,18 +1,20 @@
 """The loop that shares the time of a campaign among its parts, and tells how far it has come.
 
-The parts take turns, in rounds. In the first round each pauses after a share of its time, so that
-all stages begin early. Further rounds follow until the work or the time has ended.
+The parts take turns, in rounds. The first round is the small pass: each part does a little of its
+work, within a share of its time. Further rounds follow until the work or the time has ended.
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import count
 
 from quorate.support.limits import Deadline, Limit
 from quorate.support.omissions.reasons import Reason
-from quorate.support.processes import ProcessDied
+from quorate.support.processes import ProcessDied, ProcessPool, can_fork
 
 from ..stages import CampaignStage, progress_line
 from .campaign_plan import TRANSITIONS, Part, Work
@@ -21,6 +23,7 @@ from .campaign_work import CampaignWork, Search, StartStates, Turn
 FIRST_SHARE = 1 / 3
 """The fraction of its time after which a part pauses in its first turn."""
 _SHORTEST_TURN = 1.0  # seconds
+_SEEDS = 1 << 31
 
 
 @dataclass(eq=False)
@@ -33,6 +36,10 @@ class Task:
     searches: dict[StartStates, Search] = field(default_factory=dict)
     has_begun: bool = False
     is_broken_off: bool = False
+    is_extra: bool = False
+    """True if it only uses time that is left over, with a further seed."""
+    small: set[StartStates] = field(default_factory=set)
+    """The instances whose searches have had only the amount of the small pass."""
 
     @property
     def is_done(self) -> bool:
@@ -61,18 +68,33 @@ class Task:
         self.has_begun = True
         parts = len(list(self._unfinished()))
         for start in self._unfinished():
-            if start not in self.searches:
-                left = self.part.amount - sum(search.spent for search in self.searches.values())
-                self.searches[start] = self.kind(self.work, start, max(left // parts, 1))
-            self.searches[start].advance(turn.divided(parts))
+            self._allot(start, parts)
+            if not self.searches[start].is_done:
+                self.searches[start].advance(turn.divided(parts))
             if turn.may_pause and not self.searches[start].is_done:
                 break
             parts = max(parts - 1, 1)
 
+    def _allot(self, start: StartStates, parts: int) -> None:
+        """Give an instance its share of what the others have left of the amount of this pass."""
+        is_small = self.work.is_small
+        if start in self.searches and (is_small or start not in self.small):
+            return
+        spent = (x.spent for at, x in self.searches.items() if is_small or at not in self.small)
+        left = (self.part.small_amount if is_small else self.part.amount) - sum(spent)
+        amount = max(left // parts, 1)
+        if start in self.searches:
+            self.searches[start].grow(amount)
+        else:
+            self.searches[start] = self.kind(self.work, start, amount)
+        self.small = self.small | {start} if is_small else self.small - {start}
+
     def _unfinished(self) -> Iterator[StartStates]:
         """Yield the instances with work left, up to the first that has a finding."""
         for start in self.kind.starts(self.work, self.part):
-            if start not in self.searches or not self.searches[start].is_done:
+            search = self.searches.get(start)
+            may_grow = start in self.small and not self.work.is_small
+            if search is None or not search.is_done or (may_grow and not search.finding):
                 yield start
             if start in self.searches and self.searches[start].finding:
                 return
@@ -102,16 +124,55 @@ class Turns:
         return any(task.rules_out(CampaignStage.GUARDS) for task in self.tasks)
 
     @property
+    def is_complete(self) -> bool:
+        """True if all work is done, without a failure."""
+        return not (self._open() or self.has_failure)
+
+    @property
     def can_go_on(self) -> bool:
         """True if work is left, with time for it. Without a limit, each search has its own."""
         has_time = _SHORTEST_TURN < self._work.deadline.remaining < math.inf
         return has_time and bool(self._open()) and not self.has_failure
 
     def begin(self) -> None:
-        """Give each part its share of the time, but for the final ones."""
-        if self._work.deadline.seconds:
-            self._round(share=FIRST_SHARE)
+        """Take the small pass, and give each part its share of the time, but for the final ones."""
+        work = self._work
+        self._round(share=FIRST_SHARE if work.deadline.seconds else 1.0)
+        if not work.options.quick:
+            self._scout_final()
+            work.is_small = False
         self._round()
+
+    def _scout_final(self) -> None:
+        """Give the final parts their small pass in a fork, and at once here if they fail there."""
+        work = self._work
+        if not (work.options.strict and work.plan.fail_fast and can_fork()):
+            return  # A finding would not end the campaign.
+        for task in (task for task in self._open() if task.part.is_final):
+            turn = Turn(Deadline(self._time_for(task, self._open()).remaining * FIRST_SHARE))
+            pool = ProcessPool(deadline=Deadline(2 * turn.deadline.remaining + _SHORTEST_TURN))
+            if next(pool.run(partial(_fails, task), [turn])).value:
+                self.take(task, Turn(self._time_for(task, [task])))
+
+    def soak(self) -> None:
+        """Repeat the random parts with further seeds, until the time has ended or one fails."""
+        work = self._work
+        first = work.options.seed
+        parts = [task.part for task in self.tasks[1:] if not task.part.is_final]
+        for number in count(1) if parts else ():
+            if self.has_failure or work.deadline.remaining < _SHORTEST_TURN or work.reasons:
+                return
+            work.options = replace(work.options, seed=hash((first, number)) % _SEEDS)
+            work.small = [replace(start, sample=None) for start in work.small]
+            work.larger = []
+            for task in self.tasks:
+                task.is_broken_off |= task.is_extra or task.is_done
+            self.tasks += [Task(x, self._kind_of(x.work), work, is_extra=True) for x in parts]
+            effort = sum(search.effort for search in self.searches)
+            self._round()
+            self.use_spare_time()
+            if effort == sum(search.effort for search in self.searches):
+                return
 
     def take_final(self) -> None:
         """Give the final parts their turn."""
@@ -141,8 +202,6 @@ class Turns:
             waiting = [x for x in self._open() if x not in passed or x.part.is_final]
             others = [x for x in self._open() if not (x is task or x.part.is_final)]
             passed.add(task)
-            if share < 1 and task.part.is_in_larger:
-                continue  # It begins no stage.
             if task.is_needed:
                 continue  # It has had its share, and will get all the spare time.
             self.take(task, Turn(self._time_for(task, waiting), share if others else 1.0))
@@ -201,6 +260,11 @@ class Turns:
             done = sum(task.part.weight * task.fraction for task in tasks) / _weight(tasks)
             stage = self._current.part.work.stage.value
             self._say(progress_line(stage, done, self._work.deadline, detail))
+
+
+def _fails(task: Task, turn: Turn) -> bool:
+    task.advance(turn)
+    return task.rules_out(CampaignStage.GUARDS)
 
 
 def _weight(tasks: Collection[Task]) -> float:

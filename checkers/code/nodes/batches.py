@@ -13,6 +13,8 @@ from functools import partial
 from itertools import cycle, islice
 from typing import NamedTuple
 
+from quorate.harness.nodes.events import READ
+from quorate.harness.nodes.schedule import NodeSchedule
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.processes import FinishedTask, ProcessPool, can_fork
@@ -23,8 +25,6 @@ from .results import NodeFailure, NodeResult
 from .search import Guide, NodeSearch
 from .tester import NodeTester
 
-ATTEMPTS = 30
-"""The most runs along one trace."""
 _FIRST_RUNS = 16
 _BATCH = 12  # runs
 _GUIDED_SHARE = 1 / 6  # of the runs, unless that leaves a guide untried
@@ -72,6 +72,19 @@ class NodeCampaign:
         is_halted = result.is_late or result.was_interrupted or bool(result.error)
         return is_halted or (self.stops_at_first and bool(result.failures))
 
+    def repeat(self, name: str, schedule: NodeSchedule) -> None:
+        """Take a saved failure first, if this cluster can have its requests and its partition."""
+        tester = self.tester
+        actions = {step.request.action for step in schedule.steps if step.request}
+        known = {*tester.workload.actions, *([READ] if tester.options.has_reads else ())}
+        if actions <= known and (tester.options.lasting_partitions or not schedule.severed):
+            with self._first.limited():
+                found = repeated(
+                    tester, schedule, name, NodeResult(), self.deadline, is_altered=True
+                )
+                self._first.result.runs += found is not None
+                self._first.add(found)
+
     def open(self, runs: int) -> None:
         """Take the first of so many runs. They need no guides, which take long to gather."""
         self._first.plan_scenarios()
@@ -117,12 +130,12 @@ class NodeCampaign:
         has_failed = bool(self.total.failures)
         with search.limited(has_failed=has_failed):
             for kind in kinds:
+                if self._is_last(result):
+                    break
                 _take_run(search, kind, batch.guides)
                 if self.on_progress is not None:
                     self.on_progress(self.total.plus(result))
                 result.is_late = self._searching.is_over and bool(has_failed or search.found)
-                if self._is_last(result):
-                    break
         result.steered = [guide.best for guide in batch.guides]
         return search.taken_stock()
 

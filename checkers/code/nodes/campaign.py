@@ -9,7 +9,7 @@ from quorate.harness.nodes.schedule import NodeSchedule
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.traces.trace import Trace
 
-from .batches import ATTEMPTS, NodeCampaign
+from .batches import NodeCampaign
 from .repeating import repeated
 from .results import NodeResult
 from .search import Guide, NodeSearch
@@ -19,6 +19,8 @@ __all__ = ["RUNS", "NodeTester", "repeat_schedule", "replay_trace", "run_campaig
 
 RUNS = 400
 """The default number of runs in a campaign."""
+ATTEMPTS = 30
+"""The most runs of a replay along one trace."""
 _REPETITIONS = 10  # of a saved failure, on code with its own randomness
 
 

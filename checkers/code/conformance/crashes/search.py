@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache, partial
-from itertools import count
+from itertools import chain, count, islice
 from typing import NamedTuple
 
 from quorate.harness.adapter import CancellableAdapter, StepRefused
@@ -40,6 +40,7 @@ from ..probes.probing import StepProber
 from ..result import CrashCoverage, DivergenceGroup
 from ..runner.cases import OverlapCase
 from ..runner.scheduled import CaseRunner, TrialSubjects
+from ..runner.second_key import keyed_cases
 from ..runner.watching import CaseDriver
 from ..sampling.priorities import (
     CrashPlaces,
@@ -198,6 +199,8 @@ class CrashTester(CaseRunner):
         readers = sampler.crashes_after_reads(steps // 8 + 1, self._subjects.sways)
         later = [case for case in overlaps if case not in readers]
         cases = [*in_turn([cases[: len(readers)], readers]), *cases[len(readers) :], *later]
+        keyed = (keyed_cases(case, self.adapter, self._paths) for case in list(cases))
+        cases += islice(chain.from_iterable(keyed), steps // 4 + 1)
         if sampler.guesses:
             guessing = GuessedNodeSampler(states, seed, self._trusted)
             cases += guessing.crashes_in_overlaps(steps // 16 + 1)

@@ -23,6 +23,7 @@ from quorate.harness.history import Answer, Call, CallerVariables, Fault, Histor
 from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.servers.protocols import is_database_library
+from quorate.harness.system.keys import on_key
 from quorate.harness.user_errors import error_line, outcome_of, raised_by_code
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
@@ -45,6 +46,7 @@ from ..runner.scheduled import (
     is_answer,
     lane_name,
     observed,
+    until,
 )
 from ..runner.watching import CaseDriver
 from ..sampling.states import steered_actions
@@ -123,6 +125,8 @@ class FaultTrial(ABC):
             return Cancellation
         if case.is_forced:
             return ForcedCrash
+        if case.second_key:
+            return CrashBesideKey
         if case.lanes[1:]:
             return CrashInOverlap
         return CrashInRestart if case.is_of_restart else CrashInStep
@@ -404,6 +408,30 @@ class FaultTrial(ABC):
         order = ClosestOrder(self._order, found, half).showing(shown)
         ending = AbortReason(AbortKind.RAISED, f"{self._text}, {text}", "not atomic", data=order)
         self.driver.loop.scheduler.end(ending)
+
+
+class CrashBesideKey(FaultTrial):
+    """A second key, which the step is not about, loses only what the spec's crash takes away."""
+
+    async def _follow(self) -> None:
+        for step in self._lane(*self.case.then):
+            self.driver.session.lose_messages(1, step.before, step.after)
+        await self._recover(self._then)
+
+    async def _observe(self, complaint: str = "") -> Judgement | None:
+        ends = self._ends(*self.case.then)
+
+        def differences(shown: Named) -> tuple[FieldDiff, ...]:
+            return min((state_differences(end, shown) for end in ends), key=len)
+
+        self.driver.monitor.is_real = False
+        with on_key(1):
+            agrees, shown = await until(self.driver, lambda shown: not differences(shown))
+        if not agrees:
+            self._order = self.case.recovery
+            found = differences(shown)
+            self._diverge(f"and damages `{fields_of(found, '` and `')}` of another key", found)
+        return None
 
 
 class CrashInStep(FaultTrial):

@@ -36,6 +36,7 @@ from ..runner.workers import WorkerChannel, together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
 from .driving import CodeUnderTest, InterruptedAfter, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
+from .kept_runs import DrawnRuns, KeptRuns
 from .keys.search import FEW_KEYS, KeyTester
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
@@ -53,6 +54,8 @@ _PILES = 10  # runs in such a size
 _WIDEST = 256  # words of a state in such a size: a wider one takes too long to compile and step
 _WORTH_COMPILING = 400  # steps in one size
 _RATION = 200  # steps of each size, if runs are rationed
+_SMALL = 5  # The small pass takes one in so many runs of each size.
+_FEW_RUNS = 90  # which are all taken at once
 _FAULTS = Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION
 
 
@@ -81,8 +84,8 @@ class LargerRuns:
     4. `is_complete` is false if the deadline or an interrupt ended the runs.
     5. `agreed` has the best runs of two sizes, if the adapter is scheduled.
     6. `keys` is the most keys that a run had, if the adapter is a `KeyedAdapter`.
-    7. Runs of which only a `fraction` is done can `resume` with a new deadline. Its result
-       includes this one.
+    7. Runs of which only a `fraction` is done can `resume` with a new deadline, and True for
+       the small pass. Its result includes this one.
     """
 
     runs: int = 0
@@ -97,8 +100,9 @@ class LargerRuns:
     is_complete: bool = True
     agreed: tuple[AgreedRuns, ...] = ()
     keys: int = 0
-    resume: Callable[[Deadline], LargerRuns] | None = None
+    resume: Callable[[Deadline, bool], LargerRuns] | None = None
     fraction: float = 0.0
+    has_small_pass: bool = False
 
 
 class _Paused(Exception):
@@ -123,6 +127,8 @@ def run_larger(
     plan: CampaignPlan = IN_MEMORY,
     pause: Deadline = NO_DEADLINE,
     compared: ComparedVariableCounts | None = None,
+    is_small: bool = False,
+    kept: KeptRuns | None = None,
 ) -> LargerRuns:
     """Drive code along random runs of instances that are larger than those with `parameters`.
 
@@ -131,6 +137,7 @@ def run_larger(
     (None: all); `model` names it in the command that shows its failure. The result depends on
     `seed`, and not on `workers`. Some runs pile up more things than the code's `threshold`.
     After the `pause`, no further size is begun. The runs add to what was `compared` before.
+    If the pass `is_small`, each size gets only its best runs. Those that are `kept` are not drawn.
     """
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
     sizes = InstanceSizes(lambda x: _watched(make(x)), parameters, threshold, code.can_start)
@@ -152,12 +159,13 @@ def run_larger(
         progress=progress,
         counts=RunCounts(compared=compared or ComparedVariableCounts()),
         is_rationed=is_rationed,
+        kept=kept or KeptRuns(),
     )
     if isinstance(adapter, KeyedAdapter):
         usual = len(plans) - len(plans) // _FOR_KEYS
         search.plans = plans[:usual]
         search.key_plans = plans[usual::2] or plans
-    return search.result(deadline, pause)
+    return search.result(deadline, is_small and len(plans) > _FEW_RUNS, pause)
 
 
 def _watched(instance: Instance) -> Instance:
@@ -199,6 +207,7 @@ class _SizeResult:
     too_large: str = ""
     is_cut_short: bool = False
     stopped: type[BaseException] | None = None
+    drawn: tuple[str, DrawnRuns] | None = None
 
 
 @dataclass
@@ -212,6 +221,7 @@ class _Search:
     workers: int
     progress: Callable[[str], None]
     counts: RunCounts
+    kept: KeptRuns
     key_plans: Sequence[RunPlan] = ()
     is_rationed: bool = False
     """True if steps are so slow that each size gets only its best runs, and a part of the time."""
@@ -223,16 +233,21 @@ class _Search:
         self._most_keys = 0
         self._best: dict[int, tuple[Size, _SizeResult]] = {}
         self._pause = NO_DEADLINE
+        self._is_small = not self.is_rationed
         self._shrinking = self.code.deadline.remaining / 2  # seconds, however short a turn is
         self._count = len(self.sizes.chosen())
         self._left = list(range(self._count))  # the sizes for this turn
         self._taken: dict[int, int] = {}  # the runs of each size that time has cut short
         self._ahead: dict[int, _SizeResult] = {}  # sizes that workers have done out of order
 
-    def result(self, deadline: Deadline, pause: Deadline = NO_DEADLINE) -> LargerRuns:
+    def result(
+        self, deadline: Deadline, is_small: bool, pause: Deadline = NO_DEADLINE
+    ) -> LargerRuns:
         """Search on, and sum up."""
         self._pause = pause
-        self._left = self._left or sorted(self._taken)
+        self._is_small &= is_small
+        self._left = sorted({*self._left, *self._taken}) if not self._is_small else self._left
+        has_small_pass = False
         self.code = replace(self.code, deadline=deadline)
         finding = None
         is_complete = False
@@ -242,7 +257,8 @@ class _Search:
         try:
             with strict_awaiting(self.code.adapter):
                 finding = self._searched() or self._with_keys()
-            is_complete = not self._taken
+            is_complete = not (self._taken or self.key_plans)
+            has_small_pass = self._is_small
         except _Paused:
             is_paused = True
         except KeyboardInterrupt:
@@ -267,6 +283,7 @@ class _Search:
             agreed=() if finding or is_paused else tuple(self._agreed()),
             keys=self._most_keys,
             resume=None if is_complete else self.result,
+            has_small_pass=has_small_pass,
             fraction=1 - len({*self._left, *self._taken}) / self._count,
         )
 
@@ -318,8 +335,12 @@ class _Search:
         instance = self.sizes.fresh(size.parameters) or self.sizes.example
         tester = self._keys = self._keys or KeyTester(instance, self.code)
         tester.code = self.code
-        failure = tester.searched(self.key_plans, self.sizes.threshold, self.counts, self._tell)
-        self.key_plans = ()
+        plans = self.key_plans
+        if self._is_small:
+            plans = plans[: 1 + len(plans) // _SMALL]
+        failure = tester.searched(plans, self.sizes.threshold, self.counts, self._tell)
+        self.key_plans = self.key_plans[len(plans) :]
+        tester.begin_anew()
         if failure is None:
             self._most_keys = tester.most_keys
             return None
@@ -439,9 +460,12 @@ class _Search:
         if size.threshold and self._is_too_wide(size):
             return _SizeResult(too_large="its states are too large")
         try:
-            drawn = partial(self._drawn, instance, size, plans)
-            runs, result.spec_failure = with_capacity(instance, drawn)
-            driven: Iterable[SpecRun] = runs[taken:]
+            runs, result.spec_failure = self._recalled_or_drawn(instance, size, plans, result)
+            wanted = len(runs)
+            if self._is_small:
+                wanted = max(1 + wanted // _SMALL, _KEPT // size.length if size.is_reused else 0)
+            result.is_cut_short = wanted < len(runs)
+            driven: Iterable[SpecRun] = runs[taken:wanted]
             if self.is_rationed:
                 runs = list(_first_steps(runs, _RATION))
                 later = takewhile(lambda _: not ration.is_over, runs[taken + 1 :])
@@ -462,6 +486,20 @@ class _Search:
         except (LimitReached, KeyboardInterrupt) as error:
             result.stopped = type(error)
         return result
+
+    def _recalled_or_drawn(
+        self, instance: Instance, size: Size, plans: Sequence[RunPlan], result: _SizeResult
+    ) -> tuple[list[SpecRun], SpecRun | None]:
+        kinds = [action.kind for action in instance.ir.actions]
+        is_steered = _is_steered(instance, self.code.adapter)
+        claims = self.properties and sorted(self.properties)
+        key = repr((size, plans, kinds, instance.flaws, instance.compiled, claims, is_steered))
+        if drawn := self.kept.recalled(key, instance):
+            return list(drawn.runs), drawn.failing
+        runs, failing = with_capacity(instance, partial(self._drawn, instance, size, plans))
+        if failing is None or instance.compiled:
+            result.drawn = key, DrawnRuns(tuple(runs), failing, instance.capacities)
+        return runs, failing
 
     def _drawn(
         self, instance: Instance, size: Size, plans: Sequence[RunPlan]
@@ -490,6 +528,8 @@ class _Search:
     def _note(self, at: int, size: Size, result: _SizeResult) -> None:
         """Add the result of a size."""
         self.counts.add(result.counts)
+        if result.drawn is not None:
+            self.kept.keep(*result.drawn)
         taken = self._taken.pop(at, 0) + result.counts.runs
         if result.is_cut_short or result.stopped:
             self._taken[at] = taken

@@ -29,12 +29,21 @@ class LargerSearch(Search):
         """See `Search`."""
         return self._runs.fraction
 
+    def grow(self, amount: int) -> None:
+        """See `Search`."""
+        self.is_done = self._runs.is_complete or self.finding is not None
+
     def advance(self, turn: Turn) -> None:
         """See `Search`."""
         work = self.work
         resume = self._runs.resume
-        found = resume(turn.deadline) if resume else self._begun(work.plan.counts.runs, turn)
-        is_over = found.is_complete or found.finding or INTERRUPTION in found.omissions
+        found = (
+            resume(turn.deadline, work.is_small)
+            if resume
+            else self._begun(work.plan.counts.runs, turn)
+        )
+        is_done = found.is_complete or (work.is_small and found.has_small_pass)
+        is_over = is_done or found.finding or INTERRUPTION in found.omissions
         if not (is_over or found.steps or turn.may_pause):
             # Preparing many runs took all the time. A single one needs little preparation.
             again = Turn(Deadline(turn.deadline.seconds))
@@ -43,7 +52,7 @@ class LargerSearch(Search):
         self._runs = found
         self.tested = found.steps
         self.effort = found.runs
-        self.is_done = found.is_complete or found.finding is not None
+        self.is_done = is_done or found.finding is not None
         known = [start.instance.parameters for start in work.larger]
         for instance, runs in found.agreed:
             if instance.parameters not in known:
@@ -74,6 +83,8 @@ class LargerSearch(Search):
             threshold=work.family.threshold(),
             plan=work.plan,
             compared=work.compared,
+            is_small=work.is_small,
+            kept=work.family.kept,
         )
 
     def _note(self, instance: Instance, group: DivergenceGroup) -> None:
@@ -98,15 +109,16 @@ class LargerSearch(Search):
         cls, work: CampaignWork, searches: Sequence[Self], result: Conformance
     ) -> Conformance:
         """See `Search`."""
-        found = searches[0]._runs
+        every = [search._runs for search in searches]
+        found = every[0]
         coverage = LargerCoverage(
-            runs=found.runs,
-            steps=found.steps,
+            runs=sum(each.runs for each in every),
+            steps=sum(each.steps for each in every),
             reached=found.reached,
             node_sets=found.node_sets,
             actions=found.actions,
             keys=found.keys,
         )
-        result = with_omissions(result, found.omissions)
+        result = with_omissions(result, (x for each in every for x in each.omissions))
         faults = replace(result.faults, crashes=result.faults.crashes + found.tears)
         return replace(result, larger=coverage, faults=faults)

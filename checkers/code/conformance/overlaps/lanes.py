@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from contextlib import suppress
 from copy import deepcopy
 from dataclasses import dataclass, replace
 from functools import partial
@@ -27,6 +28,7 @@ from quorate.harness.history import (
 )
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, is_passive
 from quorate.harness.outside import note_omission
+from quorate.harness.system.keys import on_key
 from quorate.harness.user_errors import outcome_of
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
@@ -40,7 +42,7 @@ from quorate.traces.trace import Outcome
 
 from ...judge import Judgement
 from ..probes.probes import projected
-from ..runner.cases import IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
+from ..runner.cases import HELD, IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.contention import facts_of, remedy
 from ..runner.scheduled import (
     ClosestOrder,
@@ -131,8 +133,11 @@ class LaneRun:
             while starts and moment == case.meeting:
                 moments.preempt()
                 moments.end()
+                is_held = case.moment.resource == HELD and not moments.is_within_turn
+                if is_held:
+                    moments.suspend()
                 starts.pop(0)()
-                if moments.stop is not None:
+                if is_held or moments.stop is not None:
                     driver.spawn(self._gate(moments, tasks[1:]), "the gate")
 
         async def lane(number: int, steps: list[OverlappingStep]) -> None:
@@ -140,6 +145,10 @@ class LaneRun:
                 moments.begin()
             elif self.history.events and not driver.applying:
                 self.is_interrupted |= moments.has_work(LATE, besides=tasks)
+            if number + 1 == case.second_key:
+                with on_key(1), suppress(StepRefused):
+                    await self._apply(steps[0])
+                return
             for step in steps:
                 may_be_dropped = case.is_of_restart and number > 0
                 await self._in_lane(step, may_be_dropped=may_be_dropped, is_last=step is steps[-1])
@@ -176,7 +185,7 @@ class LaneRun:
     def _gate(
         self, moments: StepMoments, others: list[asyncio.Task[Any]]
     ) -> Coroutine[Any, Any, None]:
-        """The work that decides when the first step goes on from its round trip."""
+        """The work that decides when the first step goes on from its round trip or its await."""
         if self.case.moment.resource == IN_TURN:
             return moments.alternate(_TURNS)
         if self.case.moment.resource == PAUSED:
@@ -185,7 +194,7 @@ class LaneRun:
         return self._overtake(moments, others)
 
     async def _overtake(self, moments: StepMoments, others: list[asyncio.Task[Any]]) -> None:
-        """Keep the first step at its round trip until the others end or block."""
+        """Keep the first step where it is until the others end or block."""
         loop = self.driver.loop
         limit = loop.scheduler.now + DELAY
         await loop.idle()
@@ -324,7 +333,7 @@ class LaneRun:
         """The order of the steps whose last state is most like the code's, and that state."""
         start = self.case.states[-1]
         found = []
-        for order in orders(self.case.lanes):
+        for order in orders(self.case.own_lanes):
             taken = self._paths.taken(start, (*order, *then))
             last = taken[-1][1] if taken else start
             differences = state_differences(self._paths.named(last), shown)
@@ -360,7 +369,10 @@ class LaneRun:
         if then:
             what += f" after {', '.join(texts[overlapping:])}"
         reason = f"{steps} ran, and the spec does not give the code's {what}"
-        if case.lanes[1:]:
+        if case.second_key:
+            other = step_text(case.steps[case.second_key - 1])
+            reason = f"{steps} overlaps with {other} of another key, which changes its {what}"
+        elif case.lanes[1:]:
             reason = f"{steps} overlap, and no order of these steps gives the code's {what}"
         signature = f"unexplained {fields_of(nearest.differences)}"
         loop.scheduler.end(AbortReason(AbortKind.RAISED, reason, signature, data=nearest))

@@ -36,8 +36,9 @@ from ..graph import SpecGraph
 from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
 from ..result import Divergence, DivergenceGroup, OverlapCoverage, campaign_trace, divergence_of
-from ..runner.cases import PAUSED, OverlapCase, OverlappingStep, orders
+from ..runner.cases import HELD, PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.scheduled import CaseRunner
+from ..runner.second_key import keyed_cases
 from ..runner.skipped import Skipped, skipped
 from ..runner.watching import CaseDriver
 from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
@@ -143,7 +144,7 @@ class OverlapTester(CaseRunner):
 
     def _without_overlap(self, case: OverlapCase) -> DivergenceGroup | None:
         """The plain divergence of a failed case, if its steps also fail one after the other."""
-        if self._is_of_processes(case):
+        if case.second_key or self._is_of_processes(case):
             return None
         runs = self._paths.in_turn(case)
         found = self.in_workers(self._divergence_in, runs, 1, NO_DEADLINE, is_last=bool)
@@ -237,6 +238,8 @@ class OverlapTester(CaseRunner):
             atomic |= {kind for kind, times in probes.items() if times > 2}
             atomic -= {case.kinds[0] for _, case in meetings}
         aimed = spread(meetings, Random(search.options["seed"]))[:most]
+        keyed = (keyed_cases(case, self.adapter, self._paths) for case in aimed)
+        aimed += islice(chain.from_iterable(keyed), most // 3)
         is_last = _is_race if self.plan.fail_fast else lambda _: False
         results = self._all(search, self._judged, aimed, is_last=is_last)
         return self._failures(search, aimed, results)
@@ -335,7 +338,7 @@ class OverlapTester(CaseRunner):
         """Run processes, pairs and longer cases under random delays."""
         share = 1 + most // 10
         plain = [*islice(filter(self._begin_together, search.pairs), share)]
-        again = [case for case in search.ran if not case.is_blind][:share]
+        again = [case for case in search.ran if not (case.is_blind or case.second_key)][:share]
         chosen = [*sampler.of_processes(), *plain, *sampler.longer(share), *again][:most]
         fair = self._all(search, self._fair, chosen)
         search.leave_out(chosen, fair)
@@ -452,6 +455,8 @@ class OverlapTester(CaseRunner):
         text = ending.text
         if ending.data is None and not self._is_of_processes(case):
             text += f", while {' and '.join(map(step_text, case.steps))} overlap"
+        if ending.data is None and case.second_key:
+            text += " on two keys"
         if case.is_of_restart:
             text += "; the adapter passed that step to a node that was still starting"
         return text
@@ -503,7 +508,7 @@ class OverlapTester(CaseRunner):
             return [
                 (
                     (case.kinds, moment.awaits, moment.is_repeat, awaits),
-                    replace(case, moment=moment.at, is_shown=moment.is_shown),
+                    replace(case, moment=_held(case, moment), is_shown=moment.is_shown),
                 )
                 for moment in moments
             ]
@@ -549,7 +554,7 @@ class OverlapTester(CaseRunner):
         step are tried. It also happens if it relies on the state that it is told: see `every`.
         """
         self._watch_way(case)
-        if self._is_of_processes(case) or len(case.lanes) < 2:
+        if case.second_key or self._is_of_processes(case) or len(case.lanes) < 2:
             return case
         for order in orders(self._paths.lanes(case)):
             taken = self._paths.taken(case.states[-1], (step.label for step in order))
@@ -570,7 +575,7 @@ class OverlapTester(CaseRunner):
         return Skipped(step, f"`{step.action}` before `{restart.action}`")
 
     def _with_sight(self, case: OverlapCase) -> OverlapCase:
-        every = orders(case.lanes)
+        every = orders(case.own_lanes)
         return replace(case, is_blind=self._judge.can_leave(self._paths.history(case), every))
 
     async def _one_by_one(
@@ -592,6 +597,12 @@ class OverlapTester(CaseRunner):
         if run.is_interrupted:
             count_trial(Fact.OVERLAPS, case.steps)
         return run.is_interrupted
+
+
+def _held(case: OverlapCase, moment: StepMoment) -> Moment:
+    """The first step stands still at the beginning of an await. At its end, both steps go on."""
+    is_plain = moment.is_repeat or moment.at.resource or case.is_of_restart
+    return moment.at if is_plain else Moment(HELD, moment.at.number)
 
 
 def _is_race(judged: tuple[OverlapCase | Skipped, bool]) -> bool:

@@ -31,6 +31,8 @@ IN_TURN = "requests in turn"
 """The resource of a moment before a request, from which on the steps take turns at the server."""
 PAUSED = "paused requests"
 """The resource of a moment before a request, at which a step stays throughout a time-out."""
+HELD = "held awaits"
+"""The resource of a moment at an await, at which a step stays until the others end or block."""
 
 
 class OverlappingStep(NamedTuple):
@@ -55,7 +57,7 @@ class OverlapCase:
     3. With `strict`, the code must refuse a step that the spec forbids, and may not just ignore it;
        processes must end as the spec's do.
     4. A case `is_blind` if an order of its steps leaves the spec's types, and so explains anything.
-    5. `moment`, `fault`, `then` and `messages` are those of `StepOverlap`.
+    5. `moment`, `fault`, `then`, `messages` and `second_key` are those of `StepOverlap`.
     6. `kinds` number how the first step, and the pair, look in the spec.
     7. A restart `is_shown` if at that moment the adapter shows the node as up.
     8. It `is_interrupted` unless its run has shown that the steps merely follow each other.
@@ -70,6 +72,7 @@ class OverlapCase:
     fault: str = ""
     then: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
+    second_key: int = 0
     kinds: tuple[int, ...] = ()
     is_shown: bool = True
     is_interrupted: bool = field(default=True, compare=False)
@@ -93,7 +96,8 @@ class OverlapCase:
         case = cls(
             states, labels, saved.lanes, saved.strict, then=saved.then, messages=saved.messages
         )
-        return replace(case, moment=Moment(saved.resource, saved.moment), fault=saved.fault)
+        moment = Moment(saved.resource, saved.moment)
+        return replace(case, moment=moment, fault=saved.fault, second_key=saved.second_key)
 
     def saved(self, schedule: Mapping[str, Any]) -> StepOverlap:
         """The form in which a trace has it."""
@@ -107,6 +111,7 @@ class OverlapCase:
             then=self.then,
             messages=self.messages,
             resource=self.moment.resource,
+            second_key=self.second_key,
         )
 
     def at(self, sent: OverlapCase) -> OverlapCase:
@@ -119,8 +124,15 @@ class OverlapCase:
         return tuple(label for lane in self.lanes for label in lane)
 
     @property
+    def own_lanes(self) -> Lanes:
+        """The lanes of the first key."""
+        return tuple(lane for at, lane in enumerate(self.lanes, 1) if at != self.second_key)
+
+    @property
     def meeting(self) -> Moment:
         """The moment of the first step at which the others begin."""
+        if self.moment.resource == HELD:
+            return Moment(number=self.moment.number)
         is_at_request = self.moment.resource in (IN_TURN, PAUSED)
         return Moment(REQUESTS, self.moment.number) if is_at_request else self.moment
 
@@ -262,7 +274,8 @@ class LabelFollower:
     def lanes(self, case: OverlapCase) -> list[list[OverlappingStep]]:
         """The steps of each lane. One that begins within the first step follows it, if it can."""
         start = later = case.states[-1]
-        if case.moment and len(both := self.taken(start, case.steps)) == len(case.steps):
+        both = self.taken(start, case.steps) if case.moment and not case.second_key else []
+        if len(both) == len(case.steps):
             later = both[0][1]
         return [self.lane(later if at else start, labels) for at, labels in enumerate(case.lanes)]
 

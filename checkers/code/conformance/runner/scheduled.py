@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import count, takewhile
+from itertools import chain, count, takewhile
 from typing import Any, TypeVar, cast
 
 from quorate.harness.adapter import (
@@ -73,6 +73,7 @@ from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..result import Divergence, DivergenceGroup, campaign_trace
 from .cases import LabelFollower, OverlapCase, OverlappingStep
+from .second_key import bring_second_key
 from .trust import TrustedSteps
 from .watching import CaseDriver, has_agreed, way_table
 
@@ -217,7 +218,12 @@ class CaseRunner(ABC):
             driver.points = CrashPoints(driver, keeps_power=self._keeps_power)
             loop.files.tries_zeros = isinstance(self.adapter, ZerosAdapter) and self.adapter.zeros
         way = self._paths.steps(case.states, case.labels)
-        there = partial(driver.concluded, work)
+
+        async def there() -> None:
+            if case.second_key:
+                await bring_second_key(case, driver, self._paths)
+            await driver.concluded(work)
+
         await self._runner.take_on_loop(driver, initial, way, there, has_fault=bool(case.fault))
 
     def run_case(
@@ -400,7 +406,7 @@ class CaseRunner(ABC):
         _raise_if_ours(ending)
         ending = replace(ending, text=self._worded(ending))
         recovery = case.then if case.fault else ()
-        nearest = ending.data or ClosestOrder((*case.steps, *recovery))
+        nearest = ending.data or ClosestOrder((*chain(*case.own_lanes), *recovery))
         taken = self._paths.taken(case.states[-1], nearest.order)
         reason = self._reason(
             case, replace(ending, text="; ".join([ending.text, *ending.details[:3]]))

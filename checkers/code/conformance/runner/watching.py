@@ -9,6 +9,7 @@ from typing import Any
 
 from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.sessions import SessionDriver, differs
+from quorate.harness.system.keys import current_key
 from quorate.traces.partial_states import Named
 
 from ...judge.monitor import SessionMonitor
@@ -55,8 +56,8 @@ class CaseDriver(SessionDriver):
         return self._agreed is not None
 
     def call(self, method: str, *args: Any) -> Coroutine[Any, Any, Any]:
-        """The monitor hears of every step, whoever takes it."""
-        if method == "apply":
+        """The monitor hears of every step, whoever takes it, unless it is of a second key."""
+        if method == "apply" and not current_key():
             label, _, after = args
             self.monitor.begin(label.action, dict(after))
         return super().call(method, *args)

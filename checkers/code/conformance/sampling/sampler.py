@@ -317,8 +317,14 @@ class OverlapSampler:
         if not ways or self._chance.random() < 0.5:
             steps = (step for step in self._working(ends[0]) if node in (step.node, SYSTEM))
             ways = [(step.label,) for step in steps if self._after(ends, step.label)] or ways
-        followed = choice._replace(then=self._chance.choice(ways) if ways else ())
+        then = self._chance.choice(ways) if ways else ()
+        followed = choice._replace(then=self._reads(choice)[:1] or then)
         return self._case(followed if self._is_admitted(followed) else choice)
+
+    def _reads(self, choice: _Choice) -> tuple[Label, ...]:
+        """The requests that change nothing. Only asking again shows what they leave in a cache."""
+        steps = (self._states.step(choice.state, lane[0]) for lane in choice.lanes)
+        return tuple(x.label for x in steps if x and x.label.kind is Kind.REQUEST and not x.changes)
 
     def longer(self, most: int) -> list[OverlapCase]:
         """Cases of three or four steps."""

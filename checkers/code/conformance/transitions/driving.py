@@ -35,7 +35,7 @@ class PlannedWalk:
 
     `tries` lists the move counts after which forbidden steps are also tried: all of
     `SpecGraph.others`, or those with the indices `asked`. With `waits`, work that is pending after
-    the last move gets time to run.
+    the last move gets time to run. A walk that `is_repeat` is wanted for the order of its moves.
     """
 
     start: int
@@ -43,6 +43,7 @@ class PlannedWalk:
     tries: frozenset[int] = frozenset()
     asked: frozenset[int] | None = None
     waits: bool = True
+    is_repeat: bool = False
 
 
 @dataclass(frozen=True)
@@ -153,7 +154,8 @@ class CodeWalkDriver:
                 break
             good = list(takewhile(lambda move: not done.failing[move], planned.moves))
             has_tries = any(taken <= len(good) for taken in planned.tries)
-            if has_tries or not planned.moves or not all(done.covered[move] for move in good):
+            is_new = planned.is_repeat or not all(done.covered[move] for move in good)
+            if has_tries or is_new or not planned.moves:
                 known = len(done.failures)
                 self._drive(replace(planned, moves=good))
                 done.failures[known:] = map(self._unless_collision, done.failures[known:])

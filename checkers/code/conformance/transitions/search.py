@@ -48,10 +48,12 @@ from ..runner.lockstep import judged_runner
 from ..runner.workers import WorkerChannel, together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
+from .samples import few_of_each_effect, long_waits
 
 _COSTLY = Fate.HANGS, Fate.DIES  # Each takes a new process, so one is enough.
 _STUCK = 3  # hanging calls after which the check gives up
 _REPEATED = 5000  # moves among which the steps to repeat are chosen
+_WORTH_A_SAMPLE = 500  # moves
 _FEW = 50  # moves that are not worth a process
 
 
@@ -64,6 +66,7 @@ class TransitionTester:
     options: ConformanceOptions
     compared: ComparedVariableCounts
     ended: StopReason = StopReason.DONE
+    are_waits_cut: bool = False
 
     def __post_init__(self) -> None:
         """Nothing is driven yet."""
@@ -73,6 +76,8 @@ class TransitionTester:
         self.seconds = 0.0
         self._pause = NO_DEADLINE
         self._has_paused = False
+        self.sample: Mask | None = None
+        """The moves of the small pass, while only those are wanted."""
         self._rest: tuple[int, Iterator[PlannedWalk]] = 0, iter(())
         self._has_failed = mmap.mmap(-1, 1)  # a flag that workers share, with `fail_fast`
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
@@ -149,6 +154,31 @@ class TransitionTester:
             self.ended = StopReason.DONE
         self.seconds += self.deadline.elapsed
 
+    @property
+    def covers_edges(self) -> bool:
+        """True if the goal is to take each transition, and no forbidden step."""
+        return self._is_wanted and self.options.cover is CoverageGoal.EDGES and not self.spec.others
+
+    def choose_sample(self) -> None:
+        """Want only the moves of the small pass, unless the graph is tiny."""
+        if self.covers_edges and self.moves.number > _WORTH_A_SAMPLE:
+            self.sample = few_of_each_effect(self.spec)
+
+    def resume_late(self, deadline: Deadline) -> None:
+        """Drive the walks in which the code's tasks wait long. All transitions have agreed."""
+        starters = self.compared.leave_tasks
+        if not (starters and self.covers_edges) or self.instance.processes:
+            return
+        walks = long_waits(self.spec, starters, self.options.seed)
+        if self.options.quick:
+            del walks[len(walks) // 4 + 1 :]
+        self.deadline = deadline
+        self._pause = NO_DEADLINE
+        for ended in self._round(iter(walks), 0):
+            self.are_waits_cut = ended is StopReason.LATE
+            if ended in (StopReason.INTERRUPTED, StopReason.STUCK):
+                self.ended = ended
+
     def _first_planned(self) -> tuple[int, Iterator[PlannedWalk]]:
         """The plan may skip an initial state that has no successor or is one of several."""
         starts = self.moves.initial
@@ -175,6 +205,8 @@ class TransitionTester:
         """The moves that are still to be driven, of those that are possible."""
         covered = self.done.covered
         failing = self.done.failing
+        if self.sample is not None:
+            return possible & self.sample & ~covered
         if self.options.cover is not CoverageGoal.ACTIONS:
             return possible & ~covered
         settled = np.isin(self.graph.action, self.graph.action[covered | failing])
@@ -364,6 +396,8 @@ class TransitionTester:
             return 0, 0
         if self.options.cover is CoverageGoal.ACTIONS:
             return len(np.unique(action[covered])), len(np.unique(action))
+        if self.sample is not None and self.options.quick:
+            return int(covered.sum()), int((covered | self.sample).sum())
         return int(covered.sum()), self.moves.number
 
     def late(self) -> Iterator[str]:

@@ -21,6 +21,7 @@ from .search import TransitionTester
 from .timer_findings import TimerFindings
 
 _UNFINISHED = StopReason.PAUSED, StopReason.LATE
+_LONG_WAITS = "runs in which tasks wait long"
 _FOR_TIMERS = 1.0  # seconds that the timers of an instance get even if time is up
 
 
@@ -39,7 +40,19 @@ class TransitionSearch(Search):
         self._omissions: list[Omission] = []
         self._timers = TimerFindings()
         self._timed: set[tuple[TransitionTester, StopReason]] = set()
+        self._resumed: set[TransitionTester] = set()
         work.small = list(self._starts.values())
+        for tester in self.testers:
+            tester.choose_sample()
+
+    def grow(self, amount: int) -> None:
+        """See `Search`."""
+        for tester in self.testers:
+            if tester.sample is not None and not tester.is_halted:
+                tester.sample = None
+                tester.ended = StopReason.LATE  # It has to plan anew.
+        self._take_stock()
+        self.is_needed = False
 
     @property
     def failed(self) -> list[TransitionTester]:
@@ -62,7 +75,12 @@ class TransitionSearch(Search):
             own = turn.divided(len(waiting) - at)
             with strict_awaiting(work.adapter):
                 tester.drive(own.deadline, own.pause())
-                self._pass_time(tester)
+                if tester.sample is not None and tester.done.failures and not work.plan.fail_fast:
+                    tester.sample = None  # The shortest failure may lie outside it.
+                    tester.drive(own.deadline)
+                if tester.sample is None or work.options.quick:
+                    self._resume_late(tester)
+                    self._pass_time(tester)
             if tester.cannot_start and not (tester.explored.is_named or tester.is_halted):
                 unstarted.append(tester)
             elif tester.done.failures or tester.is_halted or self.finding:
@@ -74,6 +92,14 @@ class TransitionSearch(Search):
         if self.testers[-1].ended is StopReason.INTERRUPTED:
             raise KeyboardInterrupt
         self._wrap_new_locks()
+
+    def _resume_late(self, tester: TransitionTester) -> None:
+        is_due = tester.ended is StopReason.DONE and not tester.done.failures
+        if is_due and tester not in self._resumed:
+            self._resumed.add(tester)
+            tester.resume_late(Deadline(max(self.work.deadline.remaining / 4, _FOR_TIMERS)))
+            if tester.are_waits_cut:
+                self._omissions.append(replace(lack_of_time(_LONG_WAITS, 1), since="0.4"))
 
     def _pass_time(self, tester: TransitionTester) -> None:
         """Let timers fire once the transitions have agreed, and when time first runs out for them.
@@ -118,6 +144,7 @@ class TransitionSearch(Search):
         self.tested = self.effort = sum(int(tester.done.covered.sum()) for tester in self.testers)
         self.work.revise_plan()
         is_sample_enough = self.work.plan.is_rationed and self._needed.done.covered.any()
+        is_sample_enough |= self._needed.sample is not None and not self.work.options.quick
         self.is_needed = self._needed.ended is StopReason.LATE and not is_sample_enough
 
     def _wrap_new_locks(self) -> None:

@@ -4,9 +4,15 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
-from quorate.checkers.code.judge.keys import KeyHistory, KeyJudge, KeyMismatch, Undecidable
+from quorate.checkers.code.judge.keys import (
+    SHARED_KINDS,
+    KeyHistory,
+    KeyJudge,
+    KeyMismatch,
+    Undecidable,
+)
 from quorate.harness.lockstep.result_record import ReturningRun
 from quorate.harness.lockstep.runner import Runner
 from quorate.harness.lockstep.steps import KeyedStep
@@ -97,7 +103,12 @@ class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
             self.taken.append((key, step.label))
             before = [judge.named(own[0].last) for own in self._keys]
             after = judge.named(step.target)
-            yield KeyedStep(key, step.label, before, after, self._judge_last)
+            struck = {
+                other: judge.named(cast(State, next(judge.like(own[0].last, label)).target))
+                for other, own in enumerate(self._keys)
+                if other != key and label.kind in SHARED_KINDS
+            }
+            yield KeyedStep(key, step.label, before, after, self._judge_last, struck)
 
     def _judge_last(self, views: Sequence[Named], result: object) -> None:
         key, label = self.taken[-1]

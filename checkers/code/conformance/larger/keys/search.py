@@ -90,6 +90,11 @@ class KeyTester:
         finally:
             self.doubts = tuple(drive.doubts())
 
+    def begin_anew(self) -> None:
+        """Let the next search have other plans, so that it does not pass over their first runs."""
+        if self._drive is not None:
+            self._drive.finished = 0
+
     def repeated(self, start: State, keys: KeyedSteps) -> KeyDriver:
         """Take saved steps, and return their driver."""
         drive = KeyDriver(self.code.runner(self.instance), self._judge, RunCounts())

@@ -1,0 +1,62 @@
+"""Runs the failures that earlier campaigns have saved, before any other work."""
+
+from __future__ import annotations
+
+from quorate.language.instance import Instance
+from quorate.support.limits import NO_DEADLINE
+from quorate.traces.spec_run import SpecRun
+from quorate.traces.trace import Outcome, Trace, stored
+
+from ..stages import CampaignStage
+from .campaign_work import CampaignWork, Finding
+from .larger.driving import CodeUnderTest
+from .result import DivergenceGroup, campaign_trace
+from .runner.cases import LabelFollower
+
+_UNDECIDED = Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR
+
+
+def first_failure(work: CampaignWork) -> Finding | None:
+    """The first saved failure that happens again, among those that this campaign could find."""
+    small = [stored(start.instance.parameters) for start in work.small]
+    for instance, trace in work.options.saved:
+        is_small = stored(instance.parameters) in small
+        stage = CampaignStage.TRANSITIONS if is_small else CampaignStage.LARGER
+        stages = {stage} - {CampaignStage.TRANSITIONS}
+        if (overlap := trace.meta.overlap) is not None:
+            stage = CampaignStage.CRASHES if overlap.fault else CampaignStage.OVERLAPS
+        if not ({stage, *stages} <= {*work.options.stages} and _is_of_spec(instance, trace)):
+            continue
+        group = _repeated(work, instance, trace)
+        if group is not None and group.first.outcome not in _UNDECIDED:
+            return Finding(stage, work.nearest(instance), instance, group)
+    return None
+
+
+def _is_of_spec(instance: Instance, trace: Trace) -> bool:
+    paths = LabelFollower(instance)
+    steps = zip(trace.states, trace.labels, trace.states[1:], strict=False)
+    return all(paths.named(after) in paths.ends(state, [label]) for state, label, after in steps)
+
+
+def _repeated(work: CampaignWork, instance: Instance, trace: Trace) -> DivergenceGroup | None:
+    meta = trace.meta
+    options = work.options
+    if meta.forbidden or meta.time_passes or meta.needs_result:
+        return None  # The stages for these come to the same steps by themselves.
+    code = CodeUnderTest(work.adapter, options.flaws, options.step_limit, NO_DEADLINE)
+    if meta.overlap is not None:
+        from .saved_cases import tester_of  # The scheduled loop takes long to import.
+
+        tester = tester_of(trace, instance, work.adapter, options.flaws)
+        return tester.repeated(trace)[1] if work.plan.is_scheduled else None
+    if meta.keys is not None:
+        from .larger.keys.search import KeyTester
+
+        keyed = KeyTester(instance, code).repeated(trace.states[0], meta.keys).failure
+        return keyed and DivergenceGroup(keyed.divergence, 1, trace)
+    run = SpecRun(trace.states, trace.labels)
+    if (failure := code.failure(instance, meta.parameters, [run])) is None:
+        return None
+    first = failure.divergence
+    return DivergenceGroup(first, 1, campaign_trace(instance, failure.run, first.reason))
