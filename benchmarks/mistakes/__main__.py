@@ -26,7 +26,6 @@ from .planting import (
     EXAMPLES,
     PROJECTS,
     changed_lines,
-    declare_keys,
     known_misses,
     lift_time_limit,
     planted,
@@ -44,14 +43,14 @@ class Score(NamedTuple):
 
 
 class Setup(NamedTuple):
-    """The changes to each copy: no time limit, and an adapter that follows several keys.
+    """The way to run: without a time limit if it `is_patient`, and with further `options` of `ci`.
 
     `expects_misses` holds the results to the list of known misses.
     """
 
     is_patient: bool
-    has_keys: bool
     expects_misses: bool = False
+    options: Sequence[str] = ()
 
 
 def _ci(
@@ -67,9 +66,7 @@ def _ci(
         if setup.is_patient:
             lift_time_limit(copy)
             environment["TMPDIR"] = str(folder)
-        if setup.has_keys:
-            declare_keys(copy)
-        command = [quorate, "ci", "--no-cache", "--json", "-", *options]
+        command = [quorate, "ci", "--no-cache", "--json", "-", *options, *setup.options]
         ran = programs.run(command, cwd=copy, env=environment)
     results = json.loads(ran.stdout or "{}").get("implementations", [])
     return ran.returncode, results, time.perf_counter() - begun
@@ -139,17 +136,16 @@ def _right_code(project: Path, seeds: int, setup: Setup) -> bool:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print."""
+    """Measure and print. Unknown options, such as `--quick`, go to `ci`."""
     parser = argparse.ArgumentParser(prog="quorate.benchmarks.mistakes")
     parser.add_argument("folders", nargs="*", type=Path, help="projects, or folders of projects")
     parser.add_argument("--only", default="*", help="a pattern for the names of mistakes")
     parser.add_argument("--seeds", type=int, default=0, help="run the right code with so many")
     parser.add_argument("--patient", action="store_true", help="no time limit, for a busy machine")
-    parser.add_argument("--keys", action="store_true", help="apply each project's keys.patch")
     parser.add_argument("--kind", default="", help="only the mistakes of this kind")
     parser.add_argument("--expect-misses", action="store_true", help="those of missed.txt")
-    given = parser.parse_args(arguments)
-    setup = Setup(is_patient=given.patient, has_keys=given.keys, expects_misses=given.expect_misses)
+    given, options = parser.parse_known_args(arguments)
+    setup = Setup(is_patient=given.patient, options=options, expects_misses=given.expect_misses)
     folders = [folder.resolve() for folder in given.folders or [EXAMPLES, PROJECTS]]
     projects = projects_in(folders)
     if not projects:

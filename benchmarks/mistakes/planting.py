@@ -51,14 +51,6 @@ def apply_patch(patch: Path, folder: Path) -> None:
         raise ValueError(f"{patch.name} does not fit {folder.name}: {ran.stdout}{ran.stderr}")
 
 
-def declare_keys(copy: Path) -> None:
-    """Let a project's adapter follow several keys, if it has a patch for that."""
-    if (copy / "keys.patch").exists():
-        ran = programs.run(["patch", "-p1", "--fuzz=0", "-i", "keys.patch"], cwd=copy)
-        if ran.returncode:
-            raise ValueError(f"keys.patch does not fit {copy.name}: {ran.stdout}{ran.stderr}")
-
-
 def lift_time_limit(copy: Path) -> None:
     """Let the campaigns of a project do all their work, however busy the machine is."""
     file = copy / "pyproject.toml"

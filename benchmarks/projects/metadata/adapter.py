@@ -1,16 +1,21 @@
+from collections import defaultdict
+
 from quorate.harness import Control
 from service import TERM, Client, Disk, Server
 from spec import Message
-
-PATH = "/a"
 
 
 class Session:
     def __init__(self, parameters):
         self.duplicating = parameters.get("duplicating", False)
-        self.now, self.network, self.disk = 0, {}, Disk()
+        self.now, self.networks, self.disk = 0, defaultdict(dict), Disk()
         self.server = Server(self.disk, self.send, self.clock)
         self.up = True
+        self.select_key(0)
+
+    def select_key(self, key):
+        self.path = f"/{key}"
+        self.network = self.networks[self.path]
 
     async def begin(self, initial):
         self.nodes = {node.name: node for node in initial["lease"]}
@@ -22,7 +27,7 @@ class Session:
 
     def send(self, to, body):
         client = self.nodes[body.get("client", to)]
-        self.network[Message(body["type"], client, body["version"], body.get("until", 0) // TERM)] = body
+        self.networks[body["path"]][Message(body["type"], client, body["version"], body.get("until", 0) // TERM)] = body
 
     def take(self, message):
         key = Message(message.kind, message.client, message.version, message.until)
@@ -32,11 +37,11 @@ class Session:
         given = dict(label.parameters)
         match label.action:
             case "lookup":
-                await self.server.call("lookup", given["client"].name, PATH)
+                await self.server.call("lookup", given["client"].name, self.path)
             case "update":
-                await self.server.call("update", PATH, 512)
+                await self.server.call("update", self.path, 512)
             case "sweep":
-                await self.server.call("sweep", PATH)
+                await self.server.call("sweep", self.path)
             case "checkpoint":
                 await self.server.call("checkpoint")
             case "at_client":
@@ -55,14 +60,14 @@ class Session:
                 self.up = True
 
     def project(self):
-        grants = {node: self.clients[name].cache.get(PATH, {}) for name, node in self.nodes.items()}
+        grants = {node: self.clients[name].cache.get(self.path, {}) for name, node in self.nodes.items()}
         state = {"now": self.now, "up": self.up, "network": set(self.network),
                  "cached": {node: grant.get("version", -1) for node, grant in grants.items()},
                  "cached_until": {node: grant.get("until", 0) // TERM for node, grant in grants.items()},
-                 "floor": {node: self.clients[name].floor.get(PATH, 0) for name, node in self.nodes.items()}}
+                 "floor": {node: self.clients[name].floor.get(self.path, 0) for name, node in self.nodes.items()}}
         if self.up:
-            leases = self.server.leases.get(PATH, {})
-            state |= {"version": self.server.stat(PATH)["version"], "pending": PATH in self.server.pending,
+            leases = self.server.leases.get(self.path, {})
+            state |= {"version": self.server.stat(self.path)["version"], "pending": self.path in self.server.pending,
                       "lease": {node: leases.get(name, 0) // TERM for name, node in self.nodes.items()}}
         return state
 
@@ -74,6 +79,7 @@ class Session:
 class Adapter:
     control = Control.SCHEDULED
     concurrent = True
+    shared_steps = ("tick", "checkpoint")
 
     def start(self, parameters, flaws):
         return Session(parameters)

@@ -1,24 +1,28 @@
 import json
+from collections import defaultdict
 
 from quorate.harness import Control, StepRefused
 from scheduler import Coordinator, Disk, Worker
 from scheduler_spec import Assign, Report, Task
-
-TASK = "t1"
 
 
 class Session:
     def __init__(self, parameters):
         self.tries = parameters.get("tries", 2)
         self.duplicating = parameters.get("duplicating", False)
-        self.network = {}  # the spec's message -> the code's
+        self.networks = defaultdict(dict)  # for each task: the spec's message -> the code's
         self.live = {}
+        self.select_key(0)
+
+    def select_key(self, key):
+        self.task = f"t{key}"
+        self.network = self.networks[self.task]
 
     async def begin(self, initial):
         self.nodes = {node.name: node for node in sorted(initial["up"])}
         self.first, *self.workers = self.nodes
         self.disks = {name: Disk() for name in self.nodes}
-        self.launched = {name: [] for name in self.nodes}
+        self.launched = defaultdict(list)
         for name in self.nodes:
             await self.boot(name)
 
@@ -26,7 +30,7 @@ class Session:
         if name == self.first:
             machine = Coordinator(self.disks[name], self.send, self.tries)
         else:
-            machine = Worker(name, self.disks[name], self.send, lambda _, attempt: self.launched[name].append(attempt))
+            machine = Worker(name, self.disks[name], self.send, lambda task, attempt: self.launched[name, task].append(attempt))
         await machine.start()
         self.live[name] = machine
 
@@ -37,9 +41,9 @@ class Session:
 
     def send(self, to, message):
         if message.kind == "assign":
-            self.network[Assign(self.nodes[to], message.attempt)] = message
+            self.networks[message.task][Assign(self.nodes[to], message.attempt)] = message
         else:
-            self.network[Report(self.nodes[message.worker], message.attempt, message.kind == "done")] = message
+            self.networks[message.task][Report(self.nodes[message.worker], message.attempt, message.kind == "done")] = message
 
     def take(self, message):
         if message not in self.network:
@@ -64,7 +68,7 @@ class Session:
             raise StepRefused("the machine is down")
         match action:
             case "submit":
-                await machine.submit(TASK)
+                await machine.submit(self.task)
             case "poll":
                 return await machine.poll(given["worker"].name)
             case "reap":
@@ -74,9 +78,9 @@ class Session:
             case "heartbeat":
                 await machine.heartbeat()
             case "finish":
-                if TASK not in machine.running:
+                if self.task not in machine.running:
                     raise StepRefused("no job is running")
-                await machine.finished(TASK, machine.running[TASK])
+                await machine.finished(self.task, machine.running[self.task])
 
     def table(self, name, attribute):
         """A table of a running machine, or the file that it would start from."""
@@ -85,21 +89,21 @@ class Session:
         return json.loads(self.disks[name].files.get(attribute) or "{}")
 
     def project(self):
-        phase, attempt, worker = self.table(self.first, "tasks").get(TASK, ("unknown", 0, None))
+        phase, attempt, worker = self.table(self.first, "tasks").get(self.task, ("unknown", 0, None))
         nodes = self.nodes.items()
         state = {
             "network": set(self.network),
             "up": {node: name in self.live for name, node in nodes},
             "task": Task(phase, attempt, self.nodes.get(worker)),
-            "seen": {node: self.table(name, "seen").get(TASK, 0) if name in self.workers else 0 for name, node in nodes},
+            "seen": {node: self.table(name, "seen").get(self.task, 0) if name in self.workers else 0 for name, node in nodes},
             "running": {
-                node: self.live[name].running.get(TASK, 0) if name in self.workers and name in self.live else 0
+                node: self.live[name].running.get(self.task, 0) if name in self.workers and name in self.live else 0
                 for name, node in nodes
             },
-            "launches": {node: len(self.launched[name]) for name, node in nodes},
+            "launches": {node: len(self.launched[name, self.task]) for name, node in nodes},
         }
         if self.first in self.live:
-            state["alive"] = TASK in self.live[self.first].alive
+            state["alive"] = self.task in self.live[self.first].alive
         return state
 
     def close(self):
@@ -110,6 +114,7 @@ class Session:
 class Adapter:
     control = Control.SCHEDULED
     concurrent = True
+    shared_steps = ("poll", "reap", "heartbeat")
 
     def start(self, parameters, flaws):
         return Session(parameters)

@@ -1,101 +1,74 @@
-from quorate.harness import Control, StepRefused
+from quorate.harness.system import IGNORE, Network, System, current_key, host
 from sessions import Backup, Disk, Primary
 from sessions_spec import Ack, Copy, Row
 
-SID, USER = "s1", "ann"
+USER = "ann"
 
 
 def as_row(row):
     return Row(row["version"], row["expires"], row["ended"]) if row else Row(0, 0, False)
 
 
-class Session:
-    def __init__(self, parameters):
-        self.ttl = parameters.get("ttl", 2)
-        self.duplicating = parameters.get("duplicating", False)
+class Adapter(System):
+    concurrent = True
+    shared_steps = ("tick", "sweep", "resync")
+    network = Network()
+
+    @property
+    def sid(self):
+        return f"s{current_key()}"
+
+    def setup(self):
         self.now = 0
-        self.network = {}  # the spec's message -> the code's
+        self.first, *self.backups = sorted(self.initial["up"])
+        self.disks = {name: Disk() for name in self.initial["up"]}
 
-    def begin(self, initial):
-        self.nodes = {node.name: node for node in sorted(initial["up"])}
-        self.first, *self.backups = self.nodes
-        self.disks = {name: Disk() for name in self.nodes}
-        self.stores = {name: self.build(name) for name in self.nodes}
-
-    def build(self, name):
+    @host(each="up")
+    async def stores(self, name):
         common = (name, self.disks[name], self.send, lambda: self.now)
-        return Primary(*common, self.backups, self.ttl) if name == self.first else Backup(*common)
+        is_first = name == self.first
+        store = Primary(*common, self.backups, self.parameters["ttl"]) if is_first else Backup(*common)
+        await store.recover()
+        return store
 
     def send(self, to, message):
-        if message["type"] == "copy":
-            self.network[Copy(self.nodes[to], as_row(message["row"]))] = message
-        else:
-            self.network[Ack(self.nodes[message["from"]], message["version"])] = message
+        is_copy = message["type"] == "copy"
+        shown = Copy(to, as_row(message["row"])) if is_copy else Ack(message["from"], message["version"])
+        self.network.send(shown, message, key=int(message["sid"][1:]))
 
-    def take(self, message):
-        if message not in self.network:
-            raise StepRefused("no such message")
-        return self.network[message] if self.duplicating else self.network.pop(message)
+    def tick(self):
+        self.now += 1
 
-    async def apply(self, label, before, after):
-        given = dict(label.parameters)
-        match label.action:
-            case "tick":
-                self.now += 1
-            case "lose":
-                del self.network[given["message"]]
-            case "crash_node":
-                del self.stores[given["node"].name]
-            case "restart_node":
-                store = self.build(given["node"].name)
-                await store.recover()
-                self.stores[store.name] = store
-            case action:
-                return await self.serve(action, given)
+    async def login(self, store):
+        return await self.stores[store].login(self.sid, USER)
 
-    async def serve(self, action, given):
-        store = self.stores.get(given["store"].name)
-        if store is None:
-            raise StepRefused("the store is down")
-        match action:
-            case "login":
-                return await store.login(SID, USER)
-            case "touch":
-                return await store.touch(SID)
-            case "logout":
-                return await store.logout(SID)
-            case "lookup":
-                return await store.lookup(SID) == USER
-            case "sweep":
-                await store.sweep()
-            case "resync":
-                await store.resync()
-            case "take_copy" | "take_ack":
-                await store.on_message(self.take(given["message"]))
+    async def touch(self, store):
+        return await self.stores[store].touch(self.sid)
+
+    async def logout(self, store):
+        return await self.stores[store].logout(self.sid)
+
+    async def lookup(self, store):
+        return await self.stores[store].lookup(self.sid) == USER
+
+    async def sweep(self, store):
+        await self.stores[store].sweep()
+
+    async def resync(self, store):
+        await self.stores[store].resync()
+
+    async def deliver(self, store, payload):
+        await self.stores[store].on_message(payload)
 
     def project(self):
-        nodes = self.nodes.items()
-        state = {
+        up = self.stores.up()
+        primary = self.stores[self.first]
+        return {
             "now": self.now,
-            "network": set(self.network),
-            "up": {node: name in self.stores for name, node in nodes},
-            "disk": {node: as_row(self.disks[name].rows.get(SID)) for name, node in nodes},
+            "disk": {name: as_row(disk.rows.get(self.sid)) for name, disk in self.disks.items()},
             "memory": {
-                node: as_row(self.stores[name].sessions.get(SID) if name in self.stores else None)
-                for name, node in nodes
+                name: as_row(self.stores[name].sessions.get(self.sid) if up[name] else None)
+                for name in up
             },
+            "acked": {name: primary.acked.get((name, self.sid), 0) for name in up} if primary else IGNORE,
         }
-        if self.first in self.stores:
-            acked = self.stores[self.first].acked
-            state["acked"] = {node: acked.get((name, SID), 0) for name, node in nodes}
-        return state
-
-    def close(self): ...
-
-
-class Adapter:
-    control = Control.SCHEDULED
-    concurrent = True
-
-    def start(self, parameters, flaws):
-        return Session(parameters)

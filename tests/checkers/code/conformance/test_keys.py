@@ -8,7 +8,7 @@ from collections import defaultdict
 
 import pytest
 
-from quorate.benchmarks.mistakes.planting import PROJECTS, declare_keys, planted
+from quorate.benchmarks.mistakes.planting import PROJECTS, planted
 from quorate.checkers.code.conformance.larger import run_larger
 from quorate.checkers.code.conformance.larger.keys.constants import followed_key, key_constant
 from quorate.checkers.code.conformance.larger.keys.search import replayed
@@ -343,9 +343,12 @@ def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(
         return ran.status, " ".join((ran.out + ran.err).split())
 
     conform = "conform", "metadata", *against, "--stages", "larger", "--workers", "1"
+    adapter = folder / "adapter.py"
+    whole = adapter.read_text()
+    adapter.write_text(whole.replace("shared_steps =", "unused ="))
     status, text = run(*conform)
-    assert (status, "a second key beside `PATH = '/a'`" in text) == (0, True)
-    declare_keys(folder)
+    assert (status, "a second key beside `key 0`" in text) == (0, True)
+    adapter.write_text(whole)
     status, text = run(*conform)
     assert (status, ": lookup(client1) 2 key" in text) == (1, True), text
     (trace,) = folder.glob("quorate-traces/*.json")
