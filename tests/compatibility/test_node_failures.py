@@ -43,7 +43,8 @@ def test_it_is_no_trace_of_the_spec(project):
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        ({"version": 3}, "this Quorate reads no other"),
+        ({"version": 4}, "this Quorate reads no other"),
+        ({"severed": [["server1"]]}, "a list of pairs of nodes"),
         ({"seed": "7"}, "nodes, seed"),
         ({"steps": None}, "a list of steps"),
         ({"steps": [{"kind": "jump"}]}, "step 1, kind"),

@@ -63,7 +63,8 @@ def _version(commit: str, scratch: Path) -> Path:
     if commit:
         archive = str(package.with_suffix(".tar"))
         programs.run(["git", "archive", "-o", archive, commit], cwd=_ROOT).check_returncode()
-        shutil.unpack_archive(archive, package, filter="data")
+        package.mkdir()
+        programs.run(["tar", "-xf", archive], cwd=package).check_returncode()
         programs.run([sys.executable, "-m", "compileall", "-q", "-x", "tests", str(package)])
     else:
         package.symlink_to(_ROOT)

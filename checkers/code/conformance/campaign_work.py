@@ -171,7 +171,9 @@ class Search(ABC):
         """The instances in which a part has something to do."""
         if part.work in (Work.TRANSITIONS, Work.LARGER):
             return [work.whole]
-        return work.larger if part.is_in_larger else work.small
+        if part.is_in_larger:  # It takes long to sample each.
+            return work.larger[:1] if work.is_small else work.larger
+        return work.small
 
     @abstractmethod
     def advance(self, turn: Turn) -> None:

@@ -88,7 +88,7 @@ class NodeCampaign:
     def open(self, runs: int) -> None:
         """Take the first of so many runs. They need no guides, which take long to gather."""
         self._first.plan_scenarios()
-        self.total = self._taken(self._first, _Batch(0, min(runs // 2, _FIRST_RUNS)))
+        self.total = self._taken(self._first, _Batch(0, min(max(runs // 2, 1), _FIRST_RUNS)))
 
     def go_on(self, runs: int, traces: Mapping[str, Trace]) -> None:
         """Go on until the campaign has had so many runs."""

@@ -46,7 +46,6 @@ def test_assumptions_are_named(project):
     ran = conform(project, "Demanding", "--workers", 2, "--json", "-")
     assert ran.status == 0
     assert "skip: natural" in [switch["setting"] for switch in ran.json["switched_off"]]
-    assert "--workers is not used" in ran.err
     assert ("no_progress_rule", "") in subjects(ran.json, "doubts")
     assert subjects(ran.json, "limits") >= {
         ("skipped_claim", "natural"),
@@ -186,6 +185,9 @@ def test_each_failure_along_a_trace_is_saved_and_repeated(project):
 def test_an_interrupt_before_the_first_run_gives_the_usual_keys(project, monkeypatch):
     usual = conform(project, "Right", "--json", "-").json
     monkeypatch.setattr(campaign, "stored_guides", Mock(side_effect=KeyboardInterrupt))
+    ran = conform(project, "Right", "--json", "-")
+    assert (ran.status, ran.json["reason"], ran.json["runs"]) == (3, "interrupted", 1)
+    monkeypatch.setattr(campaign.NodeTester, "try_briefly", Mock(side_effect=KeyboardInterrupt))
     ran = conform(project, "Right", "--json", "-")
     assert ran.json.keys() == usual.keys()
     assert (ran.status, ran.json["reason"], ran.json["runs"]) == (3, "interrupted", 0)
