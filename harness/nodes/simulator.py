@@ -55,9 +55,10 @@ class Environment:
     returning: frozenset[str]
     request: Callable[[NodeRun, Random, str], NodeStep | None]
 
-    def slowed(self, step: NodeStep, random: Random) -> NodeStep:
-        """A step whose work takes a moment, so that messages overtake it, but hardly a timer."""
-        return step._replace(slow=round(random.uniform(0.01, 1) * self.timeout / TIMEOUT, 3))
+    def slowed(self, step: NodeStep, random: Random, units: float = 1) -> NodeStep:
+        """A step whose work takes time. Messages overtake a single unit, but hardly a timer."""
+        longest = units * self.timeout / TIMEOUT
+        return step._replace(slow=round(random.uniform(0.01, 1) * longest, 3))
 
     def can_restart(self, node: str) -> bool:
         """True if a node may crash, and come back."""

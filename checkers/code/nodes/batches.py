@@ -29,6 +29,7 @@ _FIRST_RUNS = 16
 _BATCH = 12  # runs
 _GUIDED_SHARE = 1 / 6  # of the runs, unless that leaves a guide untried
 _KINDS = "scenario", "rounds", "rounds", "scenario", "rounds", "scenario", "rounds", "timed"
+_WITHOUT_SCENARIOS = "rounds", "rounds", "timed"
 _SEARCH_SHARE = 0.65  # of the time, once there is a failure to shrink
 
 
@@ -116,7 +117,11 @@ class NodeCampaign:
             guided = min(max(round(own * _GUIDED_SHARE), len(traces)), own) if traces else 0
             self._batches += 1
             yield _Batch(self._batches, own, self._scenario_runs, guided, traces)
-            self._scenario_runs += _kinds(self._batches, own - guided).count("scenario")
+            self._scenario_runs += self._kinds(self._batches, own - guided).count("scenario")
+
+    def _kinds(self, batch: int, runs: int) -> list[str]:
+        kinds = _KINDS if self._first.result.scenarios else _WITHOUT_SCENARIOS
+        return list(islice(cycle(kinds), batch % len(kinds), batch % len(kinds) + runs))
 
     def _branch(self, batch: _Batch, *, compares: bool) -> NodeSearch:
         seed = f"{self.seed} {batch.number}"
@@ -124,7 +129,7 @@ class NodeCampaign:
 
     def _taken(self, search: NodeSearch, batch: _Batch) -> NodeResult:
         result = search.result
-        kinds = _kinds(batch.number, batch.runs - batch.guided)
+        kinds = self._kinds(batch.number, batch.runs - batch.guided)
         for at in range(batch.guided):
             kinds.insert(2 * at, "guided")
         has_failed = bool(self.total.failures)
@@ -192,11 +197,6 @@ class NodeCampaign:
         self.tester.monitor.muted = {*self._first.found, *others} - {failure.name}
         again = repeated(self.tester, failure.schedule, failure.name, NodeResult(), NO_DEADLINE)
         return again is not None and again.name == failure.name
-
-
-def _kinds(batch: int, runs: int) -> list[str]:
-    first = batch * _BATCH % len(_KINDS)
-    return list(islice(cycle(_KINDS), first, first + runs))
 
 
 def _take_run(search: NodeSearch, kind: str, guides: Sequence[Guide]) -> None:

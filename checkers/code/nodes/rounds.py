@@ -7,8 +7,9 @@ at a node that has just sent something while its memory and its disk may differ.
 from __future__ import annotations
 
 import math
-from collections import Counter
-from collections.abc import Callable, Hashable, Iterable
+from collections import Counter, deque
+from collections.abc import Callable, Hashable, Sequence
+from functools import partial
 from random import Random
 
 from quorate.harness.nodes.events import READ, EventKind
@@ -21,7 +22,12 @@ from .tester import NodeTester
 
 _HOPS = 12  # of the messages after one move
 _MOST_TIMERS = 200  # that fire to wake a node
+_MOST_REPEATS = 12
 _LONGEST_SLEEP = 4  # typical time-outs
+_IDLE = 14  # moves without a change, after which the nodes have come to rest
+_PLAYED = "runs"
+_RESTED = "runs that have come to rest"
+_STALL = 1500  # times longer that work takes in some runs, so that timers overtake it
 _CAUGHT_UP = 4  # messages
 _AIM_AT_UNSAVED = 2
 _AIM_AT_CHANGE = 0.2
@@ -55,6 +61,9 @@ class Rounds:
         """The nodes that the chosen one can reach. The others reach each other."""
         self._slow: set[str] = set()
         self._fresh: list[Envelope] = list(run.in_flight())[-(len(self._names) ** 2) :]
+        self._planned = deque[Callable[[], None]]()
+        self._changed_at = 0
+        """The number of steps at the last change of a state, other than by a restart."""
         self._is_aiming = True
         self._has_sent = False
         self._has_acted = False
@@ -63,12 +72,18 @@ class Rounds:
         self._slow_chance = random.choice((0.2, 0.5, 0.9))
         self._work_chance = random.choice((0.25, 0.6, 0.6))
         """The chance that a piece of work ends in a hop."""
-        self._stop_chance = random.choice((0.025, 0.1, 0.2))
+        # Code that soon comes to rest, as after one decision, gets its faults sooner.
+        is_brief = random.random() < (seen[_RESTED] + 0.2) / (seen[_PLAYED] + 2)
+        self._stop_chance = random.choice((0.1, 0.25, 0.4) if is_brief else (0.025, 0.1, 0.2))
+        self._loss_chance = random.choice((0, 0.15, 0.3) if is_brief else (0, 0, 0.05))
+        self._repeat_chance = 0.5 if is_brief else 0.03
+        self._stall = _STALL if random.random() < (0.3 if is_brief else 0.1) else 1
         self._cut_chance = random.choice((0, 0.01, 0.05))
         self._moves = {
             self._choose_node: random.choice((0.3, 2, 4)),
             self._wake_chosen: random.choice((1, 2)),
             self._wake_side: random.choice((0, 0.5)),
+            self._turn_back: random.choice((0, 0.5, 1)),
             self._divide: random.choice((1, 2)),
             self._ask: random.choice((2, 4, 8)),
             self._read: random.choice((0, 1, 2)) * run.options.has_reads,
@@ -83,13 +98,20 @@ class Rounds:
         run = self._run
         end = len(run.steps) + steps
         self._choose_slow()
-        self._wake_chosen()
-        for _ in range(steps):
+        if run.options.once:  # All else would mostly come before there is anything to disturb.
+            self._ask()
+        else:
+            self._wake_chosen()
+        idle = 0  # moves
+        while idle < _IDLE and run.violated is None and len(run.steps) < end:
+            before = self._changed_at
             self._spread()
-            if run.violated is not None or len(run.steps) >= end:
-                break
             (move,) = self._random.choices(list(self._moves), list(self._moves.values()))
-            move()
+            (self._planned.popleft() if self._planned else move)()
+            idle = idle + 1 if self._changed_at == before else 0
+        self._spread()
+        self._seen[_PLAYED] += 1
+        self._seen[_RESTED] += idle == _IDLE
         for node in self._names:  # A timer may hold work that was put off.
             self._take(NodeStep(EventKind.TIMEOUT, node))
 
@@ -111,8 +133,25 @@ class Rounds:
             self._wake(random.choice(self._names))
             random.shuffle(self._fresh)
 
+    def _turn_back(self, beside: str = "") -> None:
+        """Give the former node a bare majority without the chosen one, and a request."""
+        self._chosen, self._former = self._former, self._chosen
+        self._former_until = len(self._run.history)
+        others = self._random.sample(self._names, len(self._names))
+        others.sort(key=lambda name: (name != self._chosen, name != beside, name == self._former))
+        self._side = set(others[: len(others) // 2 + 1])
+        self._wake_chosen()
+        self._planned.appendleft(self._ask)
+
     def _wake_chosen(self) -> None:
-        self._wake(self._chosen)
+        """Sometimes it repeats itself in vain until it gives up."""
+        before = self._changed_at
+        known = len(self._fresh)
+        for _ in range(_MOST_REPEATS if self._random.random() < self._repeat_chance else 1):
+            del self._fresh[known:]
+            self._wake(self._chosen)
+            if self._changed_at != before:
+                return
 
     def _wake_side(self) -> None:
         """A node may ignore a rival until its own time-out has passed."""
@@ -201,7 +240,9 @@ class Rounds:
             if random.random() < 0.3:
                 random.shuffle(arriving)
             for envelope in arriving:
-                if (envelope.sender in self._side) == (envelope.to in self._side):
+                if random.random() < self._loss_chance:
+                    self.happened["messages lost"] += 1
+                elif (envelope.sender in self._side) == (envelope.to in self._side):
                     self._arrive(envelope)
             busy = [name for name, status in run.nodes.items() if status.work]
             for name in busy:
@@ -255,6 +296,8 @@ class Rounds:
         sent = run.sent
         has_acted = bool(sent or run.changed or run.has_left_work)
         self._fresh += sent
+        if run.changed and step.kind is not EventKind.START:
+            self._changed_at = len(run.steps)
         if self._is_aiming and self._is_worth_a_crash(step):
             self._crash_and_tell(step.node, sent)
         self._has_sent = bool(sent)
@@ -269,7 +312,7 @@ class Rounds:
             self.happened[CRASHES_WITHIN] += 1
             return step._replace(cut=CrashPoint(1 + int(random.expovariate(0.5)), self._kept()))
         if step.node in self._slow:
-            return self._world.slowed(step, random)
+            return self._world.slowed(step, random, self._stall)
         return step
 
     def _is_worth_a_crash(self, step: NodeStep) -> bool:
@@ -289,8 +332,11 @@ class Rounds:
         aim = _AIM_AT_UNSAVED if is_exposed else _AIM_AT_CHANGE
         return self._random.random() < aim / math.sqrt(self._seen[kind])
 
-    def _crash_and_tell(self, node: str, sent: Iterable[Envelope]) -> None:
-        """Restart a node, and let the others act on its last words."""
+    def _crash_and_tell(self, node: str, sent: Sequence[Envelope]) -> None:
+        """Restart a node, and let some or all of the others act on its last words."""
+        if self._random.random() < 0.5:
+            sent = self._random.sample(sent, min(len(sent), 1))
+            self._fresh = [each for each in self._fresh if each.sender != node]
         slow = self._slow
         self._slow = set()
         self._is_aiming = False
@@ -302,3 +348,13 @@ class Rounds:
                     break
         self._is_aiming = True
         self._slow = slow
+        if self._random.random() < 0.5 and not self._planned:
+            self._planned.append(partial(self._change_sides, node))
+
+    def _change_sides(self, node: str) -> None:
+        """Let a node that may have forgotten something help one that has not heard of it."""
+        unaware = [name for name in self._names if name not in self._side or name == self._former]
+        others = [name for name in self._names if name not in (node, self._chosen)]
+        self._former = self._random.choice([x for x in unaware if x in others] or others or [node])
+        self._planned.append(partial(self._turn_back, node))
+        self._turn_back(node)

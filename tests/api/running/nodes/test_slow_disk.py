@@ -64,7 +64,7 @@ class CompactsAtOnce(PlainNode):
 
 def test_the_doubt_about_entries_that_no_report_has_shown_says_so(quorate):
     against = f"{__name__}:CompactsAtOnce"
-    ran = quorate("conform", "raft", "--against", against, "--runs", 1, "--json", "-")
+    ran = quorate("conform", "raft", "--against", against, "--runs", 4, "--json", "-")
     omissions = (*ran.json["doubts"], *ran.json["limits"])
     remedies = {omission["subject"]: omission["remedy"] for omission in omissions}
     assert "before any report had shown them" in remedies["commits_again (needs log)"]
