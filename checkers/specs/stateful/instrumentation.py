@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from quorate.language.ir import nodes
+from quorate.language.ir.analysis.definedness import KnownFacts, defined
 from quorate.language.ir.analysis.guarded_parameters import leading_guards
 from quorate.language.ir.nodes import (
     Action,
@@ -133,6 +134,7 @@ def with_condition_branches(ir: SpecIR) -> SpecIR:
     """Add empty branches, so that notes also tell which operand has decided each condition.
 
     For a comparison, `min` or `max` of two ints, they tell if the first is less, equal or greater.
+    An operand that cannot trap is noted even if an earlier one has decided.
     """
     lines = itertools.count()
 
@@ -143,7 +145,10 @@ def with_condition_branches(ir: SpecIR) -> SpecIR:
     def branches(value: Expr) -> list[Stmt]:
         match value:
             case Apply(_, Op.AND | Op.OR as op, (first, *rest)):
-                later = branches(Apply(BOOL, op, tuple(rest)))
+                others = Apply(BOOL, op, tuple(rest))
+                later = branches(others)
+                if defined(others, KnownFacts()):
+                    return [*branches(first), branch(first), *later]
                 arms = (later, ()) if op is Op.AND else ((), later)
                 return [*branches(first), branch(first, *arms)]
             case Apply(_, Op.IF, (test, then, orelse)):

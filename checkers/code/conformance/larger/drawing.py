@@ -7,6 +7,7 @@ import random
 import warnings
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import cycle, islice
 from typing import Any, NamedTuple
@@ -14,6 +15,7 @@ from typing import Any, NamedTuple
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.traces.spec_run import SpecRun
 
+from .aiming import Pattern, PatternSearch
 from .steppers import Move, NativeStepper, SpecFailed, Stepper
 
 _WEIGHTS = 9, 3, 27, 0.01
@@ -134,14 +136,18 @@ class RunDrawer:
         self._effects: dict[Hashable, int] = {}
         self._numbers: dict[tuple[int, int], int] = {}
         self._kinds: list[_KindCoverage] = []
+        self._patterns: set[Pattern] = set()
         self._stale = self._work = 0
         self._levels = _LEVELS[length >= LONG]
         self._most_work = _WORK
         self._history = _HISTORY
 
-    def runs(self, plans: Sequence[RunPlan], candidates: int = 1) -> list[SpecRun]:
+    def runs(
+        self, plans: Sequence[RunPlan], candidates: int = 1, *, aims: bool = False
+    ) -> list[SpecRun]:
         """Take some walks with each plan, and keep one for each plan that was used, the best first.
 
+        If it `aims`, those of a search for further patterns of branches compete with them.
         Raises LimitReached, OutOfCapacity.
         """
         try:
@@ -161,7 +167,22 @@ class RunDrawer:
             for _ in range(candidates):
                 walks.append(self._resumed(chance) or _Walk(chance.choice(starts)))
                 self._extend(walks[-1], plan, chance)
-        return list(map(self._run, islice(self._best(walks), len(walks) // candidates)))
+        wanted = len(walks) // candidates
+        walks += self._aimed(plans) if aims and walks else ()
+        return list(map(self._run, islice(self._best(walks), wanted)))
+
+    def _aimed(self, plans: Sequence[RunPlan]) -> Iterator[_Walk]:
+        """Short walks to the patterns of branches that no random walk has had."""
+        stepper = self._stepper
+        if not isinstance(stepper, NativeStepper):
+            return
+        search = PatternSearch(stepper, self._patterns.copy(), random.Random(plans[0].seed))
+        for start, moves in search.ways(len(plans), self._deadline):
+            walk = _Walk(start)
+            with suppress(SpecFailed):
+                for move in moves:
+                    self._take(walk, move)
+                yield walk
 
     def _run(self, walk: _Walk) -> SpecRun:
         states = walk.start, *(step.after for step in walk.steps)
@@ -223,6 +244,7 @@ class RunDrawer:
         number = self._numbers.setdefault((effect, branches), len(self._numbers))
         if number == len(self._kinds):
             self._kinds.append(_KindCoverage())
+            self._patterns.add((move.action, branches))
         kind = self._kinds[number]
         history = walk.steps[-1].history if walk.steps else 0
         first = 1 << (effect * self._levels)

@@ -523,7 +523,7 @@ class _Search:
             plans = plans[::2]
             candidates = candidates * (2 if candidates > 1 else 1)
         drawer = RunDrawer(stepper, length, self.code.deadline)
-        return drawer.runs(plans, candidates), drawer.failing
+        return drawer.runs(plans, candidates, aims=size.is_aimed), drawer.failing
 
     def _note(self, at: int, size: Size, result: _SizeResult) -> None:
         """Add the result of a size."""

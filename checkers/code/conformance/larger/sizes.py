@@ -25,7 +25,8 @@ class Growth(NamedTuple):
     """The increase of each node set, each bound and each other number, and the longest run.
 
     The best runs of a size that `is_reused` serve the stages with crashes and overlaps. With a
-    name in `only`, the other numbers and counts stay as they are.
+    name in `only`, the other numbers and counts stay as they are. In a size that `is_aimed`, the
+    compiled spec is also searched for runs.
     """
 
     nodes: int
@@ -34,6 +35,7 @@ class Growth(NamedTuple):
     numbers: int = 0
     is_reused: bool = False
     only: str = ""
+    is_aimed: bool = False
 
 
 GROWTHS = (
@@ -41,7 +43,7 @@ GROWTHS = (
     Growth(1, 1, 40, is_reused=True),
     Growth(0, 2, 50, numbers=1),
     Growth(0, 4, 100, numbers=4, is_reused=True),
-    Growth(1, 2, 60),
+    Growth(1, 2, 60, is_aimed=True),
     Growth(2, 2, 60),
     Growth(0, 12, 200),
     Growth(4, 12, 160),
@@ -74,6 +76,7 @@ class Size(NamedTuple):
     length: int
     is_reused: bool = False
     threshold: int = 0
+    is_aimed: bool = False
 
     @property
     def raised(self) -> dict[str, range]:
@@ -241,7 +244,8 @@ class InstanceSizes:
             more |= {**dict.fromkeys(self._counts, 0), growth.only: growth.bounds}
         numbers = [growth.only] if growth.only else self.numbers
         more |= dict.fromkeys(numbers if growth.numbers else (), growth.numbers)
-        return self._raised(Size(small, small, growth.length, growth.is_reused), more)
+        start = Size(small, small, growth.length, growth.is_reused, is_aimed=growth.is_aimed)
+        return self._raised(start, more)
 
     def _raised(self, start: Size, more: Mapping[str, int]) -> Size:
         """Raise all parameters or, if that is not allowed, each as nearly as it is."""

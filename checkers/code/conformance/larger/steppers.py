@@ -156,7 +156,7 @@ class NativeStepper:
     def __init__(self, instance: Instance, claims: tuple[Property, ...]) -> None:
         ir = replace(instance.ir, properties=claims, refinements=())
         self.bounded = {at for at, action in enumerate(ir.actions) if any(bounds_of(action.body))}
-        self._code = code = CompiledStepper(instance, with_condition_branches(ir))
+        self.code = code = CompiledStepper(instance, with_condition_branches(ir))
         self.words = max(code.masks, default=0).bit_length() // 64
         given = code.given(-1)  # These bits lie above the state's, and small numbers hash faster.
         self._shift = max((given & -given).bit_length() - 1, 0)
@@ -170,11 +170,11 @@ class NativeStepper:
     def starts(self) -> list[int]:
         """See `Stepper`."""
         self._exact.starts()
-        return self._code.initial
+        return self.code.initial
 
     def moves(self, state: int, action: int) -> list[Move]:
         """See `Stepper`."""
-        code = self._code
+        code = self.code
         try:
             targets = code.expand(state, action) if code.allowed(state) else ()
         except CompiledCodeTrapped:
@@ -184,21 +184,25 @@ class NativeStepper:
             raise InternalDisagreement(
                 "compiled code has a trap that the evaluator lacks"
             ) from None
-        return [Move(action, target >> self._shift & self._given, target) for target in targets]
+        return [self.move(action, target) for target in targets]
+
+    def move(self, action: int, target: int) -> Move:
+        """The step to a successor with its notes."""
+        return Move(action, target >> self._shift & self._given, target)
 
     def changes(self, state: int, move: Move) -> bool:
         """See `Stepper`."""
-        return self._code.plain(move.target) != state
+        return self.code.plain(move.target) != state
 
     def effect(self, state: int, move: Move) -> tuple[Hashable, int]:
         """See `Stepper`."""
-        code = self._code
+        code = self.code
         changed = state ^ move.target
         return tuple([not changed & mask for mask in code.masks]), code.branches(move.target)
 
     def arrive(self, state: int, move: Move) -> int:
         """See `Stepper`."""
-        code = self._code
+        code = self.code
         after = code.plain(move.target)
         try:
             if not code.on_step(state, after) and not code.in_state(after):
@@ -210,7 +214,7 @@ class NativeStepper:
 
     def values(self, state: int) -> State:
         """See `Stepper`."""
-        return tuple([self._value(at, state & mask) for at, mask in enumerate(self._code.masks)])
+        return tuple([self._value(at, state & mask) for at, mask in enumerate(self.code.masks)])
 
     def label(self, state: int, move: Move) -> Label:
         """See `Stepper`."""
