@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
 _SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
-_WORKERS_HELP = "Number of parallel workers. Default: the cores for scheduled code, else 1."
+_WORKERS_HELP = "Number of workers. Default: the cores for scheduled code and free nodes, else 1."
 _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
     (None, "instance control stage claims least_steps overlaps larger command evidence"),
     ({}, "parameters actions excused refused compared refused_halfway crash_points progress"),

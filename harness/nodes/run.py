@@ -102,6 +102,8 @@ class NodeRun:
         self.sent: list[Envelope] = []
         self.changed: list[str] = []
         """The messages that the last step has sent, and the variables that it has changed."""
+        self.has_answered = False
+        """True if the last step has told a client of a success."""
         self.has_left_work = False
         """True if the last step has begun work that takes time."""
         self.latest: float = 0
@@ -155,7 +157,7 @@ class NodeRun:
         """Take a step if it is possible. One without a serial gets the next."""
         self.sent = []
         self.changed = []
-        self.has_left_work = False
+        self.has_answered = self.has_left_work = False
         if self.violated is not None or not self._is_possible(step):
             return False
         if (now := self._time_of(step)) is None:
@@ -341,6 +343,7 @@ class NodeRun:
         self.latest = max(self.latest, event.now)
         self._note_state(status, reaction)
         self._note_timers(status, event, reaction)
+        self.has_answered |= any(not answer.is_refusal for answer in reaction.answers)
         if reaction.sent:
             self._post(event, reaction)
         self.history.append(recorded)

@@ -1,7 +1,7 @@
 """Continues a run of free nodes in rounds: one move, and then the messages that follow from it.
 
 No clock runs unless a move chooses it, so few steps are spent on idle heartbeats. Crashes are aimed
-at a node that has just sent something while its memory and its disk may differ.
+at a node that has just sent or answered something while its memory and its disk may differ.
 """
 
 from __future__ import annotations
@@ -319,14 +319,15 @@ class Rounds:
         """A node that speaks or moves on while something is unsaved may rely on it."""
         run = self._run
         status = run.nodes[step.node]
-        if not ((run.sent or run.changed) and status.is_up and self._world.can_restart(step.node)):
+        has_spoken = bool(run.sent) or run.has_answered
+        if not (has_spoken or run.changed) or not self._world.can_restart(step.node):
             return False
         unsaved = self._tester.monitor.unsaved(step.node)
-        is_exposed = bool(unsaved) and bool(run.sent or unsaved.isdisjoint(run.changed))
-        is_exposed |= bool(run.sent and (status.work or status.has_failed_write))
-        if not (is_exposed or (run.sent and run.changed)):
+        is_exposed = bool(unsaved) and (has_spoken or unsaved.isdisjoint(run.changed))
+        is_exposed |= has_spoken and bool(status.work or status.has_failed_write)
+        if not status.is_up or not (is_exposed or (has_spoken and run.changed)):
             return False
-        changed = () if is_exposed and run.sent else tuple(run.changed)
+        changed = () if is_exposed and has_spoken else tuple(run.changed)
         kind = step.kind, unsaved, bool(status.work), status.has_failed_write, changed
         self._seen[kind] += 1
         aim = _AIM_AT_UNSAVED if is_exposed else _AIM_AT_CHANGE

@@ -249,22 +249,13 @@ class ClaimMonitor:
 
     def _is_met(self, goal: str) -> bool:
         """A host that is cut off is taken to be like each of its peers in the majority."""
-        if not self._majorities:
-            return self._holds(goal, self._timeline.now.values)
-        return any(
-            all(self._holds(goal, self._mirrored(peers)) for peers in majority)
-            for majority in self._majorities
-        )
+        majorities = self._majorities or [[{}]]
+        return any(all(self._holds(goal, peers) for peers in each) for each in majorities)
 
-    def _mirrored(self, peers: Mapping[str, str]) -> Named:
-        state = self._timeline.now.values
-        for host, peer in peers.items():
-            state = self._cluster.mirrored(state, host, peer)
-        return state
-
-    def _holds(self, goal: str, state: Named) -> bool:
+    def _holds(self, goal: str, peers: Mapping[str, str]) -> bool:
         """True also for a goal that cannot be judged, which the coverage names."""
-        holds, read, gap = self._semantics.truth(goal, (self._calm.values, state))
+        states = [self._cluster.mirrored(x.values, peers) for x in (self._calm, self._timeline.now)]
+        holds, read, gap = self._semantics.truth(goal, states)
         if gap:
             self._tracker.note(goal, cause_of(gap, self._timeline.now))
             return True

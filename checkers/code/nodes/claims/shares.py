@@ -166,11 +166,13 @@ class ClusterShares:
                 state[name] = state[name].with_item(key, value)
         return state
 
-    def mirrored(self, state: Named, host: str, model: str) -> Named:
-        """A state in which a host has the entries of another."""
-        shared = self.shares[host].values.keys() & self.shares[model].values.keys()
-        entries = {name: self._part(model, name, state[name]) for name in shared}
-        return self.with_share(state, host, entries)
+    def mirrored(self, state: Named, models: Mapping[str, str]) -> Named:
+        """A state in which some hosts each have the entries of another."""
+        for host, model in models.items():
+            shared = self.shares[host].values.keys() & self.shares[model].values.keys()
+            known = (name for name in shared if state.get(name, UNKNOWN) is not UNKNOWN)
+            state = self.with_share(state, host, {x: self._part(model, x, state[x]) for x in known})
+        return state
 
     def _initial(self, host: str, name: str) -> Value:
         return self._part(host, name, self._semantics.variables[name].initial)

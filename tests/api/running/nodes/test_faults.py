@@ -1,0 +1,68 @@
+"""The faults that the user asks for: writes that fail, and partitions that last."""
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from quorate.harness.nodes import simulator
+
+
+@pytest.fixture(autouse=True)
+def little_patience(monkeypatch):
+    monkeypatch.setattr(simulator, "_PATIENCE", 10 * simulator.TIMEOUT)
+    monkeypatch.setattr(simulator, "_PATIENCE_MILLISECONDS", 0)
+
+
+def conform(project, code, servers, runs=16):
+    words = "--set", f"servers={servers}", "--runs", runs, "--workers", 1, "--fail-fast"
+    return project("conform", "tally", "--against", code, *words, "--json", "-")
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong"),
+    [
+        ("faults.py:Stops", "faults.py:Swallows"),
+        ("faults.py:StopsWithFiles", "faults.py:IgnoresSync"),
+        (f"exec:{sys.executable} files.py stop", f"exec:{sys.executable} files.py ignore"),
+    ],
+    ids=["store", "files", "program"],
+)
+def test_after_a_failed_write_a_node_may_stop_but_not_acknowledge(project, right, wrong):
+    ran = conform(project, right, 1, runs=8)
+    assert ran.status == 0, ran
+    assert ran.json["happened"]["failed writes"]
+    (failure,) = conform(project, wrong, 1).json["failures"]
+    assert failure["kind"] == "answers"
+    assert "since the option `failing_writes` is set" in " ".join(failure["details"])
+    assert project("replay", failure["trace"], "--against", wrong).status == 1
+    assert project("replay", failure["trace"], "--against", right).status == 0
+
+
+def test_writes_fail_only_on_request(project):
+    source = Path("faults.py").read_text().replace('"failing_writes": True', '"prints": False')
+    Path("faults.py").write_text(source)
+    assert conform(project, "faults.py:Swallows", 1).status == 0
+
+
+def test_a_fault_that_never_happens_is_a_doubt(project):
+    doubts = conform(project, "faults.py:NeverWrites", 1, runs=4).json["doubts"]
+    assert "failed writes were asked for, but none has happened" in [x["subject"] for x in doubts]
+
+
+def test_a_connected_majority_has_to_make_progress(project):
+    rule = "return any(self.count[server] < after"
+    Path("tally.py").write_text(
+        Path("tally.py").read_text().replace(rule, rule.replace("any", "all"))
+    )
+    ran = conform(project, "faults.py:AsksMajority", 3)
+    assert (ran.status, ran.json["happened"]["lasting partitions"] > 3) == (0, True), ran
+    (failure,) = conform(project, "faults.py:AsksAll", 3).json["failures"]
+    assert failure["text"] == "a connected majority makes no progress while a partition lasts"
+    assert project("replay", failure["trace"], "--against", "faults.py:AsksAll").status == 1
+    assert project("replay", failure["trace"], "--against", "faults.py:AsksMajority").status == 0
+
+
+def test_two_nodes_have_no_majority_to_spare(project):
+    ran = conform(project, "faults.py:AsksMajority", 2)
+    assert (ran.status, "no node set has three hosts" in ran.err) == (2, True)

@@ -1,0 +1,163 @@
+"""The order of a campaign with an adapter: saved failures, the small pass, and the rest."""
+
+import os
+import shutil
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+
+from quorate.checkers.code.conformance import campaign_plan
+from quorate.checkers.code.conformance.larger.drawing import RunDrawer
+from quorate.checkers.code.conformance.transitions import search
+from quorate.checkers.code.conformance.turns import Turns
+
+SPEC = """
+from quorate.language import Spec, invariant, parameter, request, within
+
+class Pair(Spec):
+    max_count: int = parameter(4)
+    left: int = 0
+    right: int = 0
+
+    @request
+    def step_left(self) -> None:
+        within(self.left < self.max_count)
+        self.left += 1
+
+    @request
+    def step_right(self) -> None:
+        within(self.right < self.max_count)
+        self.right += 1
+
+    @invariant
+    def natural(self) -> bool:
+        return self.left >= 0 and self.right >= 0
+"""
+CODE = """
+import asyncio
+
+class Counts:
+    left = right = 0
+
+    async def step(self, side):
+        await asyncio.sleep(0.001)
+        setattr(self, side, getattr(self, side) + 1)
+"""
+RACE = CODE.replace("        await", "        old = getattr(self, side)\n        await").replace(
+    "getattr(self, side) + 1", "old + 1"
+)
+ADAPTER = """
+from counts import Counts
+from quorate.harness.system import System, host
+
+class Adapter(System):
+    concurrent = True
+
+    @host
+    def counts(self):
+        return Counts()
+
+    async def step_left(self):
+        await self.counts.step("left")
+
+    async def step_right(self):
+        await self.counts.step("right")
+
+    def project(self):
+        return {"left": self.counts.left, "right": self.counts.right}
+"""
+MANIFEST = """
+[model]
+name = "pair"
+spec = "pair:Pair"
+title = "Two counts"
+
+[[instances]]
+name = "four"
+parameters = { max_count = 4 }
+
+[[implementations]]
+name = "counts"
+adapter = "adapter:Adapter"
+"""
+
+
+@pytest.fixture
+def conform(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,schedules=40,guard_steps=0")
+    monkeypatch.setattr(search, "_WORTH_A_SAMPLE", 0)
+    monkeypatch.setitem(campaign_plan._SMALL, campaign_plan.Work.OVERLAPS, 8)
+    files = {"pair.py": SPEC, "counts.py": CODE, "adapter.py": ADAPTER, "manifest.toml": MANIFEST}
+    for name, text in files.items():
+        Path(name).write_text(text)
+    Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
+    return lambda *words: quorate("conform", "pair", "--workers", 1, *words)
+
+
+def text(ran):
+    return " ".join(ran.out.split())
+
+
+def test_the_small_pass_alone_says_so_and_the_full_amounts_follow_it_otherwise(conform):
+    quick = conform("--quick")
+    assert quick.status == 0
+    assert "after every step in a small pass" in text(quick)
+    assert "the runs after the small pass" in text(quick)
+    assert "small pass: 40 transitions" not in text(quick)
+    assert "after every step: 40 transitions" in text(conform())
+    tried = [conform(*x, "--json", "-").json["overlaps"] for x in (["--quick"], [])]
+    assert tried[0]["schedules"] <= 8 < tried[1]["schedules"]
+
+
+def test_a_saved_failure_runs_first_until_the_adapter_changes(conform):
+    Path("counts.py").write_text(RACE)
+    assert conform().status == 1
+    again = conform("--fail-fast", "--json", "-")
+    assert (again.status, again.json["stages"]) == (1, ["overlaps"])
+    (trace,) = Path("quorate-traces").iterdir()
+    os.utime(trace, (0, 0))
+    assert "transitions" in conform("--fail-fast", "--json", "-").json["stages"]
+
+
+def test_a_saved_failure_fails_a_campaign_that_would_miss_it(conform, monkeypatch):
+    Path("counts.py").write_text(RACE)
+    assert conform().status == 1
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,schedules=0,guard_steps=0")
+    assert conform().status == 1
+    shutil.rmtree("quorate-traces")
+    assert conform().status == 0
+
+
+def test_drawn_runs_outlast_an_edit_of_the_code_but_not_of_the_spec(conform, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=2,schedules=0,guard_steps=0")
+    first = conform("--json", "-").json["larger"]
+    monkeypatch.setattr(RunDrawer, "runs", drawn := Mock(return_value=[]))
+    Path("counts.py").write_text(CODE + "\nUNUSED = 1\n")
+    assert (conform("--json", "-").json["larger"], drawn.called) == (first, False)
+    Path("pair.py").write_text(SPEC.replace("self.right >= 0", "self.right > -1"))
+    conform()
+    assert drawn.called
+
+
+def test_a_soak_goes_on_until_its_time_has_ended(conform, manual_clock, monkeypatch):
+    usual = conform("--json", "-").json["overlaps"]["schedules"]
+    take = Turns.take
+
+    def timed(turns, task, turn):
+        take(turns, task, turn)
+        manual_clock.advance(100 * task.is_extra)
+
+    monkeypatch.setattr(Turns, "take", timed)
+    ran = conform("--soak", "--time-limit", 250, "--json", "-")
+    assert (ran.status, ran.json["doubts"]) == (0, [])
+    assert ran.json["overlaps"]["schedules"] > 3 * usual
+
+
+@pytest.mark.parametrize(
+    ("words", "error"),
+    [(["--quick"], "give only one"), (["--instance", "four"], "--soak needs an end")],
+)
+def test_a_soak_needs_a_time_limit_and_no_early_end(conform, words, error):
+    ran = conform("--soak", *words)
+    assert (ran.status, error in ran.err) == (2, True)
