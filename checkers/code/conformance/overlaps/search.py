@@ -237,7 +237,10 @@ class OverlapTester(CaseRunner):
             probes = Counter(case.kinds[0] for case in cases if not self._take_turns(case))
             atomic |= {kind for kind, times in probes.items() if times > 2}
             atomic -= {case.kinds[0] for _, case in meetings}
-        aimed = spread(meetings, Random(search.options["seed"]))[:most]
+        aimed = spread(meetings, Random(search.options["seed"]))
+        # A read has few awaits, so its cases would be rare among those of the writes.
+        reads = [case for case in aimed if case.then == case.lanes[0]][: most // 6]
+        aimed = list(dict.fromkeys([*reads, *aimed]))[:most]
         keyed = (keyed_cases(case, self.adapter, self._paths) for case in aimed)
         aimed += islice(chain.from_iterable(keyed), most // 3)
         is_last = _is_race if self.plan.fail_fast else lambda _: False
