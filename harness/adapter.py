@@ -277,8 +277,8 @@ class KeyedAdapter(Protocol):
     def shared_steps(self) -> Collection[str]:
         """The actions that may concern any or all keys, such as `("tick", "sweep")`, or `()`.
 
-        Crashes, restarts and partitions always do. A `System` then uses `current_key`, and a session
-        needs the method `select_key`.
+        Crashes, restarts and partitions always do. A `System` then uses `current_key`, and a
+        session needs the method `select_key`.
         """
 
 

@@ -134,7 +134,7 @@ def judge_implementations(
     cases = [
         replace(
             case,
-            failures=tuple(x.name for x in earlier if f".{ENGINE}." in x.name),
+            failures=tuple(x.name for x in earlier if x.match(f"{case.manifest.name}.*{ENGINE}.*")),
             stages=stages,
             seed=configuration.seed,
             fail_fast=configuration.fail_fast,

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from itertools import chain, count
+from itertools import chain, count, islice
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
@@ -67,6 +67,7 @@ STATES = 100_000
 """Default limits if no instance is named, as in `quorate ci`."""
 STEP_LIMIT = 10.0
 """Timeout in seconds for an adapter call, and for a session to become quiet."""
+_SAVED = 8  # failures that run before a campaign
 _CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
 _LATE = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
@@ -499,7 +500,7 @@ def _campaign(
         family = replace(family, threshold=partial(_threshold, module))
         glue = [Path(file) for file in [getattr(module, "__file__", None)] if file]
         saved = saved_failures(model, asked.against, settings.flaws, folder, glue)
-        options = replace(options, saved=tuple(saved))
+        options = replace(options, saved=tuple(islice(saved, _SAVED)))
     spec = next(iter(model.classes), None)
     with recording(adapter, spec, module, is_campaign=True) as record, running_user_code():
         found = run_campaign([small.explored for small in chosen], adapter, options, family)

@@ -48,8 +48,6 @@ from .lifts import RefiningImplementation, lift_of
 from .saving import SUFFIX, saved_of
 from .second_opinion import doubts_along
 
-_SAVED = 8  # failures that run before a campaign
-
 
 @dataclass(frozen=True)
 class LoadedTrace:
@@ -468,18 +466,19 @@ def decoded(document: ItfDocument, instance: Instance) -> Trace:
 def saved_failures(
     model: Model, against: str, flaws: Sequence[str], folder: Path, glue: Sequence[Path]
 ) -> Iterator[tuple[Instance, Trace]]:
-    """Yield the latest failures of an implementation.
+    """Yield the latest failures of an implementation, but for those that a stage finds by itself.
 
     After a change of the spec, the manifest or the `glue`, a run may no longer be a fair test.
     """
     inputs = [*model.files, *(manifest.path for manifest in model.lineage), *glue]
     changed = max(map(_written, inputs), default=0)
     fresh = [path for path in saved_of(model, folder) if _written(path) > changed]
-    for path in sorted(fresh, key=_written, reverse=True)[:_SAVED]:
+    for path in sorted(fresh, key=_written, reverse=True):
         with suppress(UsageError, SpecErrors):  # The folder may hold the files of other tools.
             document = read_document(path)
             about = document.required_header()
             is_its = f" --against {against} " in f"{about.command} "
+            is_its &= not (about.needs_result or about.time_passes or ".missing-guard" in path.name)
             if is_its and about.engine == "conform" and set(about.flaws) == set(flaws):
                 loaded = load(document, model)
                 yield loaded.instance, loaded.trace

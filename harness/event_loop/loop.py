@@ -219,10 +219,10 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self.hidden: object = None
         """A task that only drives the program, and is left out of tables."""
         self.parks = False
+        """True once there is a dead or a held group."""
         self.held_tasks: set[object] = set()
         self.held_turns: list[Any] = []
         """The tasks that stand still, and the callbacks that would have let them go on."""
-        """True once there is a dead or a held group."""
         self._timer_keys: dict[int, str] = {}
         self._logged: dict[DeterministicTask, set[CodeType]] = {}
         """The tasks whose exception was logged, each with the functions that did so."""

@@ -59,7 +59,8 @@ def require_options(asked: ConformRequest) -> None:
         if value:
             raise UsageError(
                 f"{option} is for step-by-step adapters, and {asked.against} has free nodes: "
-                "their campaign takes --runs, --seed, --time-limit and --fail-fast"
+                "their campaign takes --runs, --seed, --time-limit, --workers, --fail-fast, "
+                "--quick and --soak"
             )
 
 
@@ -142,7 +143,7 @@ class _Clusters:
     def _soak(self, parts: Sequence[_CampaignPart]) -> None:
         """Repeat the parts with further seeds. Only the time limit ends that, and cuts nothing."""
         steered = self.total.steered
-        for seed, part in zip(count(self._asked.seed * _SOAK_SEEDS + 1), cycle(parts)):
+        for seed, part in zip(count((self._asked.seed + 1) * _SOAK_SEEDS), cycle(parts)):
             if self._is_over or self.deadline.is_over:
                 break
             self._run_part(part, seed)

@@ -149,7 +149,7 @@ def _details(
         yield "crashes lose unsynced writes, since the option `power_loss` is set"
     if links := ", ".join(f"{sender} to {to}" for sender, to in failure.schedule.severed):
         yield f"these links stay cut, since the option `lasting_partitions` is set: {links}"
-    if any(step.failing_write for step in failure.schedule.steps):
+    if any(recorded.event.failing_write for recorded in failure.history):
         yield "a write or a sync fails, since the option `failing_writes` is set"
     if plan.resizing:
         yield plan.resizing

@@ -154,6 +154,8 @@ class Search(ABC):
     start: StartStates
     amount: int
 
+    full_amount: int = 0
+    """The amount of its part in all instances, after the small pass."""
     is_done: bool = False
     finding: Finding | None = None
     omissions: Sequence[Omission] = ()

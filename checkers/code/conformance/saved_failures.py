@@ -27,8 +27,13 @@ def first_failure(work: CampaignWork) -> Finding | None:
             stage = CampaignStage.CRASHES if overlap.fault else CampaignStage.OVERLAPS
         if not ({stage, *stages} <= {*work.options.stages} and _is_of_spec(instance, trace)):
             continue
+        if not is_small and {"--set", "--instance"} & {*trace.meta.command.split()}:
+            continue  # The user chose those parameters, and no stage would.
         group = _repeated(work, instance, trace)
-        if group is not None and group.first.outcome not in _UNDECIDED:
+        if group is None or group.first.outcome in _UNDECIDED:
+            continue
+        # In a larger instance, the stage may excuse another failure, such as a refusal when full.
+        if is_small or group.first.reason == trace.meta.note:
             return Finding(stage, work.nearest(instance), instance, group)
     return None
 
@@ -42,8 +47,8 @@ def _is_of_spec(instance: Instance, trace: Trace) -> bool:
 def _repeated(work: CampaignWork, instance: Instance, trace: Trace) -> DivergenceGroup | None:
     meta = trace.meta
     options = work.options
-    if meta.forbidden or meta.time_passes or meta.needs_result:
-        return None  # The stages for these come to the same steps by themselves.
+    if meta.forbidden:
+        return None
     code = CodeUnderTest(work.adapter, options.flaws, options.step_limit, NO_DEADLINE)
     if meta.overlap is not None:
         from .saved_cases import tester_of  # The scheduled loop takes long to import.

@@ -19,6 +19,7 @@ from quorate.support.processes import ProcessDied, ProcessPool, can_fork
 from ..stages import CampaignStage, progress_line
 from .campaign_plan import TRANSITIONS, Part, Work
 from .campaign_work import CampaignWork, Search, StartStates, Turn
+from .larger.kept_runs import KeptRuns
 
 FIRST_SHARE = 1 / 3
 """The fraction of its time after which a part pauses in its first turn."""
@@ -86,7 +87,7 @@ class Task:
         if start in self.searches:
             self.searches[start].grow(amount)
         else:
-            self.searches[start] = self.kind(self.work, start, amount)
+            self.searches[start] = self.kind(self.work, start, amount, self.part.amount)
         self.small = self.small | {start} if is_small else self.small - {start}
 
     def _unfinished(self) -> Iterator[StartStates]:
@@ -165,6 +166,7 @@ class Turns:
             work.options = replace(work.options, seed=hash((first, number)) % _SEEDS)
             work.small = [replace(start, sample=None) for start in work.small]
             work.larger = []
+            work.family = work.family and replace(work.family, kept=KeptRuns())
             for task in self.tasks:
                 task.is_broken_off |= task.is_extra or task.is_done
             self.tasks += [Task(x, self._kind_of(x.work), work, is_extra=True) for x in parts]

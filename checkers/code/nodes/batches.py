@@ -13,11 +13,11 @@ from functools import partial
 from itertools import cycle, islice
 from typing import NamedTuple
 
-from quorate.harness.nodes.events import READ
+from quorate.harness.nodes.events import READ, EventKind
 from quorate.harness.nodes.schedule import NodeSchedule
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import OmissionKind
-from quorate.support.processes import FinishedTask, ProcessPool, can_fork
+from quorate.support.processes import PoolInterrupted, ProcessPool, announce_finding, can_fork
 from quorate.traces.trace import Trace
 
 from .repeating import repeated
@@ -74,15 +74,18 @@ class NodeCampaign:
         return is_halted or (self.stops_at_first and bool(result.failures))
 
     def repeat(self, name: str, schedule: NodeSchedule) -> None:
-        """Take a saved failure first, if this cluster can have its requests and its partition."""
+        """Take a saved failure first, if this cluster can have its requests and its faults."""
         tester = self.tester
-        actions = {step.request.action for step in schedule.steps if step.request}
+        steps = schedule.steps
+        actions = {step.request.action for step in steps if step.request}
         known = {*tester.workload.actions, *([READ] if tester.options.has_reads else ())}
-        if actions <= known and (tester.options.lasting_partitions or not schedule.severed):
+        faults = EventKind.CRASH, EventKind.START
+        restarted = {x.node for x in steps if x.cut or x.failing_write or x.kind in faults}
+        is_possible = actions <= known and restarted <= tester.crashing
+        if is_possible and (tester.options.lasting_partitions or not schedule.severed):
             with self._first.limited():
-                found = repeated(
-                    tester, schedule, name, NodeResult(), self.deadline, is_altered=True
-                )
+                fair = replace(schedule, orders_connections=True)
+                found = repeated(tester, fair, name, NodeResult(), self.deadline, is_altered=True)
                 self._first.result.runs += found is not None
                 self._first.add(found)
 
@@ -153,22 +156,37 @@ class NodeCampaign:
     def _in_workers(self, batches: Sequence[_Batch]) -> int:
         """Add the results of workers, up to the first that is not to be trusted. Count them."""
         self.tester.system.close()
-        pool = ProcessPool(self.workers, ordered=True, reuse=True)
+        pool = ProcessPool(self.workers, reuse=True, is_interruptible=lambda _: True)
+        arrived: dict[int, NodeResult | None] = {}
         added = 0
+        is_stopped = False
         try:
             with closing(pool.run(partial(self._work, batches), range(len(batches)))) as finished:
                 for ended in finished:
-                    if not self._is_trusted(ended):
-                        break
-                    self._add(ended.result())
-                    added += 1
-                    if self.on_progress is not None:
-                        self.on_progress(self.total)
-                    if self.is_over:
-                        break
-        except KeyboardInterrupt:
-            self.total.was_interrupted = True
+                    arrived[ended.number] = ended.value
+                    while added in arrived and not is_stopped:
+                        is_trusted = self._add_trusted(arrived.pop(added))
+                        added += is_trusted
+                        is_stopped = self.is_over or not is_trusted
+                    if is_stopped:  # Workers that are interrupted clean up, and hand in their work.
+                        finished.throw(KeyboardInterrupt())
+        except KeyboardInterrupt as interrupt:
+            self.total.was_interrupted |= not is_stopped
+            if self.total.was_interrupted or self.total.is_late:
+                unfinished = interrupt.values if isinstance(interrupt, PoolInterrupted) else []
+                for result in filter(None, (*arrived.values(), *unfinished)):
+                    self._add_trusted(replace(result, was_interrupted=False))
         return added
+
+    def _add_trusted(self, result: NodeResult | None) -> bool:
+        if result is None or not self._is_trusted(result):
+            return False
+        for failure in result.failures:
+            announce_finding(failure.name)
+        self._add(result)
+        if self.on_progress is not None:
+            self.on_progress(self.total)
+        return True
 
     def _work(self, batches: Sequence[_Batch], at: int) -> NodeResult:
         self.on_progress = None
@@ -176,21 +194,21 @@ class NodeCampaign:
         self.tester.refuse_databases()
         return result
 
-    def _is_trusted(self, ended: FinishedTask[int, NodeResult]) -> bool:
+    def _is_trusted(self, result: NodeResult) -> bool:
         """False for an error, and for signs that workers disturb each other, as through a file."""
-        if ended.value is None or ended.value.error:
+        if result.error:
             return False
         if not self.total.is_deterministic:
             return True
         known = {failure.name for failure in self.total.failures}
-        names = [failure.name for failure in ended.value.failures]
-        for failure in ended.value.failures:
+        names = [failure.name for failure in result.failures]
+        for failure in result.failures:
             if failure.name not in known and not self._repeats(failure, names):
                 text = f"{failure.name} failed beside other workers, but not a second time"
                 unrepeated = replace(OmissionKind.UNREPEATED_FAILURE.of(text), is_doubt=False)
                 self.total.omissions += (unrepeated,)
                 return False
-        return ended.value.is_deterministic
+        return result.is_deterministic
 
     def _repeats(self, failure: NodeFailure, others: Iterable[str]) -> bool:
         """Other claims are muted, since the batch may have gone on past them."""

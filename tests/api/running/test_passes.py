@@ -129,6 +129,12 @@ def test_a_saved_failure_fails_a_campaign_that_would_miss_it(conform, monkeypatc
     assert conform().status == 0
 
 
+def test_a_failure_under_other_parameters_is_not_held_against_the_code(conform):
+    Path("counts.py").write_text(CODE.replace("+ 1)", "% 5 + 1)"))
+    assert conform("--set", "max_count=6").status == 1
+    assert conform("--quick").status == 0
+
+
 def test_drawn_runs_outlast_an_edit_of_the_code_but_not_of_the_spec(conform, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=2,schedules=0,guard_steps=0")
     first = conform("--json", "-").json["larger"]

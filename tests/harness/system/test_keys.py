@@ -97,6 +97,22 @@ def test_right_code_passes_with_the_messages_of_each_key_apart(tested):
     assert (found.groups, found.reasons, found.larger.keys) == ((), (), 3)
 
 
+def test_a_shared_step_is_not_given_to_the_second_key(tested):
+    class Swept(Counter):
+        @request
+        def sweep(self) -> None:
+            self.count = 0
+
+    class Adapter(adapter_of(Store)):
+        shared_steps = ("sweep",)
+
+        async def sweep(self):
+            await latency()
+            self.disk.clear()
+
+    assert not [x.first.reason for x in tested(Swept, Adapter, stages=["overlaps"]).groups]
+
+
 @pytest.mark.parametrize(
     ("store", "stage", "words"),
     [

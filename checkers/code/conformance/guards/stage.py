@@ -33,6 +33,12 @@ class GuardSearch(Search):
         assert self.start.graph is not None
         return GuardTester(self.start.graph.roles, work.adapter, work.options, claims, self.amount)
 
+    def grow(self, amount: int) -> None:
+        """Begin anew, since the amount decides how far the spec is searched."""
+        if amount > self.amount and self.finding is None:
+            vars(self).pop("_tester", None)
+        super().grow(amount)
+
     def advance(self, turn: Turn) -> None:
         """See `Search`."""
         try:

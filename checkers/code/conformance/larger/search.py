@@ -323,6 +323,9 @@ class _Search:
                     return finding
                 if ceilings == self.sizes.ceilings:
                     self._left.remove(at)
+                else:  # Other sizes have these numbers now.
+                    self._left = sorted({*self._left, *self._taken})
+                    self._taken = {}
         return None
 
     def _with_keys(self) -> LargerFinding | None:

@@ -316,8 +316,11 @@ class LaneRun:
                 text = f"{fields_of(found)} changed after {steps} had ended{pending}"
                 data = ClosestOrder(case.steps, found)
                 driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
-        if case.then:
-            for step in self._paths.lane(self._nearest(shown, ())[1], case.then):
+        _, state = self._nearest(shown, ())
+        network = {name: x for name, x in self._paths.named(state).items() if name in case.messages}
+        # Past a bound, the code has messages that a further step would not be told of.
+        if case.then and not state_differences(network, shown):
+            for step in self._paths.lane(state, case.then):
                 await self._take(step.label, partial(driver.step, *step))
             judgement, shown = await self._observe()
             if not judgement:

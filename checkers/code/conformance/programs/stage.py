@@ -84,12 +84,14 @@ class ProgramSearch(Search):
         deadline = Deadline(self.work.seconds_of(turn))
         pause = turn.pause()
         for case in self._waiting:
-            if self.tested >= self.amount or self._is_futile:
+            if self._is_futile:
                 break
             self.effort += 1
             self.work.options.progress(counted(self.tested, "run"))
             if case and (failure := self._failure(case, counts=True)):
                 self._conclude(failure)
+                break
+            if self.tested >= self.amount:
                 break
             if deadline.is_over or pause.is_over:
                 return
@@ -193,11 +195,11 @@ class ProgramCrashSearch(ProgramSearch):
         return bool(self.unwatched) or has_no_files
 
     def _cases(self, sampler: OverlapSampler) -> Iterator[OverlapCase]:
-        alone = sampler.crashes(self.amount)
+        alone = sampler.crashes(self.full_amount)
         beside = []
         if self.subjects.adapter.concurrent:
-            beside = sampler.crashes_after_reads(self.amount, self.subjects.sways)
-            beside += sampler.crashes_in_overlaps(self.amount // 8)
+            beside = sampler.crashes_after_reads(self.full_amount, self.subjects.sways)
+            beside += sampler.crashes_in_overlaps(self.full_amount // 8)
         note_limit(OmissionKind.UNJUDGED_STATE, (x.actions for x in sampler.forced_crashes()))
         yield from in_turn([alone[::2], alone[1::2], beside])
 
@@ -264,7 +266,7 @@ class ProgramOverlapSearch(ProgramSearch):
 
     def _cases(self, sampler: OverlapSampler) -> Iterator[OverlapCase]:
         self.record.is_watched = not self.unwatched
-        longer = iter(sampler.longer(self.amount // 16))
+        longer = iter(sampler.longer(self.full_amount // 16))
         pairs = (case for case in sampler.pairs() if not case.is_of_restart)
         for at, case in enumerate(pairs):
             yield case

@@ -17,21 +17,19 @@ from .watching import CaseDriver
 
 
 def keyed_cases(case: OverlapCase, adapter: AnyAdapter, paths: LabelFollower) -> list[OverlapCase]:
-    """The forms of a case with a second key. A shared step may only be one that changes nothing."""
+    """The forms of a case with a second key. A shared step may only crash, and change nothing."""
     if not (isinstance(adapter, KeyedAdapter) and isinstance(adapter, LayeredAdapter)):
         return []
     declared = adapter.shared_steps
     shared = [declared] if isinstance(declared, str) else declared
-    steps = paths.steps(case.states, case.labels)
-    for label in case.steps:
-        if not paths.taken(case.states[-1], [label]) or label.kind in SHARED_KINDS:
-            return []
-        steps += paths.lane(case.states[-1], [label])
-    for step in steps:
-        if step.label.kind in SHARED_KINDS or (step.label.action in shared and step.changes):
-            return []
-    if case.guess or case.is_forced:
+    way = (label.action in shared or label.kind in SHARED_KINDS for label in case.labels)
+    if any(way) or case.guess or case.is_forced:
         return []
+    for label in case.steps:
+        (step,) = paths.lane(case.states[-1], [label])
+        is_shared = label.action in shared and (step.changes or not case.fault)
+        if is_shared or label.kind in SHARED_KINDS or not paths.taken(case.states[-1], [label]):
+            return []
     if case.fault == CRASH and len(case.steps) == 1:
         return [replace(case, second_key=2)]
     if not case.fault and len(case.steps) == 2:
@@ -43,6 +41,5 @@ async def bring_second_key(case: OverlapCase, driver: CaseDriver, paths: LabelFo
     """Take the way of a case once more, on the second key. A crash will lose nothing of it."""
     with on_key(1):
         for step in paths.steps(case.states, case.labels):
-            if step.changes:
-                await driver.step(*step)
+            await driver.step(*step)
     driver.loop.files.disk.settle(lambda _: True)

@@ -47,8 +47,10 @@ class TransitionSearch(Search):
 
     def grow(self, amount: int) -> None:
         """See `Search`."""
+        if self.work.plan.fail_fast and self.rules_out(CampaignStage.TRANSITIONS):
+            return
         for tester in self.testers:
-            if tester.sample is not None and not tester.is_halted:
+            if tester.sample is not None and not (tester.is_halted or tester.done.failures):
                 tester.sample = None
                 tester.ended = StopReason.LATE  # It has to plan anew.
         self._take_stock()
