@@ -276,6 +276,8 @@ class _Campaign:
             reasons=tuple(dict.fromkeys(reasons)),
             stages=tuple(self._turns.ran),
             is_program=work.plan.is_program,
+            saved_failures=work.repeated,
+            further_seeds=self._turns.further_seeds,
             left_out=tuple(dict.fromkeys(omissions)),
         )
         if result.is_untried and not (result.groups or result.reasons):

@@ -105,6 +105,8 @@ class CampaignWork:
     larger: list[StartStates] = field(default_factory=list)
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
     reasons: list[str] = field(default_factory=list)
+    repeated: int = 0
+    """The saved failures that have run."""
     is_small: bool = True
     """True during the small pass, in which each search does a part of its work."""
 

@@ -165,6 +165,7 @@ class OverlapCoverage:
     same_node: bool = False
     doubts: tuple[Omission, ...] = ()
     blind_actions: tuple[str, ...] = ()
+    on_two_keys: int = 0
 
 
 @dataclass(frozen=True)
@@ -265,12 +266,17 @@ class Conformance(EarlierConformanceFields):
     """Each claim of progress, with the fair actions by which it was tested; none if it was not."""
     is_program: bool = False
     """True if the code is a program that speaks JSON lines."""
+    saved_failures: int = 0
+    """The failures of earlier campaigns that were repeated first."""
+    further_seeds: int = 0
+    """The seeds with which a soak has gone on."""
 
     @property
     def tried(self) -> str:
         """The work of the stages, in words."""
         schedules = self.overlaps.search.schedules if self.overlaps else 0
         needed = sum(guard.verdict is not GuardVerdict.UNTRIED for guard in self.needed_guards)
+        keyed = self.overlaps.on_two_keys if self.overlaps else 0
         driven = self.transitions.driven
         faults = self.faults
         crashes = counted(faults.crashes, "crash inside a step", "crashes inside steps")
@@ -281,7 +287,10 @@ class Conformance(EarlierConformanceFields):
             (faults.cancellations, counted(faults.cancellations, "cancellation")),
             (faults.lost_answers, counted(faults.lost_answers, "lost answer")),
             (schedules, counted(schedules, "schedule")),
+            (keyed, f"{keyed:,} of them on two keys"),
             (needed or (self.guard_steps and not driven), counted(needed, "needed guard")),
+            (self.saved_failures, counted(self.saved_failures, "saved failure")),
+            (self.further_seeds, f"a soak with {counted(self.further_seeds, 'further seed')}"),
         ]
         for claim, actions in self.progress.items():
             parts.append((len(actions), f"progress towards {claim} by {' and '.join(actions)}"))

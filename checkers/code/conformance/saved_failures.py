@@ -27,9 +27,12 @@ def first_failure(work: CampaignWork) -> Finding | None:
             stage = CampaignStage.CRASHES if overlap.fault else CampaignStage.OVERLAPS
         if not ({stage, *stages} <= {*work.options.stages} and _is_of_spec(instance, trace)):
             continue
+        if trace.meta.forbidden or (overlap and not work.plan.is_scheduled):
+            continue
         if not is_small and {"--set", "--instance"} & {*trace.meta.command.split()}:
             continue  # The user chose those parameters, and no stage would.
         group = _repeated(work, instance, trace)
+        work.repeated += 1
         if group is None or group.first.outcome in _UNDECIDED:
             continue
         # In a larger instance, the stage may excuse another failure, such as a refusal when full.
@@ -47,14 +50,12 @@ def _is_of_spec(instance: Instance, trace: Trace) -> bool:
 def _repeated(work: CampaignWork, instance: Instance, trace: Trace) -> DivergenceGroup | None:
     meta = trace.meta
     options = work.options
-    if meta.forbidden:
-        return None
     code = CodeUnderTest(work.adapter, options.flaws, options.step_limit, NO_DEADLINE)
     if meta.overlap is not None:
         from .saved_cases import tester_of  # The scheduled loop takes long to import.
 
         tester = tester_of(trace, instance, work.adapter, options.flaws)
-        return tester.repeated(trace)[1] if work.plan.is_scheduled else None
+        return tester.repeated(trace)[1]
     if meta.keys is not None:
         from .larger.keys.search import KeyTester
 

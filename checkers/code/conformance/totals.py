@@ -84,7 +84,7 @@ def total_overlaps(parts: Sequence[OverlapCoverage]) -> OverlapCoverage | None:
         return None
     search = total_schedules([part.search for part in parts])
     unjudged = (pair for pair in parts[0].unjudged if all(pair in part.unjudged for part in parts))
-    sums = _sums(parts, ("cases", "left_out", "blind"))
+    sums = _sums(parts, ("cases", "left_out", "blind", "on_two_keys"))
     sums["blind_actions"] = tuple(sorted({pair for part in parts for pair in part.blind_actions}))
     doubts = tuple(dict.fromkeys(doubt for part in parts for doubt in part.doubts))
     return replace(parts[-1], search=search, unjudged=tuple(unjudged), doubts=doubts, **sums)

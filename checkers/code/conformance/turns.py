@@ -107,6 +107,7 @@ class Turns:
     def __init__(self, work: CampaignWork, kind_of: Callable[[Work], type[Search]]) -> None:
         self.tasks: list[Task] = []
         self.ran: list[CampaignStage] = []
+        self.further_seeds = 0
         self._work = work
         self._kind_of = kind_of
         self._say = work.options.progress
@@ -170,6 +171,7 @@ class Turns:
             for task in self.tasks:
                 task.is_broken_off |= task.is_extra or task.is_done
             self.tasks += [Task(x, self._kind_of(x.work), work, is_extra=True) for x in parts]
+            self.further_seeds = number
             effort = sum(search.effort for search in self.searches)
             self._round()
             self.use_spare_time()

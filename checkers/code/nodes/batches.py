@@ -85,9 +85,12 @@ class NodeCampaign:
         if is_possible and (tester.options.lasting_partitions or not schedule.severed):
             with self._first.limited():
                 fair = replace(schedule, orders_connections=True)
-                found = repeated(tester, fair, name, NodeResult(), self.deadline, is_altered=True)
-                self._first.result.runs += found is not None
-                self._first.add(found)
+                if found := repeated(
+                    tester, fair, name, NodeResult(), self.deadline, is_altered=True
+                ):
+                    self._first.result.runs += 1
+                    self._first.result.events += len(found.history)
+                    self._first.add(replace(found, steered_by="a saved failure"))
 
     def open(self, runs: int) -> None:
         """Take the first of so many runs. They need no guides, which take long to gather."""

@@ -95,6 +95,7 @@ def counts(monkeypatch):
 def test_right_code_passes_with_the_messages_of_each_key_apart(tested):
     found = tested(Counter, adapter_of(Store), stages=None)
     assert (found.groups, found.reasons, found.larger.keys) == ((), (), 3)
+    assert "on two keys" in found.tried
 
 
 def test_a_shared_step_is_not_given_to_the_second_key(tested):
@@ -117,7 +118,7 @@ def test_a_shared_step_is_not_given_to_the_second_key(tested):
     ("store", "stage", "words"),
     [
         (SharesOneCount, "larger", "has changed count of key"),
-        (WritesOldOthers, "overlaps", "of another key, which changes its value of `count`"),
+        (WritesOldOthers, "overlaps", "and its own key gets a wrong value of `count`"),
         (MovesOthersAside, "crashes", "damages `count` of another key"),
     ],
 )

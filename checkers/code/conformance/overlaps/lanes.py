@@ -374,7 +374,9 @@ class LaneRun:
         reason = f"{steps} ran, and the spec does not give the code's {what}"
         if case.second_key:
             other = step_text(case.steps[case.second_key - 1])
-            reason = f"{steps} overlaps with {other} of another key, which changes its {what}"
+            reason = (
+                f"{steps} overlaps with {other} of another key, and its own key gets a wrong {what}"
+            )
         elif case.lanes[1:]:
             reason = f"{steps} overlap, and no order of these steps gives the code's {what}"
         signature = f"unexplained {fields_of(nearest.differences)}"

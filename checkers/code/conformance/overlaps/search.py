@@ -241,8 +241,9 @@ class OverlapTester(CaseRunner):
         # A read has few awaits, so its cases would be rare among those of the writes.
         reads = [case for case in aimed if case.then == case.lanes[0]][: most // 6]
         aimed = list(dict.fromkeys([*reads, *aimed]))[:most]
-        keyed = (keyed_cases(case, self.adapter, self._paths) for case in aimed)
-        aimed += islice(chain.from_iterable(keyed), most // 3)
+        writes = (case for case in aimed if not case.then or case.then[:1] not in case.lanes)
+        keyed = (keyed_cases(case, self.adapter, self._paths) for case in writes)
+        aimed += list(islice(chain.from_iterable(keyed), most // 2))
         is_last = _is_race if self.plan.fail_fast else lambda _: False
         results = self._all(search, self._judged, aimed, is_last=is_last)
         return self._failures(search, aimed, results)
@@ -436,6 +437,7 @@ class OverlapTester(CaseRunner):
             same_node=self._concurrent,
             doubts=tuple(doubts),
             blind_actions=names,
+            on_two_keys=sum(case.is_interrupted and case.second_key > 0 for case in ran),
         )
 
     def _doubt(self, case: OverlapCase, why: Skipped) -> Omission:

@@ -80,4 +80,4 @@ def test_a_saved_failure_runs_first(project):
     words = "--runs", 30, "--fail-fast", "--workers", 1
     assert conform(project, "glue.py:Races", *words).status == 1
     again = conform(project, "glue.py:Races", *words, "--seed", 5).json
-    assert (again["runs"], again["events"], again["verdict"]) == (1, 0, "violated")
+    assert (again["runs"], again["failures"][0]["steered_by"]) == (1, "a saved failure")
