@@ -146,8 +146,9 @@ class TransitionSearch(Search):
         self.tested = self.effort = sum(int(tester.done.covered.sum()) for tester in self.testers)
         self.work.revise_plan()
         is_sample_enough = self.work.plan.is_rationed and self._needed.done.covered.any()
-        is_sample_enough |= self._needed.sample is not None and not self.work.options.quick
-        self.is_needed = self._needed.ended is StopReason.LATE and not is_sample_enough
+        will_grow = self._needed.sample is not None and not self.work.options.quick
+        is_late = self._needed.ended is StopReason.LATE
+        self.is_needed = is_late and not (is_sample_enough or will_grow)
 
     def _wrap_new_locks(self) -> None:
         """The steps may have imported modules with locks. Rationed runs cannot each look."""
