@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -498,7 +499,8 @@ def _campaign(
     if not isinstance(adapter, RemoteAdapter):
         module = model.adapter_module(asked.against.removesuffix(CORRECT))
         family = replace(family, threshold=partial(_threshold, module))
-        glue = [Path(file) for file in [getattr(module, "__file__", None)] if file]
+        defining = module, *(sys.modules.get(base.__module__) for base in type(adapter).__mro__)
+        glue = [Path(file) for each in defining if (file := getattr(each, "__file__", None))]
         saved = saved_failures(model, asked.against, settings.flaws, folder, glue)
         options = replace(options, saved=tuple(islice(saved, _SAVED)))
     spec = next(iter(model.classes), None)

@@ -285,7 +285,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
             if self.parks:
                 self._park()
             if self.held_tasks:
-                self.hold_turns()
+                self._hold_turns()
             found = ready() if self.network.stirred else []
             if found or fires or self._ready or self._stopping:
                 return found
@@ -350,7 +350,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 self._ready.remove(handle)
                 group.parked.append(handle)
 
-    def hold_turns(self) -> None:
+    def _hold_turns(self) -> None:
         """Keep the `held_tasks` from their next turn."""
         for handle in [*self._ready]:
             if task_of(handle) in self.held_tasks:

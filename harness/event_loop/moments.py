@@ -274,9 +274,19 @@ class StepMoments:
             self._loop.idle().add_done_callback(lambda _: stopped.clear())
 
     def suspend(self) -> None:
-        """Keep the working tasks at their awaits until `let_go`."""
-        self._loop.held_tasks = {x for x in self.working() if isinstance(x, asyncio.Task)}
-        self._loop.hold_turns()
+        """Until `let_go`, keep the working tasks whose wait could really last longer."""
+        self._loop.held_tasks = set(filter(self._waits_outside, self.working()))
+
+    def _waits_outside(self, task: Any) -> bool:
+        """True in a sleep or for a job. Otherwise asyncio fixes the order in which tasks go on."""
+        awaited = getattr(task, "_fut_waiter", None)
+        if awaited is None or awaited.done():
+            return False
+        if any(_is_sleep(x) and x._args[0] is awaited for x in list[Any](self._loop._scheduled)):
+            return True
+        callbacks = (getattr(each, "__qualname__", "") for each, _ in awaited._callbacks or ())
+        is_for_job = any(name.startswith("_chain_future") for name in callbacks)
+        return is_for_job and not any(job.is_in_order for job in self._loop.threads.jobs.values())
 
     def _before_turn(self) -> None:
         if self._outer is not None:

@@ -101,8 +101,13 @@ class CommitWatcher:
 
     def commit(self, real: Any, connection: Any, *failure: Any) -> Any:
         """`commit` and `__exit__`."""
-        if not any(failure[:1]):
-            self._reach(connection, "COMMIT", self._open(connection))
+        try:
+            if not any(failure[:1]):
+                self._reach(connection, "COMMIT", self._open(connection))
+        except sqlite_module().Error as error:  # A write was made to fail.
+            if failure:
+                self.end(real, connection, type(error), error, None)
+            raise
         return self.end(real, connection, *failure)
 
     def end(self, real: Any, connection: Any, *failure: Any) -> Any:

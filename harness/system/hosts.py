@@ -6,6 +6,7 @@ import inspect
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Generic, Protocol, TypeVar, cast, overload
 
 from quorate.support.suggestions import unknown
@@ -15,6 +16,7 @@ from ..adapter import StepRefused
 from ..event_loop.threaded.threads import in_thread, local
 from ..evidence.record import current_record
 from ..host import Host
+from .keys import KEY, on_key
 
 __tracebackhide__ = True  # for pytest
 
@@ -38,8 +40,14 @@ def impossible(refusal: StepRefused) -> StepRefused:
 async def called(function: Callable[[], Any]) -> Any:
     """The result of a function of the adapter. In threaded code, a plain one gets a thread."""
     needs_thread = local.threads.service and not inspect.iscoroutinefunction(function)
-    result = await in_thread(function) if needs_thread else function()
+    result = await in_thread(partial(_on_key, KEY.get(), function)) if needs_thread else function()
     return await result if inspect.iscoroutine(result) else result
+
+
+def _on_key(key: int | None, function: Callable[[], T]) -> T:
+    """A thread does not inherit its task's key."""
+    with on_key(key):
+        return function()
 
 
 @dataclass(frozen=True)

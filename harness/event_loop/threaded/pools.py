@@ -31,7 +31,7 @@ def submit(
     side = current_group()
     name = scheduler.numbered(f"{owner} job ")
     function = scheduler.faults.hosted_call(function)
-    state = PoolJob(owner, side)
+    state = PoolJob(owner, side, is_in_order=pool._max_workers == 1)
     line = responsible_line(local.thread)
 
     def job() -> Any:

@@ -98,10 +98,12 @@ class ThreadedService:
 class PoolJob:
     """A job that the task or thread named `owner` has given to a pool."""
 
-    def __init__(self, owner: str, host: TaskGroup | None) -> None:
+    def __init__(self, owner: str, host: TaskGroup | None, *, is_in_order: bool = False) -> None:
         self.owner = owner
         self.host = host
         self.may_begin = True
+        self.is_in_order = is_in_order
+        """True if its pool has one thread, so that jobs end in the order of their coming."""
         self.is_killed = False
         """True once its host has crashed. It is unwound where it would go on from a wait."""
         self.is_unwound = False

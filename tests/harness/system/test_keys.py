@@ -98,6 +98,18 @@ def test_right_code_passes_with_the_messages_of_each_key_apart(tested):
     assert "on two keys" in found.tried
 
 
+def test_the_thread_of_a_plain_method_knows_its_key(tested):
+    class Adapter(adapter_of(Store)):
+        threaded = True
+        concurrent = False
+
+        def add(self):
+            self.disk[current_key()] = self.disk.get(current_key(), 0) + 1
+            self.notices.send(self.disk[current_key()])
+
+    assert not tested(Counter, Adapter, stages=["larger"]).groups
+
+
 def test_a_shared_step_is_not_given_to_the_second_key(tested):
     class Swept(Counter):
         @request

@@ -343,6 +343,7 @@ class OverlapTester(CaseRunner):
         share = 1 + most // 10
         plain = [*islice(filter(self._begin_together, search.pairs), share)]
         again = [case for case in search.ran if not (case.is_blind or case.second_key)][:share]
+        again = [replace(x, moment=x.meeting) if x.moment.resource == HELD else x for x in again]
         chosen = [*sampler.of_processes(), *plain, *sampler.longer(share), *again][:most]
         fair = self._all(search, self._fair, chosen)
         search.leave_out(chosen, fair)

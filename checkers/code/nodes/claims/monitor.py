@@ -248,8 +248,8 @@ class ClaimMonitor:
         return f"{text}, and no state has come from {silent}" if silent else text
 
     def _is_met(self, goal: str) -> bool:
-        """A host that is cut off is taken to be like each of its peers in the majority."""
-        majorities = self._majorities or [[{}]]
+        """In the real state, or with the hosts that are cut off like each member of a majority."""
+        majorities: list[Majority] = [[{}], *self._majorities]
         return any(all(self._holds(goal, peers) for peers in each) for each in majorities)
 
     def _holds(self, goal: str, peers: Mapping[str, str]) -> bool:

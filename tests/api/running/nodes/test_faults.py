@@ -39,6 +39,11 @@ def test_after_a_failed_write_a_node_may_stop_but_not_acknowledge(project, right
     assert project("replay", failure["trace"], "--against", right).status == 0
 
 
+def test_a_commit_that_fails_is_rolled_back_as_sqlite_would(project):
+    ran = conform(project, "faults.py:RefusesInSqlite", 1, runs=4)
+    assert (ran.status, "failed writes" in ran.json["happened"]) == (0, True), ran
+
+
 def test_writes_fail_only_on_request(project):
     source = Path("faults.py").read_text().replace('"failing_writes": True', '"prints": False')
     Path("faults.py").write_text(source)

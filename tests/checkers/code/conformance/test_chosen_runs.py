@@ -80,6 +80,46 @@ def test_a_read_stands_still_during_a_write_and_is_asked_again(tested, checks):
     assert found == ([] if checks else [("held awaits", ["read"])])
 
 
+def test_tasks_still_begin_in_the_order_of_their_making(tested):
+    class Saver:
+        value = stored = 0
+
+        def __init__(self):
+            self.lock = asyncio.Lock()
+
+        async def write(self):
+            self.value += 1
+            await asyncio.shield(self.save(self.value))
+
+        async def save(self, value):
+            async with self.lock:
+                await asyncio.sleep(0.001)
+                self.stored = value
+
+    class Adapter(System):
+        concurrent = True
+
+        @host
+        def server(self):
+            return Saver()
+
+        async def write(self):
+            await self.server.write()
+
+        def project(self):
+            return {"value": self.server.stored}
+
+    class Writes(Spec):
+        value: int = 0
+
+        @request
+        def write(self) -> None:
+            within(self.value < 2)
+            self.value += 1
+
+    assert not tested(Writes, Adapter, stages=["overlaps"], options={"schedules": 30}).groups
+
+
 class Backup(Spec):
     """A copy, once begun, takes the value that there is at its end."""
 

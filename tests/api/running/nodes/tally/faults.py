@@ -1,6 +1,7 @@
 """Servers for tally.py that meet failing writes and lasting partitions, rightly and wrongly."""
 
 import os
+import sqlite3
 from contextlib import suppress
 from pathlib import Path
 from typing import ClassVar
@@ -74,6 +75,29 @@ class IgnoresSync(StopsWithFiles):
     def sync(self):
         with suppress(OSError):
             super().sync()
+
+
+class RefusesInSqlite(SocketNode):
+    """Relies on the rollback at the end of a `with`."""
+
+    options: ClassVar = ONE_COUNTER
+
+    async def start(self):
+        self.database = sqlite3.connect(self.folder / "count")
+        self.database.execute("CREATE TABLE IF NOT EXISTS adds (one)")
+
+    async def request(self, request):
+        try:
+            if request.action != "read":
+                with self.database:
+                    self.database.execute("INSERT INTO adds VALUES (1)")
+        except sqlite3.OperationalError:
+            request.refuse()
+        else:
+            request.answer(self.state()["count"])
+
+    def state(self):
+        return {"count": self.database.execute("SELECT count(*) FROM adds").fetchone()[0]}
 
 
 class AsksMajority(PlainNode):
