@@ -41,7 +41,7 @@ class Swallows(Stops):
 
 
 class NeverWrites(Stops):
-    options: ClassVar = {"failing_writes": True, "skip": ["grows"]}
+    options: ClassVar = {"failing_writes": True, "skip": ["grows", "counts_again"]}
 
     def save(self, count):
         pass
