@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.checkers.code.conformance.larger.kept_runs import DrawnRuns, KeptRuns
+from quorate.checkers.code.conformance.kept_runs import DrawnRuns, KeptRuns
 
 from ..catalog.model import Model
 from .entries import entry_key, read_entry, source_digest, write_entry

@@ -13,7 +13,7 @@ from quorate.traces.trace import Setting, Trace
 from ...specs.explorer.queries.graph import StateGraph, graph_of
 from ..result_parts import CoverageGoal
 from ..stages import CampaignStage
-from .larger.kept_runs import KeptRuns
+from .kept_runs import KeptRuns
 from .python_graph import python_graph
 
 

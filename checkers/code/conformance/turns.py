@@ -19,7 +19,7 @@ from quorate.support.processes import ProcessDied, ProcessPool, can_fork
 from ..stages import CampaignStage, progress_line
 from .campaign_plan import TRANSITIONS, Part, Work
 from .campaign_work import CampaignWork, Search, StartStates, Turn
-from .larger.kept_runs import KeptRuns
+from .kept_runs import KeptRuns
 
 FIRST_SHARE = 1 / 3
 """The fraction of its time after which a part pauses in its first turn."""

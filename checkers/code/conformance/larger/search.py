@@ -31,12 +31,12 @@ from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, setting_text
 
 from ..campaign_plan import IN_MEMORY, CampaignPlan
+from ..kept_runs import DrawnRuns, KeptRuns
 from ..result import DivergenceGroup, campaign_trace
 from ..runner.workers import WorkerChannel, together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
 from .driving import CodeUnderTest, InterruptedAfter, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
-from .kept_runs import DrawnRuns, KeptRuns
 from .keys.search import FEW_KEYS, KeyTester
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
@@ -497,7 +497,7 @@ class _Search:
         is_steered = _is_steered(instance, self.code.adapter)
         claims = self.properties and sorted(self.properties)
         key = repr((size, plans, kinds, instance.flaws, instance.compiled, claims, is_steered))
-        if drawn := self.kept.recalled(key, instance):
+        if drawn := self.kept.recalled(key, partial(_adopted, instance)):
             return list(drawn.runs), drawn.failing
         runs, failing = with_capacity(instance, partial(self._drawn, instance, size, plans))
         if failing is None or instance.compiled:
@@ -625,6 +625,15 @@ class _Search:
         first = failure.divergence
         trace = campaign_trace(instance, failure.run, first.reason, parameters=size.parameters)
         return LargerFinding(instance, DivergenceGroup(first, 1, trace))
+
+
+def _adopted(instance: Instance, drawn: DrawnRuns) -> DrawnRuns:
+    """Under CPython, copies have no steps. A compiled spec only checks the first run."""
+    instance.take_capacities(drawn.capacities)
+    checked = 1 if instance.compiled else len(drawn.runs)
+    stepper = InterpretedStepper(instance)
+    own = [stepper.retraced(run) for run in drawn.runs[:checked]]
+    return drawn._replace(runs=[*own, *drawn.runs[checked:]])
 
 
 def _is_wide(instance: Instance) -> bool:

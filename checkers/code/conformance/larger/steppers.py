@@ -18,6 +18,7 @@ from quorate.language.ir.nodes import Property, PropertyKind
 from quorate.language.outline import semantics_of
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.traces.spec_run import SpecRun
 
 
 class SpecFailed(Exception):
@@ -107,6 +108,14 @@ class InterpretedStepper:
         action = self.actions.index(label.action)
         steps = self.semantics.taken(state, label)
         return [Move(action, label, step.target) for step in steps if step.label == label]
+
+    def retraced(self, run: SpecRun) -> SpecRun:
+        """A run with this instance's own states. Raises StopIteration if the spec lacks it."""
+        states = [next(start for start in self.starts() if start == run.states[0])]
+        for label, after in zip(run.labels, run.states[1:], strict=True):
+            moves = self.moves_as(states[-1], label)
+            states.append(next(move.target for move in moves if move.target == after))
+        return SpecRun(tuple(states), run.labels)
 
     def changes(self, state: State, move: Move) -> bool:
         """See `Stepper`."""

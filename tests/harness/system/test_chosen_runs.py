@@ -10,9 +10,6 @@ from quorate.checkers.code.conformance.larger.steppers import NativeStepper
 from quorate.harness.system import StepRefused, System, host
 from quorate.language import Spec, action, instantiate, invariant, request, require, within
 from quorate.support.limits import NO_DEADLINE
-from quorate.tests.harness.system.conftest import tested
-
-__all__ = ["tested"]
 
 
 class Register(Spec):
@@ -164,7 +161,7 @@ class Copier:
 
 
 @pytest.mark.parametrize("patience", [5, 4])
-def test_a_task_begins_early_and_goes_on_late(tested, patience, monkeypatch):
+def test_a_task_begins_early_and_goes_on_late(tested, patience):
     class Adapter(System):
         @host
         def server(self):

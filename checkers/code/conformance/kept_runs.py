@@ -7,11 +7,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from quorate.language.instance import Instance
 from quorate.language.ir.capacity import Key
 from quorate.traces.spec_run import SpecRun
-
-from .steppers import InterpretedStepper
 
 
 class DrawnRuns(NamedTuple):
@@ -36,22 +33,9 @@ class KeptRuns:
         with suppress(Exception):  # A class of the spec may refuse to be pickled.
             self.write(key, drawn)
 
-    def recalled(self, key: str, instance: Instance) -> DrawnRuns | None:
-        """The runs, unless their values are not those of this instance, as after a new import."""
+    def recalled(self, key: str, adopt: Callable[[DrawnRuns], DrawnRuns]) -> DrawnRuns | None:
+        """The runs, unless `adopt` fails for their values, as it may after a new import."""
         with suppress(Exception):  # Unpickling may raise anything.
             if drawn := self._known.get(key) or self.read(key):
-                instance.take_capacities(drawn.capacities)
-                stepper = InterpretedStepper(instance)
-                checked = 1 if instance.compiled else len(drawn.runs)
-                own = [_retraced(stepper, run) for run in drawn.runs[:checked]]
-                return drawn._replace(runs=[*own, *drawn.runs[checked:]])
+                return adopt(drawn)
         return None
-
-
-def _retraced(stepper: InterpretedStepper, run: SpecRun) -> SpecRun:
-    """A run with the instance's own states, since under CPython copies have no steps."""
-    states = [next(start for start in stepper.starts() if start == run.states[0])]
-    for label, after in zip(run.labels, run.states[1:], strict=True):
-        moves = stepper.moves_as(states[-1], label)
-        states.append(next(move.target for move in moves if move.target == after))
-    return SpecRun(tuple(states), run.labels)
