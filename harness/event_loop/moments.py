@@ -273,9 +273,10 @@ class StepMoments:
         if stopped:
             self._loop.idle().add_done_callback(lambda _: stopped.clear())
 
-    def suspend(self) -> None:
-        """Until `let_go`, keep the working tasks whose wait could really last longer."""
+    def suspend(self) -> bool:
+        """Until `let_go`, keep the working tasks whose wait could last longer. True if any does."""
         self._loop.held_tasks = set(filter(self._waits_outside, self.working()))
+        return bool(self._loop.held_tasks)
 
     def _waits_outside(self, task: Any) -> bool:
         """True in a sleep or for a job. Otherwise asyncio fixes the order in which tasks go on."""

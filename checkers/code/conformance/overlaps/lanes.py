@@ -77,6 +77,8 @@ class LaneRun:
         self._errors: dict[int, Exception] = {}
         self._time_out: asyncio.Future[None] | None = None
         """If the first step pauses, the end of the step that lets the time pass."""
+        self._let_go: Callable[[], None] = lambda: None
+        """Lets the first step go on, if it is held at an await."""
         self._is_void = False
         """True if a pause has led to something of which the spec does not speak."""
         self.is_interrupted = False
@@ -133,9 +135,10 @@ class LaneRun:
             while starts and moment == case.meeting:
                 moments.preempt()
                 moments.end()
-                is_held = case.moment.resource == HELD and not moments.is_within_turn
+                may_hold = case.moment.resource == HELD and not moments.is_within_turn
+                is_held = may_hold and moments.suspend()
                 if is_held:
-                    moments.suspend()
+                    self._let_go = moments.let_go
                 starts.pop(0)()
                 if is_held or moments.stop is not None:
                     driver.spawn(self._gate(moments, tasks[1:]), "the gate")
@@ -263,6 +266,7 @@ class LaneRun:
             is_early = not (driver.applying or all(answer.is_final for answer in answers))
             if refusal.partly or step.label.kind is Kind.REQUEST or not is_early:
                 raise
+        self._let_go()
         await driver.settle()
         return await take()
 

@@ -448,8 +448,8 @@ def test_several_workers_find_the_same(workers: int) -> None:
     assert [
         (group.first.label.action, group.count) for group in found.groups if group.first.label
     ] == [
-        ("enter", 9),
         ("go", 9),
+        ("enter", 9),
     ]
     assert all(len(group.trace) == 3 for group in found.groups)
 
