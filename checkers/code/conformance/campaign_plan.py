@@ -50,9 +50,11 @@ class Part:
 
     @property
     def small_amount(self) -> int:
-        """Its amount in the small pass."""
+        """Its amount in the small pass, which has only the first of two larger instances."""
         most = _SMALL.get(self.work, self.amount)
-        return min(self.amount, most // _IN_LARGER if self.is_in_larger else most)
+        if self.is_in_larger:
+            return min(self.amount // 2, most // _IN_LARGER)
+        return min(self.amount, most)
 
     @property
     def is_final(self) -> bool:
