@@ -96,8 +96,8 @@ def with_doubt(monkeypatch):
     def add(doubt):
         driven = implementations._driven
 
-        def doubted(*arguments):
-            job = driven(*arguments)
+        def doubted(*arguments, **options):
+            job = driven(*arguments, **options)
             omissions = (*job.evidence.omissions, doubt)
             return replace(job, evidence=replace(job.evidence, omissions=omissions))
 
