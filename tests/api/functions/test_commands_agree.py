@@ -6,6 +6,7 @@ import inspect
 import json
 import re
 import shlex
+import shutil
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
@@ -222,6 +223,8 @@ def test_a_function_gives_the_verdict_of_its_command(case, quorate, capfd):
     assert ran.status == case.status, ran.out + ran.err
     capfd.readouterr()
     if written.exists():
+        if not case.before:  # The function would begin with the failures that the command saved.
+            shutil.rmtree("quorate-traces", ignore_errors=True)
         result = case.call()
         assert (result.status, bool(result)) == (case.status, case.status == 0)
         if has_json:

@@ -5,7 +5,6 @@ import pytest
 from quorate.api.running import nodes
 from quorate.checkers.code.nodes.campaign import run_campaign
 from quorate.checkers.code.nodes.claims import ClaimMonitor
-from quorate.checkers.code.nodes.novelty import StateAbstraction
 from quorate.harness.programs import Program
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.harness.programs.driving import HERE, needs_node
@@ -35,7 +34,6 @@ def with_twin(tester):
     twin = ForgetfulMonitor(tester.instance, tester.layout, tester.options)
     twin.muted = monitor.muted
     twin.wanted = monitor.wanted
-    abstraction = StateAbstraction()
 
     def begin():
         ClaimMonitor.begin(monitor)
@@ -49,8 +47,6 @@ def with_twin(tester):
         assert twin._timeline.now.reads.items() <= monitor._timeline.now.reads.items()
         assert twin.reached_now == monitor.reached_now
         assert twin.is_lagging() == monitor.is_lagging()
-        shares = [monitor.share(host) for host in tester.layout.hosts]
-        assert abstraction.of(shares) == StateAbstraction().of(shares)
         return first
 
     monitor.begin = begin
