@@ -170,6 +170,12 @@ class LaneRun:
                 await driver.settle()
             await until(driver, lambda _: not starts)
             start_others(case.meeting)
+        await self._finish(tasks)
+        return tasks
+
+    async def _finish(self, tasks: list[asyncio.Task[Any]]) -> None:
+        """Wait for the lanes, and conclude unless the run says nothing."""
+        driver = self.driver
         await driver.finished(tasks)
         self.is_interrupted |= driver.have_steps_overlapped
         driver.loop.scheduler.is_trivial = not self.is_interrupted
@@ -183,7 +189,6 @@ class LaneRun:
                 driver.monitor.see_unexplained(projected(driver.session))
         else:
             await self._conclude(is_done=all(task.done() for task in tasks))
-        return tasks
 
     def _gate(
         self, moments: StepMoments, others: list[asyncio.Task[Any]]
