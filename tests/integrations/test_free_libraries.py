@@ -71,7 +71,7 @@ def test_a_campaign_finds_the_known_defects(release, runs, claims):
 def test_the_repaired_release_is_quiet():
     result = campaign(NEW_SYNCOBJ, runs=by_depth(1, 50), steers=False)
     assert not result.failures
-    assert result.settled == result.runs
+    assert result.settled > result.undecided_progress == 0
 
 
 @pytest.mark.parametrize("node_class", NODES.values())

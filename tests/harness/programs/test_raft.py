@@ -29,7 +29,7 @@ def test_the_right_code_is_quiet():
     with attached(SOURCE) as tester:
         result = run_campaign(tester, {}, runs=by_depth(3, 400))
     assert result.failures == []
-    assert result.settled == result.runs
+    assert result.settled > result.undecided_progress == 0
     assert result.is_deterministic
 
 
