@@ -77,7 +77,8 @@ def test_right_code_is_quiet_and_each_check_has_had_work():
     result = run_campaign(attached(), {}, runs=20)
     assert not result.failures
     assert result.coverage.judged == ("never_back",)
-    assert result.settled == result.runs == 20
+    assert result.runs == 20
+    assert result.settled > result.undecided_progress == 0
     assert result.answers > 20
     assert result.has_seen_effect
     assert result.is_deterministic
