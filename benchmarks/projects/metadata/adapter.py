@@ -8,7 +8,9 @@ from spec import Message
 class Session:
     def __init__(self, parameters):
         self.duplicating = parameters.get("duplicating", False)
-        self.now, self.networks, self.disk = 0, defaultdict(dict), Disk()
+        self.now = 0
+        self.networks = defaultdict(dict)
+        self.disk = Disk()
         self.server = Server(self.disk, self.send, self.clock)
         self.up = True
         self.select_key(0)

@@ -22,10 +22,10 @@ def first_failure(work: CampaignWork) -> Finding | None:
     for instance, trace in work.options.saved:
         is_small = stored(instance.parameters) in small
         stage = CampaignStage.TRANSITIONS if is_small else CampaignStage.LARGER
-        stages = {stage} - {CampaignStage.TRANSITIONS}
         if (overlap := trace.meta.overlap) is not None:
             stage = CampaignStage.CRASHES if overlap.fault else CampaignStage.OVERLAPS
-        if not ({stage, *stages} <= {*work.options.stages} and _is_of_spec(instance, trace)):
+        needed = {stage} if is_small else {stage, CampaignStage.LARGER}
+        if not (needed.issubset(work.options.stages) and _is_of_spec(instance, trace)):
             continue
         if trace.meta.forbidden or (overlap and not work.plan.is_scheduled):
             continue
