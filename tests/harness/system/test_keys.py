@@ -135,8 +135,8 @@ def test_a_shared_step_is_not_given_to_the_second_key(tested):
     ],
 )
 def test_a_mistake_needs_the_second_key(tested, store, stage, words):
-    adapter = adapter_of(store)
-    (group,) = tested(Counter, adapter, stages=[stage]).groups
+    (group,) = tested(Counter, adapter_of(store), stages=[stage]).groups
     assert words in group.first.reason
-    del adapter.shared_steps
-    assert not tested(Counter, adapter, stages=[stage]).groups
+    with_one_key = adapter_of(store)
+    del with_one_key.shared_steps
+    assert not tested(Counter, with_one_key, stages=[stage]).groups

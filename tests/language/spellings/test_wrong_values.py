@@ -10,9 +10,8 @@ from typing import Annotated, Literal, NamedTuple
 import pytest
 
 from quorate import api
-from quorate.api.running.nodes import campaign
 from quorate.checkers.code.histories import check_history
-from quorate.checkers.code.nodes.results import ClaimCoverage, NodeResult
+from quorate.checkers.code.nodes.results import ClaimCoverage
 from quorate.checkers.code.validation.untyped import matches
 from quorate.harness.programs.values import JsonValues
 from quorate.language import (
@@ -356,5 +355,5 @@ def test_a_report_with_too_many_readings_gets_one_message():
 
 
 def test_a_campaign_keeps_the_guesses_of_every_cluster():
-    more = NodeResult(coverage=ClaimCoverage(ambiguous=("a guess",)))
-    assert campaign._added(NodeResult(), more).coverage.ambiguous == ("a guess",)
+    more = ClaimCoverage(ambiguous=("a guess",))
+    assert ClaimCoverage().with_cluster(more).ambiguous == ("a guess",)
