@@ -4,6 +4,7 @@ A project passes `quorate ci`, and has patches in `mistakes/`, whose first line 
 is applied to a copy, on which `quorate ci` runs with its default settings and without a cache. With
 `--seeds N` the right code runs instead. Exit status 1 for a missed mistake or a false alarm.
 With `--expect-misses`, the mistakes of `missed.txt` have to be missed, and all others found.
+`--small-pass` compares `--quick` with the whole campaign. Times of commands are CPU time.
 """
 
 from __future__ import annotations
@@ -13,12 +14,12 @@ import json
 import os
 import statistics
 import sys
-import time
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from quorate.benchmarks.measure import timed
 from quorate.support import programs
 from quorate.support.system import memory_folder
 
@@ -61,15 +62,14 @@ def _ci(
     # Without a time limit, the speed of the disk changes no result, and its syncs only cost time.
     with programs.scratch_folder(parent=memory_folder() if setup.is_patient else None) as folder:
         copy = planted(project, mistake, folder)
-        begun = time.perf_counter()
         environment = dict(os.environ)
         if setup.is_patient:
             lift_time_limit(copy)
             environment["TMPDIR"] = str(folder)
         command = [quorate, "ci", "--no-cache", "--json", "-", *options, *setup.options]
-        ran = programs.run(command, cwd=copy, env=environment)
+        ran, elapsed = timed(partial(programs.run, command, cwd=copy, env=environment))
     results = json.loads(ran.stdout or "{}").get("implementations", [])
-    return ran.returncode, results, time.perf_counter() - begun
+    return ran.returncode, results, elapsed.processor
 
 
 def _kind(patch: Path) -> str:
@@ -135,6 +135,26 @@ def _right_code(project: Path, seeds: int, setup: Setup) -> bool:
     return not alarms
 
 
+def _small_pass(projects: Sequence[Path], setup: Setup) -> None:
+    """A whole campaign begins with the small pass, so it runs only on what that has missed."""
+    quick = setup._replace(options=(*setup.options, "--quick"))
+    shares = []
+    found = 0
+    found_later = 0
+    for project in projects:
+        *_, small = _ci(project, None, setup=quick)
+        status, _, whole = _ci(project, None, setup=setup)
+        shares.append(small / whole)
+        print(f"{project.name}: {small:.0f} s of {whole:.0f} s, status {status}", flush=True)
+        for patch in sorted(project.glob("mistakes/*.patch")):
+            if _scored(project, patch, quick).is_red:
+                found += 1
+            else:
+                found_later += _scored(project, patch, setup).is_red
+    share = statistics.median(shares)
+    print(f"the small pass finds {found} of {found + found_later}, in {share:.2f} of the time")
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
     """Measure and print. Unknown options, such as `--quick`, go to `ci`."""
     parser = argparse.ArgumentParser(prog="quorate.benchmarks.mistakes")
@@ -144,12 +164,16 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--patient", action="store_true", help="no time limit, for a busy machine")
     parser.add_argument("--kind", default="", help="only the mistakes of this kind")
     parser.add_argument("--expect-misses", action="store_true", help="those of missed.txt")
+    parser.add_argument("--small-pass", action="store_true", help="beside the whole campaign")
     given, options = parser.parse_known_args(arguments)
     setup = Setup(is_patient=given.patient, options=options, expects_misses=given.expect_misses)
     folders = [folder.resolve() for folder in given.folders or [EXAMPLES, PROJECTS]]
     projects = projects_in(folders)
     if not projects:
         parser.error("no project has a folder `mistakes`")
+    if given.small_pass:
+        _small_pass(projects, setup)
+        return 0
     if given.seeds:
         passed = [_right_code(project, given.seeds, setup) for project in projects]
         return int(not all(passed))
