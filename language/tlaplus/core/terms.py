@@ -230,3 +230,10 @@ def subterms(term: Term) -> Iterator[Term]:
             yield from (*term.arguments, term.body)
         case _:
             assert_never(term)
+
+
+def operands(connective: str, term: Term) -> list[Term]:
+    """The conjuncts or disjuncts of a term, however they are nested."""
+    if isinstance(term, Builtin) and term.name == connective:
+        return [inner for part in term.arguments for inner in operands(connective, part)]
+    return [term]

@@ -16,11 +16,11 @@ from typing import NamedTuple, TypeVar
 from ...base.kinds import SourceSpan
 from ..core import terms
 from ..core.specification import Action
-from ..core.terms import Binder, Builtin, Call, Definition, Labelled, Name, Term
+from ..core.terms import Binder, Builtin, Call, Definition, Labelled, Name, Term, operands
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE
 from .naming import unique
-from .rewriting import AND, OR, copied, joined, operands, unfolded
+from .rewriting import AND, OR, copied, joined, unfolded
 
 _Key = TypeVar("_Key")
 _MOST_UNFOLDINGS = 5000  # Definitions that call each other twice have exponentially many.

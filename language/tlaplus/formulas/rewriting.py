@@ -31,13 +31,6 @@ def negated(term: Term) -> Term:
     return applied("~", term)
 
 
-def operands(connective: str, term: Term) -> list[Term]:
-    """The conjuncts or disjuncts of a term, however they are nested."""
-    if isinstance(term, Builtin) and term.name == connective:
-        return [inner for part in term.arguments for inner in operands(connective, part)]
-    return [term]
-
-
 def call_of(definition: Definition) -> Call:
     """A use of a definition without parameters."""
     return Call(definition, (), definition.span)

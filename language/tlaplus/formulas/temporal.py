@@ -8,10 +8,10 @@ from enum import Enum
 
 from ...base.kinds import SourceSpan
 from ..core import terms
-from ..core.terms import Binder, Binding, Builtin, Call, Let, Name, Term
+from ..core.terms import Binder, Binding, Builtin, Call, Let, Name, Term, operands
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE, TRUE
-from .rewriting import AND, OR, applied, copied, joined, negated, operands, unfolded
+from .rewriting import AND, OR, applied, copied, joined, negated, unfolded
 
 
 class Form(Enum):

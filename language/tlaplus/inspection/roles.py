@@ -18,10 +18,11 @@ from ..core.terms import (
     Literal,
     Term,
     Variable,
+    operands,
     subterms,
 )
 from ..core.uses import Level, UseTable
-from ..formulas.rewriting import AND, OR, operands, unfolded
+from ..formulas.rewriting import AND, OR, unfolded
 from .guards import is_statement
 from .scopes import is_transparent
 

@@ -32,12 +32,6 @@ def _with_target(scope: Scope, target: str) -> Scope:
     return scope._replace(after=target)
 
 
-def _conjuncts(term: Term) -> list[Term]:
-    if isinstance(term, terms.Builtin) and term.name == "/\\":
-        return [conjunct for part in term.arguments for conjunct in _conjuncts(part)]
-    return [term]
-
-
 class ActionWriter(ExpressionWriter):
     """Writes actions. Each alternative is an iteration of a loop, or the whole function."""
 
@@ -46,7 +40,7 @@ class ActionWriter(ExpressionWriter):
         if self.is_deep:
             self.line(self.call(term, scope, Mode.ACTION, emit), term)
         else:
-            self._conjunction(_conjuncts(term), scope, emit)
+            self._conjunction(terms.operands("/\\", term), scope, emit)
 
     @property
     def _abandon(self) -> str:
@@ -147,7 +141,7 @@ class ActionWriter(ExpressionWriter):
         """True if a conjunct is more than a test or a plain assignment."""
         facts = self.facts(term)
         # PlusCal's `with` and `either` may have nothing but an assertion in an alternative.
-        if not (facts.has_label or facts.has_assertion or self.reads_target(term, scope)):
+        if not (facts.has_label or facts.has_effect or self.reads_target(term, scope)):
             return False
         match term:
             case terms.Builtin(r"\in" | r"\subseteq", (left, _)):
@@ -159,8 +153,8 @@ class ActionWriter(ExpressionWriter):
             case terms.Binding(binder):
                 return binder in (Binder.EXISTS, Binder.FORALL)
             case terms.Call() | terms.Reference():
-                is_asserting = facts.has_assertion and isinstance(term, terms.Call)
-                return is_asserting or self.held(term, scope) is None
+                is_entered = facts.has_effect and isinstance(term, terms.Call)
+                return is_entered or self.held(term, scope) is None
         return isinstance(term, terms.Let | terms.Case | terms.Labelled)
 
     def _alternatives(self, term: Term, scope: Scope, emit: str) -> None:

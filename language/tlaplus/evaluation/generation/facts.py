@@ -15,7 +15,7 @@ LARGE = 1000
 """The size at which counting stops. A recursive definition has it."""
 
 LOOPS = frozenset({"ENABLED", "FoldLeft", "SelectSeq", "UNION"})
-EFFECTS = frozenset({"TLCGet", "TLCSet"})
+REGISTERS = frozenset({"TLCGet", "TLCSet"})
 PRINTS = frozenset({"Print", "PrintT"})
 _SHORT_CIRCUITS = frozenset({"/\\", "\\/", "=>"})
 _SUBSCRIPTED = frozenset({"UNCHANGED", "[]_", "<<>>_"})
@@ -29,6 +29,7 @@ class Facts(NamedTuple):
     Of the `free` symbols, the `strict` ones are needed by every evaluation. The `shifted` ones may
     be evaluated in another state, under a prime or `ENABLED`. Of the `variables`, the `relevant`
     ones occur elsewhere than in a list of variables that is `UNCHANGED` or a subscript.
+    No shortcut may skip a term that `has_effect`, and none may reuse a result unless it `is_pure`.
     """
 
     free: frozenset[Symbol] = frozenset()
@@ -38,10 +39,10 @@ class Facts(NamedTuple):
     relevant: frozenset[int] = frozenset()
     has_prime: bool = False
     has_label: bool = False
-    has_assertion: bool = False
+    has_effect: bool = False
     has_loop: bool = False
     has_infinite_set: bool = False
-    has_effect: bool = False
+    has_register: bool = False
     has_output: bool = False
     size: int = 1
 
@@ -55,10 +56,10 @@ class Facts(NamedTuple):
             self.relevant | other.relevant,
             self.has_prime or other.has_prime,
             self.has_label or other.has_label,
-            self.has_assertion or other.has_assertion,
+            self.has_effect or other.has_effect,
             self.has_loop or other.has_loop,
             self.has_infinite_set or other.has_infinite_set,
-            self.has_effect or other.has_effect,
+            self.has_register or other.has_register,
             self.has_output or other.has_output,
             min(self.size + other.size, LARGE),
         )
@@ -73,7 +74,7 @@ class Facts(NamedTuple):
     @property
     def is_pure(self) -> bool:
         """True if an evaluation can be replaced with the result of an earlier one."""
-        return not (self.has_effect or self.has_output)
+        return not (self.has_register or self.has_output)
 
     @property
     def is_constant(self) -> bool:
@@ -192,11 +193,12 @@ class FactTable:
             has_prime = term.name in _PRIMING
             return facts._replace(strict=frozenset(), shifted=facts.free, has_prime=has_prime)
         if term.name == "Assert":
-            return facts._replace(has_assertion=True)
-        if term.name in EFFECTS:
             return facts._replace(has_effect=True)
+        if term.name in REGISTERS:
+            is_written = facts.has_effect or term.name == "TLCSet"
+            return facts._replace(has_register=True, has_effect=is_written)
         if term.name in self.printing:
-            return facts._replace(has_output=True)
+            return facts._replace(has_output=True, has_effect=True)
         if term.name in _INFINITE:
             return facts._replace(has_infinite_set=True)
         return facts
@@ -207,7 +209,7 @@ class FactTable:
         silent = body._replace(has_output=False) if body.has_output else body
         if silent.is_constant and not (definition.parameters or definition.is_local):
             # TLC takes it for a value, never an action, and evaluates it once.
-            body = silent._replace(has_assertion=False)
+            body = silent._replace(has_effect=False)
         strict: frozenset[Symbol] = frozenset()
         shifted = facts.shifted
         for parameter, argument in zip(definition.parameters, term.arguments, strict=True):

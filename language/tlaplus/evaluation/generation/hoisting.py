@@ -45,7 +45,7 @@ class LoopInvariants(NamedTuple):
 
     def _is_fixed(self, term: Term, varying: frozenset[Symbol]) -> bool:
         facts = self.facts(term)
-        if not facts.is_pure or facts.has_assertion or facts.has_label:
+        if not facts.is_pure or facts.has_effect or facts.has_label:
             return False
         return facts.free.isdisjoint(varying) and (self.is_step_given or not facts.has_prime)
 
@@ -54,16 +54,14 @@ class LoopInvariants(NamedTuple):
         for part in parts:
             if condition := self.condition(part, varying):
                 found.append(condition)
-            facts = self.facts(part)
-            may_pass = self.is_step_given and not (facts.has_effect or facts.has_assertion)
+            may_pass = self.is_step_given and not self.facts(part).has_effect
             if condition is not part and not may_pass:
                 break
         return terms.Builtin("/\\", tuple(found), found[0].span) if found else None
 
     def _of_call(self, call: terms.Call, varying: frozenset[Symbol]) -> Term | None:
         definition = call.definition
-        passed = map(self.facts, call.arguments)
-        if any(facts.has_effect or facts.has_assertion for facts in passed):
+        if any(self.facts(argument).has_effect for argument in call.arguments):
             return None
         pairs = zip(definition.parameters, call.arguments, strict=True)
         fixed = {name: argument for name, argument in pairs if self._is_fixed(argument, varying)}

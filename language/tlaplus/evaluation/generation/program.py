@@ -20,7 +20,7 @@ from ..runtime.memos import MemoPool
 from ..runtime.output import printing_primitives
 from ..runtime.primitives import outer_primitives, primitives, truth
 from ..runtime.registers import Registers
-from .facts import EFFECTS, PRINTS, FactTable
+from .facts import PRINTS, REGISTERS, FactTable
 from .scopes import Captured, Phase
 
 
@@ -168,11 +168,11 @@ class Program:
 
     def _fold(self, term: Term) -> Value:
         match term:
-            case terms.Builtin(name) if name in self.facts.printing:
+            case terms.Builtin(name) if name in self.facts.printing | REGISTERS:
                 return None
             case terms.Call(definition, ()) if not definition.is_recursive:
                 return self.folded(definition.body)
-            case terms.Builtin(name, arguments) if name in self.primitives and name not in EFFECTS:
+            case terms.Builtin(name, arguments) if name in self.primitives:
                 primitive = self.primitives[name]
                 values = []
                 for position, argument in enumerate(arguments):
