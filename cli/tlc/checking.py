@@ -111,15 +111,16 @@ class TlcRun:
         return status
 
     def _tell_omissions(self, omissions: Sequence[Omission]) -> None:
-        """Print all omissions. Newer doubts are no warnings, since a script may fail on those."""
+        """Print all omissions. Scripts may fail on a warning, so only TLC's own are new ones."""
+        later = [x for x in omissions if x.since and x.kind is not OmissionKind.MODULE_WARNING]
         for doubt in omissions:
-            if doubt.is_doubt and not doubt.since:
+            if doubt.is_doubt and doubt not in later:
                 self._warn(f"{doubt} [{doubt.cause}]\n(Remedy: {doubt.remedy})")
         omitted = {omission.kind: omission for omission in omissions}
         excluded = omitted.get(OmissionKind.EXCLUDED_STATES)
         if excluded and OmissionKind.CONSTRAINT in omitted:  # TLC judges the states beyond, too.
             self._warn(f"Quorate has not checked {excluded}")
-        lines = doubt_lines(doubt for doubt in omissions if doubt.since) + limit_lines(omissions)
+        lines = doubt_lines(later) + limit_lines(omissions)
         if lines and self._options.warns:
             self._console.say(Message.GENERAL, "\n".join(lines))
 

@@ -288,6 +288,9 @@ class ModuleMachine:
             found.append(OmissionKind.ONE_DRAW.of(str(module.seed), place=_line_of(draws[0].span)))
         found += OmissionKind.UNNAMED_FAIRNESS.each(module.unnamed_fairness)
         found += OmissionKind.IGNORED_ALGORITHM.each(module.ignored_algorithms)
+        for file, line, message in sorted(self._evaluator.warnings):
+            warning = Diagnostic(Code.DECLARATION, message, SourceSpan(file, line, 1, line, 1))
+            found.append(replace(_doubt(warning), since="0.4"))
         return [*found, *map(_doubt, module.warnings)]
 
     @property

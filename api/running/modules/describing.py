@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
 
@@ -11,12 +12,12 @@ from quorate.checkers.specs.cpython.search import CPythonStateSearch
 from quorate.language.base.kinds import PropertyKind, SourceSpan, TrapKind
 from quorate.language.tlaplus.core.specification import Action, Claim
 from quorate.language.tlaplus.core.structure import parts_of
-from quorate.language.tlaplus.core.terms import Call, Definition, Term, subterms
+from quorate.language.tlaplus.core.terms import Call, Definition, subterms
 from quorate.language.tlaplus.core.uses import UseTable
 from quorate.language.tlaplus.core.values import Function, State
 from quorate.language.tlaplus.evaluation.errors import EvaluationError
 from quorate.language.tlaplus.formulas.rewriting import call_of
-from quorate.language.tlaplus.formulas.temporal import Form, conjuncts_of
+from quorate.language.tlaplus.formulas.temporal import Conjunct, Form, conjuncts_of
 from quorate.language.tlaplus.inspection.aliases import is_usable
 from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.tlaplus.public import exact_state, exact_value
@@ -185,25 +186,26 @@ class Describer:
         if name == "deadlock":
             return ModuleFailure(FailureKind.DEADLOCK, run=run)
         claim = self._claims[name]
-        if (invariant := self._false_invariant(claim, states[-1])) is not None:
+        false = list(self._false_conjuncts(claim, states))
+        for invariant in (x.term for x in false if x.form is Form.ALWAYS and not x.is_rewritten):
             own = invariant.definition.name if isinstance(invariant, Call) else claim.source
             return ModuleFailure(FailureKind.INVARIANT, own, "", invariant.span, run)
         kind = FailureKind.ACTION_PROPERTY if labels else FailureKind.INITIAL_PROPERTY
-        if claim.kind is PropertyKind.ALWAYS:
+        if false and all(conjunct.is_rewritten for conjunct in false):
+            kind = FailureKind.TEMPORAL_PROPERTY  # TLC goes by the formula as it is written.
+        elif claim.kind is PropertyKind.ALWAYS:
             kind = FailureKind.INVARIANT
         return ModuleFailure(kind, claim.source, "", claim.span, run)
 
-    def _false_invariant(self, claim: Claim, state: State) -> Term | None:
-        """The `P` of a conjunct `[]P` of a property that is false in a state."""
+    def _false_conjuncts(self, claim: Claim, states: Sequence[State]) -> Iterator[Conjunct]:
+        """Yield the conjuncts `[]P` and `[][A]_v` of a property that fail at the end of a run."""
         source = next((it for it in self._module.properties if it.name == claim.source), None)
         for conjunct in conjuncts_of(call_of(source), UseTable()) if source else ():
-            if conjunct.form is Form.ALWAYS:
-                try:
-                    if not self._evaluator.predicate(conjunct.for_all_cases())(state, None):
-                        return conjunct.term
-                except EvaluationError:
-                    continue
-        return None
+            count = {Form.ALWAYS: 1, Form.STEP: 2}.get(conjunct.form, 0)
+            holds = self._evaluator.predicate(conjunct.for_all_cases())
+            with suppress(EvaluationError):
+                if 0 < count <= len(states) and not holds(*states[-count:]):
+                    yield conjunct
 
     def coverage(self, result: CheckResult, initial: int, generated: int) -> Iterator[ActionCount]:
         """The counts of the initial predicate, and then of each definition that is an action."""

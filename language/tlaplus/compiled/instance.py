@@ -39,6 +39,7 @@ _SLACK = "slack"
 _ROOMY = "roomy"
 _GENEROUS = "generous"
 _FOR_SOLVER = "for a solver"
+_WARNING = "warning "
 
 
 @dataclass(frozen=True)
@@ -99,6 +100,7 @@ class TranslationInputs:
     def translated(self, hints: Hints) -> CompiledModule:
         """The instance for some hints. Raises SpecErrors."""
         evaluator = self.semantics.evaluator
+        hints = replace(hints, warnings=hints.warnings | evaluator.warnings)
         try:
             translation = translate(self.specification, evaluator, hints)
         except SpecErrors:
@@ -108,7 +110,8 @@ class TranslationInputs:
         return replace(self.instance_of(translation, hints), translations=1)
 
     def instance_of(self, translation: Translation, hints: Hints) -> CompiledModule:
-        """The instance of a translation."""
+        """The instance of a translation. Its code no longer finds the warnings of its hints."""
+        self.semantics.evaluator.warnings.update(hints.warnings)
         return CompiledModule(
             spec=None,
             name=self.original.name,
@@ -183,7 +186,8 @@ class CompiledModule(TranslatedInstance):
     def remember(self, *, has_ended: bool) -> None:
         """See `TranslatedInstance`."""
         if self.translations:
-            self.inputs.keep(self, json.dumps(self.capacities).encode() if has_ended else None)
+            sizes = {key: n for key, n in self.capacities.items() if not _is_warning(key)}
+            self.inputs.keep(self, json.dumps(sizes).encode() if has_ended else None)
 
     @property
     def capacities(self) -> Mapping[Key, int]:
@@ -194,6 +198,7 @@ class CompiledModule(TranslatedInstance):
             _GENEROUS: self.hints.is_generous,
             _FOR_SOLVER: self.hints.is_for_solver,
         }
+        sizes |= {_WARNING + json.dumps(warning): 1 for warning in sorted(self.hints.warnings)}
         sizes |= {name: 1 for name, is_on in switches.items() if is_on}
         return sizes | {_DEPTH: self.hints.depth, _SLACK: self.hints.slack}
 
@@ -279,12 +284,17 @@ def _one_wider(hints: Hints) -> Hints:
     return replace(hints, depth=min(MOST_DEPTH, max(2, 2 * hints.depth)), slack=slack)
 
 
+def _is_warning(key: Key) -> bool:
+    return str(key).startswith(_WARNING)
+
+
 def hints_of(sizes: Mapping[Key, int]) -> Hints:
     """The hints that `CompiledModule.capacities` stand for."""
     texts = sorted(map(str, sizes.keys() - {_DEPTH, _SLACK, _ROOMY, _GENEROUS, _FOR_SOLVER}))
-    states = tuple(map(parsed_state, texts))
+    warnings = (text.removeprefix(_WARNING) for text in filter(_is_warning, texts))
     return Hints(
-        states,
+        tuple(parsed_state(text) for text in texts if not _is_warning(text)),
+        warnings=frozenset(map(tuple, map(json.loads, warnings))),
         depth=sizes.get(_DEPTH, 0),
         slack=sizes.get(_SLACK, 0),
         is_roomy=_ROOMY in sizes,

@@ -55,6 +55,7 @@ class Evaluator:
         self._program.has_unknowns = has_unknowns
         self.inputs = self._program.inputs
         self.registers = self._program.registers
+        self.warnings = self._program.warnings
         self._values: dict[Value, Value] = {}
 
     def constant(self, term: Term, limit: int = MAX_BUILT) -> Value:

@@ -24,6 +24,7 @@ from ..core.specification import (
 from ..core.terms import Builtin, Call, Definition, Literal, Term, subterms
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE, TRUE, Value
+from ..core.warnings import of_claims
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..syntax.errors import deep_stack
@@ -94,6 +95,7 @@ class _Reader:
             return Specification(module, None, (), unchecked=tuple(self._unchecked))
         init, relation = behaviour
         claims = self._claims()
+        self._evaluator.warnings.update(of_claims(module, self._uses))
         names = unique([fairness.name for fairness in self._fairness])
         named = zip(self._fairness, names, strict=True)
         found = Specification(

@@ -51,6 +51,7 @@ class Conjunct:
     r"""A `term` under the operators of a `form`, and inside `scopes` of `\A`, `LET` and guards.
 
     With `when`, the form is that of `[](when => ...)`.
+    It `is_rewritten` if the text has another form, such as `~<>P` for `[]~P`.
     """
 
     term: Term
@@ -58,6 +59,7 @@ class Conjunct:
     form: Form = Form.INITIALLY
     scopes: tuple[Binding | Let | Guard, ...] = ()
     when: Term | None = None
+    is_rewritten: bool = False
 
     @property
     def names(self) -> tuple[Name, ...]:
@@ -121,10 +123,17 @@ def conjuncts_of(formula: Term, uses: UseTable) -> Iterator[Conjunct]:
         conjunct = waiting.pop()
         if uses.of(conjunct.term).level <= Level.STATE:
             yield conjunct
-        elif parts := _parts(conjunct, uses):
+        elif parts := _parts(_marked(conjunct), uses):
             waiting += reversed(parts)
         else:
             yield _of_action(conjunct)
+
+
+def _marked(conjunct: Conjunct) -> Conjunct:
+    match conjunct.form, conjunct.term:
+        case Form.INITIALLY, Call() | Let() | Binding(Binder.FORALL) | Builtin("/\\" | "[]"):
+            return conjunct
+    return replace(conjunct, is_rewritten=True)
 
 
 def _of_action(conjunct: Conjunct) -> Conjunct:

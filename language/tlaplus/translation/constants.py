@@ -30,6 +30,7 @@ class Constants:
     def __init__(self, evaluator: Evaluator) -> None:
         self.uses = UseTable()
         self.strictness = Strictness()
+        self.variables = evaluator.module.variables
         self._evaluator = evaluator
         self._spaces: dict[Term, bool] = {}
         self._values: dict[Hashable, Value | None] = {}

@@ -14,6 +14,7 @@ from ...ir.types import BOOL
 from ..core import terms
 from ..core.terms import Binder, Bound, Term
 from ..core.uses import Level
+from ..core.warnings import missing_key
 from .building import loops
 from .building.builder import YES, NotTranslatable, TooLarge, Undefined
 from .building.context import Context, identity
@@ -409,7 +410,8 @@ class ExpressionTranslator(ABC):
         if not path:
             return self.value(term.value, {**environment, term.old: old})
         change = partial(self._except, term, environment, path[1:])
-        return functions.changed(self.code, old, self.value(path[0], environment), change)
+        key = self.value(path[0], environment)
+        return functions.changed(self.code, old, key, change, missing_key(term))
 
     # Bound variables
 

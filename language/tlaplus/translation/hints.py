@@ -6,6 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from ..core.values import State
+from ..core.warnings import SpecWarning
 
 
 @dataclass(frozen=True)
@@ -17,6 +18,7 @@ class Hints:
     one more bit, since a search that outgrows its types has to begin again. If it `is_generous`,
     the types have all that the invariants allow, and a set has room for all its possible elements.
     If it `is_for_solver`, a choice is made without regard to the number of its values.
+    Other code traps wherever the evaluator would add to the `warnings` that are known.
     """
 
     states: Collection[State] = ()
@@ -25,3 +27,4 @@ class Hints:
     is_roomy: bool = False
     is_generous: bool = False
     is_for_solver: bool = False
+    warnings: frozenset[SpecWarning] = frozenset()

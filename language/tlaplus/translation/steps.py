@@ -17,6 +17,7 @@ from ...ir.nodes import Expr
 from ..core import terms
 from ..core.terms import Binder, Term
 from ..core.uses import Level
+from ..core.warnings import changed_variable
 from .building import loops
 from .building.builder import YES, NotTranslatable, Undefined
 from .building.context import Context
@@ -245,11 +246,15 @@ class StepTranslator(ExpressionTranslator):
         return None
 
     def _keep(self, term: Term, environment: Environment) -> None:
+        is_open = not all(self.assigned(variable.index) for variable in self.constants.variables)
         for part in components(term, environment):
             if isinstance(part.term, terms.Variable) and not self.assigned(part.term.index):
                 self._assign(part.term.index, part.term)
-            else:
-                self.code.require(self.is_unchanged(part.term, part.environment))
+                continue
+            is_same = self.is_unchanged(part.term, part.environment)
+            if is_open and isinstance(part.term, terms.Variable):
+                self.code.warn_unless(is_same, changed_variable(part.term, term))
+            self.code.require(is_same)
 
     def _either(self, ways: Sequence[Rest]) -> None:
         code = self.code

@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from ...core import terms
 from ...core.terms import Binder, Term
 from ...core.values import TRUE
+from ...core.warnings import changed_variable
 from ..runtime.lazy import Lazy
 from .expressions import NO_ARM, ExpressionWriter, built, expanded, later_arms
 from .program import Mode
@@ -113,18 +114,22 @@ class ActionWriter(ExpressionWriter):
         if variable := self._assigned(term.arguments[0], scope):
             self._assign(variable, self.value(term.arguments[-1], scope), scope, term)
             return
+        is_open = self.store(f"None in {_target(scope)}", term)  # Otherwise it is a mere test.
         for part, inner in self._components(term.arguments[0], scope):
             if not isinstance(part, terms.Variable):
                 self._require(built("UNCHANGED", term, part), inner)
-            elif scope.phase is Phase.CURRENT:
-                self._assign(part, f"{scope.state}[{part.index}]", scope, term)
-            else:
-                self._assign(part, self.variable(part, scope), scope, term)
+                continue
+            is_complete = scope.phase is Phase.CURRENT
+            old = f"{scope.state}[{part.index}]" if is_complete else self.variable(part, scope)
+            warning = self.program.named(changed_variable(part, term.arguments[0]))
+            self._assign(part, old, scope, term, f"{is_open} and warn({warning}); ")
 
-    def _assign(self, variable: terms.Variable, value: str, scope: Scope, term: Term) -> None:
+    def _assign(
+        self, variable: terms.Variable, value: str, scope: Scope, term: Term, on_conflict: str = ""
+    ) -> None:
         slot = f"{_target(scope)}[{variable.index}]"
         self.line(f"if {slot} is None: {slot} = {value}", term)
-        self.line(f"elif not equal({slot}, {value}): {self._abandon}", term)
+        self.line(f"elif not equal({slot}, {value}): {on_conflict}{self._abandon}", term)
 
     def _components(self, term: Term, scope: Scope) -> Iterator[tuple[Term, Scope]]:
         """The parts of a subscript, through nested tuples."""

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from ...core import terms
 from ...core.terms import Binder, Name, Term
 from ...core.values import Boolean, ModelValue
+from ...core.warnings import missing_key
 from ..runtime.lazy import MAX_ENUMERATED, Lazy
 from .calls import CallWriter
 from .facts import LOOPS, is_recursive_function
@@ -224,6 +225,7 @@ class ExpressionWriter(CallWriter):
             for function, key in reversed(levels):
                 self.line(f"{result} = updated({function}, {key}, {new})", term)
                 new = result
+        self.line(f"else: warn({self.program.named(missing_key(term))})", term)
         return Operand(result)
 
     def _lazy_except(self, term: terms.Except, scope: Scope) -> Operand:

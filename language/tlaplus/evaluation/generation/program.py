@@ -13,6 +13,7 @@ from ...core import terms
 from ...core.specification import ConfiguredModule
 from ...core.terms import Term
 from ...core.values import FALSE, TRUE, Function, ModelValue, Value, function_of, type_letter_of
+from ...core.warnings import SpecWarning
 from ..runtime import comparing, functions, lazy, sets, steps
 from ..runtime.failures import Failure
 from ..runtime.inputs import Inputs
@@ -108,6 +109,7 @@ class Program:
         self.facts = FactTable(PRINTS if module.output else frozenset())
         self.inputs = Inputs(module.folder)
         self.registers = Registers()
+        self.warnings: set[SpecWarning] = set()
         self.primitives = primitives(module.order, enumerator.ordered)
         self.primitives |= outer_primitives(self.inputs, self.registers)
         if module.output is not None:
@@ -120,6 +122,7 @@ class Program:
             "BLANK": self.blank,
             "listed": enumerator.listed.get,
             "ordered": enumerator.ordered,
+            "warn": self.warnings.add,
         }
         if any(map(type_letter_of, module.order.names)):  # Then `==` cannot compare model values.
             self.namespace["SCALARS"] = comparing.SCALARS - {ModelValue}

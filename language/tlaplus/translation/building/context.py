@@ -13,6 +13,7 @@ from quorate.language.ir.walk import statements_of
 
 from ...core.order import ValueOrder
 from ...core.values import FALSE, TRUE, Value, function_of
+from ...core.warnings import SpecWarning
 from ..hints import Hints
 from ..inference.encoding import CONTENT, type_of, variant_of
 from ..inference.lattice import ValueShapes, join_all
@@ -93,6 +94,12 @@ class Context(Builder, ABC):
         key = "held", identity(value), id(type_of(shape))
         self.will_build(value, self.block)
         return self.once(key, lambda: self.kept(self.converted(value, shape)))
+
+    def warn_unless(self, test: Expr, warning: SpecWarning) -> Expr:
+        """A condition, whose failure is a trap until the evaluator has given its warning."""
+        if not (self.hints.is_for_solver or warning in self.hints.warnings):
+            self.check(test)
+        return test
 
     # Errors in lazy values
 

@@ -9,6 +9,7 @@ from quorate.language.ir.nodes import Expr, Op
 from quorate.language.ir.types import BOOL
 
 from ...core.values import Value, pairs_of
+from ...core.warnings import SpecWarning
 from ..building import loops
 from ..building.builder import NO, YES, Undefined
 from ..building.context import Context, identity
@@ -230,7 +231,11 @@ def drawn_key(code: Context, function: Symbolic) -> Symbolic:
 
 
 def changed(
-    code: Context, function: Symbolic, key: Symbolic, change: Callable[[Symbolic], Symbolic]
+    code: Context,
+    function: Symbolic,
+    key: Symbolic,
+    change: Callable[[Symbolic], Symbolic],
+    warning: SpecWarning,
 ) -> Symbolic:
     """`[function EXCEPT ![key] = change(@)]`."""
 
@@ -248,7 +253,7 @@ def changed(
         return Updated(shape, function, key, new, old)
 
     def of_variant(function: Symbolic) -> Symbolic:
-        is_there = has_key(code, function, key)
+        is_there = code.warn_unless(has_key(code, function, key), warning)
         return code.branch(is_there, partial(inside, function), lambda: function)
 
     return code.by_variant(function, Kind.FUNCTION, of_variant)

@@ -1,0 +1,47 @@
+"""The things that TLC warns of, although they have a meaning."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from .specification import ConfiguredModule
+from .terms import Call, Definition, Term, Variable, operands
+from .uses import Level, UseTable
+
+SpecWarning = tuple[str, int, str]
+"""A file, a line and a message."""
+
+
+def warning_at(part: Term | Definition, message: str) -> SpecWarning:
+    """A warning about a part of a module."""
+    return part.span.file, part.span.line, message
+
+
+def missing_key(clause: Term) -> SpecWarning:
+    """The warning that a clause of an `EXCEPT` had no effect."""
+    return warning_at(clause, "this EXCEPT names a field or a key that is not there")
+
+
+def changed_variable(variable: Variable, subscript: Term) -> SpecWarning:
+    """The warning that an `UNCHANGED` has contradicted an assignment."""
+    return warning_at(
+        subscript, f"{variable.name} is both changed and UNCHANGED, so no step results"
+    )
+
+
+def of_claims(module: ConfiguredModule, uses: UseTable) -> Iterator[SpecWarning]:
+    """Yield the claims that say less than their place in the configuration suggests."""
+    for claim in module.invariants:
+        if uses.of_definition(claim).level is Level.CONSTANT:
+            yield warning_at(claim, f"the invariant {claim.name} reads no variable")
+    for claim in module.properties:
+        if uses.of_definition(claim).level is Level.STATE:
+            message = "is checked only in the initial states: list it under INVARIANT, or write []"
+            yield warning_at(claim, f"the PROPERTY {claim.name} {message}{claim.name}")
+        elif module.specification and _has_conjunct(module.specification, claim):
+            yield warning_at(claim, f"{claim.name} cannot fail, since the specification assumes it")
+
+
+def _has_conjunct(whole: Definition, wanted: Definition) -> bool:
+    parts = (part.definition for part in operands("/\\", whole.body) if isinstance(part, Call))
+    return whole is wanted or any(_has_conjunct(x, wanted) for x in parts if not x.is_recursive)
