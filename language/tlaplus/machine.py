@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import gc
+import random
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, lru_cache, partial
@@ -42,11 +43,13 @@ from .formulas.primitives import primitives_in
 from .formulas.registers import reads_registers
 from .formulas.tlc import counts_states, depends_on_order, draws_in
 from .inspection.aliases import is_usable
+from .library.index import FRESH
 from .public import ModuleState, PublicForm, trap_of
 from .symmetry import Orbits
 
 _REMEMBERED_LABELS = 1 << 14  # of each action
 _ALLOCATIONS = 200_000  # between garbage collections, which would scan the stored states in vain
+_CHOICE_BITS = 31
 _OTHER_COUNT = "it rests on a count of generated states, which may be larger under TLC"
 _PAST_EXIT = 'the search has gone on past TLCSet("exit")'
 
@@ -97,6 +100,7 @@ class ModuleMachine:
             expanded=self._ending.expanded if is_watching else None,
             counts_states=counts_states(specification.module),
         )
+        self._chance = random.Random(specification.module.seed)
         self._of_atoms = cache(self._predicate)
         self.rules = _Rules(
             {action.name: self._action(action) for action in specification.actions},
@@ -170,6 +174,7 @@ class ModuleMachine:
         """See `Machine`."""
         self._evaluator.registers.restart()
         self._ending.restart()
+        self._chance.seed(self._specification.module.seed)
         thresholds = gc.get_threshold()
         gc.set_threshold(_ALLOCATIONS)
         try:
@@ -193,9 +198,22 @@ class ModuleMachine:
         cuts: list[PrunedStep] | None = None,
         lifted: Container[str] = (),
     ) -> list[MachineStep]:
-        """See `Machine`."""
+        """See `Machine`. A random run asks for single actions, and gets other draws each time."""
+        if rules is None or not self._specification.evaluator_need:
+            return self._steps(state, self.rules.actions.values() if rules is None else rules)
+        return self._chosen(state, rules, (self._chance.getrandbits(_CHOICE_BITS),))
+
+    def _chosen(
+        self, state: State, rules: Iterable[_Action], choices: tuple[Value, ...]
+    ) -> list[MachineStep]:
+        with self._evaluator.registers.showing({FRESH: choices}):
+            found = self._steps(state, rules)
+        choices = choices if self._evaluator.registers.drawn[1] else ()
+        return [MachineStep(replace(label, choices=choices), end) for label, end in found]
+
+    def _steps(self, state: State, rules: Iterable[_Action]) -> list[MachineStep]:
         found = []
-        for _, steps, label in self.rules.actions.values() if rules is None else rules:
+        for _, steps, label in rules:
             try:
                 for arguments, after in steps(state):
                     found.append(MachineStep(label(arguments), after))
@@ -208,7 +226,7 @@ class ModuleMachine:
     def labelled(self, state: State, label: Label) -> list[MachineStep]:
         """See `Machine`."""
         action = self.rules.actions.get(label.action)
-        steps = self.steps(state, [action] if action else [])
+        steps = self._chosen(state, [action] if action else [], label.choices)
         return [step for step in steps if step.label.parameters == label.parameters]
 
     def allowed(self, state: State) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from functools import cache, cached_property, lru_cache
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -17,6 +18,7 @@ from .core.specification import Action, Atom, Fairness, Specification
 from .core.terms import Name, Term
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
+from .library.index import FRESH
 from .machine import ModuleMachine
 from .public import PublicForm, exact_state, exact_value, trap_of
 
@@ -102,8 +104,9 @@ class ModuleSemantics:
 
     def is_initial(self, state: State) -> bool | None:
         """See `WideSemantics`."""
-        if self.specification.init is not None and self.step_finder.is_initial(exact_state(state)):
-            return True
+        with self.evaluator.registers.showing({FRESH: None}):
+            if self.specification.init and self.step_finder.is_initial(exact_state(state)):
+                return True
         starts = self.initial_states()
         return state in starts or (None if any(map(_is_limit, starts)) else False)
 
@@ -135,9 +138,10 @@ class ModuleSemantics:
         except EvaluationError as error:
             yield trap_of(error)
 
-    def _expanded(self, action: Action, state: State) -> list[_Step]:
+    def _expanded(self, action: Action, state: State, choices: Value = ()) -> list[_Step]:
         try:
-            found = self._stepper(action.body)(state)
+            with self.evaluator.registers.showing({FRESH: choices}):
+                found = self._stepper(action.body)(state)
         except EvaluationError as error:
             return [_Step(error.arguments or (), trap_of(error))]
         return [self._constrained(state, arguments, after) for arguments, after in found]
@@ -178,8 +182,13 @@ class ModuleSemantics:
         if action is None:
             return []
         arguments = tuple(exact_value(value) for _, value in label.parameters)
-        steps = self._steps(action, exact_state(state))
-        return self._transitions(action, (step for step in steps if step.arguments == arguments))
+        steps = self._steps(action, exact_state(state), label.choices)
+        if self.specification.evaluator_need:  # Older traces have the draws of unchanged salts.
+            steps = steps + [
+                x for x in self._steps(action, exact_state(state), None) if x not in steps
+            ]
+        found = self._transitions(action, (step for step in steps if step.arguments == arguments))
+        return [replace(x, label=replace(x.label, choices=label.choices)) for x in found]
 
     def bindings(self, action_name: str, state: State) -> list[tuple[Value, ...]]:
         """See `OutlineSemantics`."""

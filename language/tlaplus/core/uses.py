@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from enum import IntEnum
 from typing import NamedTuple
 
+from ..library.index import FRESH
 from . import terms
 from .terms import Binder, Definition, Name, Term
 
@@ -20,7 +21,7 @@ class Level(IntEnum):
 
 
 _LEVELS = {
-    "TLCGet": Level.STATE,
+    **dict.fromkeys(("TLCGet", FRESH), Level.STATE),
     **dict.fromkeys(("'", "UNCHANGED", "[]_", "<<>>_", r"\cdot"), Level.ACTION),
     **dict.fromkeys(("[]", "<>", "~>", "-+->", "WF_", "SF_"), Level.TEMPORAL),
 }

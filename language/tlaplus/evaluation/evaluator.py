@@ -113,6 +113,7 @@ class Evaluator:
             if len(states) > _MAX_INITIAL_STATES:
                 raise TooLarge(f"there are more than {_MAX_INITIAL_STATES:,} initial states")
 
+        self.registers.drawn = (), 0
         with suppress(_BatchFull):
             self._guarded(lambda: program.namespace[name](program.blank, program.blank, add), term)
         return list(states)
@@ -156,6 +157,7 @@ class Evaluator:
 
         def steps(state: State, *values: Value) -> list[Step]:
             targets: list[Sequence[Value]] = []
+            self.registers.drawn = state, 0
             try:
                 namespace[name](state, blank, *values, targets.append)
             except _FAILURES as error:

@@ -15,10 +15,12 @@ from ..core.specification import (
     Specification,
     UncheckedFormula,
 )
+from ..core.structure import parts_of
 from ..core.terms import Builtin, Call, Definition, Literal, Term, Variable
 from ..core.uses import Level, UseTable
+from ..core.warnings import SpecWarning, warning_at
 from ..evaluation.evaluator import Evaluator
-from ..library.index import RANDOM
+from ..library.index import FRESH, RANDOM
 from .inputs import read_inputs
 from .naming import unique
 from .possible import with_possible_counts
@@ -29,6 +31,7 @@ from .rewriting import AND, applied, call_of
 _NEEDS_SEARCH = "only a complete search without a violation, state by state, evaluates it"
 _STOPPED_CLOCK = 'TLCGet("duration") decides a formula here, so it is always 0'
 _THROUGHOUT = PropertyKind.ALWAYS, PropertyKind.STEP
+_SHARED_DRAW = "a claim or a constant uses this draw too, so steps repeat its value"
 _COUNTS = "a register counts evaluations, and TLC makes another number of them"
 
 
@@ -60,6 +63,7 @@ def with_tlc_statements(
         unchecked=(*unchecked, *found.unchecked),
         inputs=evaluator.inputs.read(),
     )
+    evaluator.warnings.update(_refresh_draws(found) if draws_in(module) else ())
     found = replace(found, evaluator_need=next(_needs(found, evaluator), None))
     if module.level is not None:
         found = _with_level(found, module.level)
@@ -83,6 +87,27 @@ def draws_in(module: ConfiguredModule) -> list[Builtin]:
     """The uses of random operators on which a verdict rests."""
     roots = (*module.assumptions, *module.formulas, *map(call_of, module.postconditions))
     return [use for use, _ in primitives_in(roots) if use.name in RANDOM]
+
+
+def _refresh_draws(found: Specification) -> Iterator[SpecWarning]:
+    """Make each draw of a step a new one, unless a claim or a constant has to agree with it."""
+    uses = UseTable()
+    named = (x for x in parts_of((found.init, found.actions)) if isinstance(x, Definition))
+    constants = [x for x in named if not (x.parameters or x.is_local or uses.of(x.body).level)]
+    fairness = found.fairness if any(claim.kind.of_runs for claim in found.claims) else ()
+    judged = found.claims, fairness, found.assumed, found.constraint, found.action_constraint
+    shared = {use.span for use in _draws((*constants, *judged, found.view))}
+    varying = [use for use in _draws(found.init, constants) if uses.of(use).names]
+    for use in (*_draws(found.actions, constants), *varying):
+        *values, salt = use.arguments
+        if use.span in shared:
+            yield warning_at(use, _SHARED_DRAW)
+        elif isinstance(salt, Builtin) and salt.name != FRESH:
+            use.arguments = (*values, applied(FRESH, salt))
+
+
+def _draws(root: object, opaque: Iterable[Definition] = ()) -> list[Builtin]:
+    return [x for x in parts_of(root, opaque) if isinstance(x, Builtin) and x.name in RANDOM]
 
 
 def depends_on_order(postcondition: Definition) -> bool:

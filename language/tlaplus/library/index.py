@@ -30,6 +30,8 @@ NAMED_REGISTER = "s:"
 
 RANDOM = frozenset({"RandomElement", "RandomSubset", "RandomSetOfSubsets", "RandomSubsetSet"})
 """The primitives that draw at random. The reader gives each use a further argument, its salt."""
+FRESH = "fresh salt"
+"""The primitive that makes another salt of its argument at each use within a step."""
 
 _NAMES_BY_REASON = {
     "it runs another program": "IOExec IOEnvExec IOExecTemplate IOEnvExecTemplate",

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from ...core import terms
 from ...core.terms import Binder, Definition, Name, Term
+from ...library.index import FRESH
 
 Symbol = Name | Definition
 """A name, or a definition whose value a scope can hold."""
@@ -15,7 +16,7 @@ LARGE = 1000
 """The size at which counting stops. A recursive definition has it."""
 
 LOOPS = frozenset({"ENABLED", "FoldLeft", "SelectSeq", "UNION"})
-REGISTERS = frozenset({"TLCGet", "TLCSet"})
+REGISTERS = frozenset({"TLCGet", "TLCSet", FRESH})
 PRINTS = frozenset({"Print", "PrintT"})
 _SHORT_CIRCUITS = frozenset({"/\\", "\\/", "=>"})
 _SUBSCRIPTED = frozenset({"UNCHANGED", "[]_", "<<>>_"})

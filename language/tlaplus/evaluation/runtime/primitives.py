@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ...core.order import ValueOrder
 from ...core.printing import shown
 from ...core.values import FALSE, TRUE, Boolean, Value, function_of
-from ...library.index import HAS_VARIABLE, VARIABLE
+from ...library.index import FRESH, HAS_VARIABLE, VARIABLE
 from . import comparing, functions, lazy, sets
 from .draws import Draws
 from .failures import FailedAssertion, Failure, TooLarge, expected
@@ -200,6 +200,7 @@ def outer_primitives(inputs: Inputs, registers: Registers) -> dict[str, Primitiv
         "ndJsonDeserialize": Primitive(inputs.ndjson, tuple),
         "CSVRead": Primitive(inputs.csv, tuple),
         "CSVRecords": Primitive(inputs.csv_records, int),
+        FRESH: Primitive(registers.fresh),
         "TLCGet": Primitive(registers.get),
         "TLCSet": Primitive(registers.set, bool),
     }

@@ -6,8 +6,8 @@ import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
-from ...core.values import TRUE, Function, Value, function_of
-from ...library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS, NAMED_REGISTER
+from ...core.values import TRUE, Function, State, Value, function_of
+from ...library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS, FRESH, NAMED_REGISTER
 from .failures import Failure, expected
 
 _BEFORE_SEARCH = {"diameter": 1, "distinct": 0, "generated": 0, "queue": 0}
@@ -25,6 +25,8 @@ class Registers:
         self.has_read_clock = False
         self.has_exited = False
         """True if TLC would have ended its search."""
+        self.drawn: tuple[State, int] = (), 0
+        """The state in which an action is being tried, and the number of its draws so far."""
 
     def get(self, key: Value, default: Value = None) -> Value:
         """`TLCGet`, or with a default, `TLCGetOrDefault`."""
@@ -43,6 +45,12 @@ class Registers:
         if value is None:
             raise Failure("TLCGet({}) has no value here", key)
         return value
+
+    def fresh(self, salt: Value) -> Value:
+        """`FRESH`. Its figure has the choices of the step, or None for a salt that stays."""
+        self.drawn = self.drawn[0], self.drawn[1] + 1
+        choices = self.figures.get(FRESH, ())
+        return salt if choices is None else (salt, self.drawn, choices)
 
     def _seconds(self) -> int:
         return int(time.monotonic() - self._start) if self.is_clock_running else 0
