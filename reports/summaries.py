@@ -235,11 +235,6 @@ class NodeSummary:
         return self.claims_judged(brief=False), self.not_checked
 
     @property
-    def brief_remarks(self) -> tuple[str, ...]:
-        """Like `remarks`, with the number of the claims in place of their names."""
-        return self.claims_judged(brief=True), self.not_checked
-
-    @property
     def not_checked(self) -> str:
         """The line on the limits."""
         return f"not checked: {'; '.join(map(str, limits_among(self.omissions)))}"

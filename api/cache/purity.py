@@ -22,6 +22,7 @@ from types import (
 )
 from typing import Any
 
+from quorate.language.cpython.reachable_code import nested
 from quorate.support.installation import ROOT
 
 _PURE = (
@@ -115,7 +116,7 @@ def reads_outside(function: FunctionType) -> bool:
     """
     if _is_ours(function.__code__.co_filename):
         return False
-    return any(_reads(code, function.__globals__) for code in _codes(function.__code__))
+    return any(_reads(code, function.__globals__) for code in nested(function.__code__))
 
 
 def annotation_reads_outside(text: str, module: ModuleType) -> bool:
@@ -126,7 +127,7 @@ def annotation_reads_outside(text: str, module: ModuleType) -> bool:
         code = compile(text, "<annotation>", "eval")
     except (SyntaxError, ValueError):
         return False  # reported during translation
-    return any(_reads(inner, vars(module)) for inner in _codes(code))
+    return any(_reads(inner, vars(module)) for inner in nested(code))
 
 
 def is_ours(module: ModuleType) -> bool:
@@ -164,18 +165,10 @@ def _reads(code: CodeType, scope: Mapping[str, Any]) -> bool:
 
 def code_of(function: FunctionType) -> Iterator[Any]:
     """Yield a function's bytecode, names and constants; two lambdas can share a source line."""
-    for code in _codes(function.__code__):
+    for code in nested(function.__code__):
         yield code.co_code
         yield code.co_names
         yield [constant for constant in code.co_consts if not isinstance(constant, CodeType)]
-
-
-def _codes(code: CodeType) -> Iterator[CodeType]:
-    """A function's code, and that of the functions in it."""
-    yield code
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from _codes(constant)
 
 
 def leads_outside(value: Any) -> bool:

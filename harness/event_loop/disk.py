@@ -397,3 +397,8 @@ def _told(chain: list[Change], kept: int, zeros: int) -> str:
         more += f", which leaves {counted(zeros, 'zero byte')} at the end"
     unsynced = "file" if isinstance(change, Write) else "folder"
     return f"{change.text} {fate}{more}: the {unsynced} was not synced"
+
+
+def path_of(entry: Entry) -> str:
+    """An entry as results show it."""
+    return str(Inode(0, entry[1], parent=entry[0]))

@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 
-from .disk import Change, Disk, Entry, Inode, Naming, Place, Write
+from .disk import Change, Disk, Entry, Inode, Naming, Place, Write, path_of
 from .frames import Line, await_stack, caller, innermost_line, program_frames
 from .resources import Point, PointKind, RunProfile
 from .schedule import FORGET, ZEROS, Schedule, ScheduleDecision, mortal_functions
@@ -182,7 +182,7 @@ class FileWatcher:
         entry = self._entry(path, folder) if flags & _WRITING and inode is None else None
         is_new = flags & os.O_CREAT and not os.access(path, os.F_OK, dir_fd=folder)
         if entry is not None and is_new:
-            text = self._before(f"the creation of {_shown(entry)}")
+            text = self._before(f"the creation of {path_of(entry)}")
         elif inode is not None and flags & os.O_TRUNC:
             text = self._before(f"the truncation of {inode}")
         fd: int = real(path, flags, mode, **options)
@@ -333,7 +333,7 @@ class FileWatcher:
 
     def _create(self, entry: Entry | None, inode: Inode | None, work: Callable[[], None]) -> None:
         is_moment = entry is not None and not entry[0].path
-        text = self._before(f"the creation of {_shown(entry)}") if entry and is_moment else ""
+        text = self._before(f"the creation of {path_of(entry)}") if entry and is_moment else ""
         work()
         if entry is not None and (folder := self.disk.paths().get(entry[0])):
             inode = inode or self.disk.load(os.path.join(folder, entry[1]), entry[0])
@@ -342,7 +342,7 @@ class FileWatcher:
     def remove(self, real: Any, path: Any, **options: Any) -> None:
         """`os.unlink`, `os.remove` and `os.rmdir`."""
         inode = self._named(entry := self._entry(path, options.get("dir_fd")))
-        text = self._before(f"the removal of {_shown(entry)}") if entry and inode else ""
+        text = self._before(f"the removal of {path_of(entry)}") if entry and inode else ""
         real(path, **options)
         if inode is not None:
             self._record(Naming(inode, text, source=entry))
@@ -353,7 +353,7 @@ class FileWatcher:
         target = self._entry(dst, options.get("dst_dir_fd"))
         inode = self._named(source)
         replaced = self._named(target)
-        names = (_shown(x) if x else os.fsdecode(y) for x, y in ((source, src), (target, dst)))
+        names = (path_of(x) if x else os.fsdecode(y) for x, y in ((source, src), (target, dst)))
         text = self._before(f"the rename of {' to '.join(names)}") if source or target else ""
         real(src, dst, **options)
         if inode is not None and target is not None:
@@ -531,10 +531,6 @@ def _ways_with_zeros(changes: Sequence[Change]) -> Iterator[list[ScheduleDecisio
     writes = [change for change in changes if isinstance(change, Write) and change.data]
     for way in _ways(writes):
         yield [replace(decision, kind=ZEROS) for decision in way]
-
-
-def _shown(entry: Entry) -> str:
-    return str(Inode(0, entry[1], parent=entry[0]))
 
 
 def _is_open(fd: int, status: os.stat_result) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import replace
 from functools import cache, cached_property, lru_cache
@@ -127,16 +127,9 @@ class ModuleSemantics:
     def initial_states(self) -> list[State | Trap]:
         """See `Semantics`."""
         if self._initial is None:
-            self._initial = list(self._starts())
+            starts = self.machine.initial_states()
+            self._initial = [x if isinstance(x, Trap) else self.form.state(x) for x in starts]
         return list(self._initial)
-
-    def _starts(self) -> Iterator[State | Trap]:
-        if self.specification.init is None:
-            return
-        try:
-            yield from map(self.form.state, self.evaluator.initial_states(self.specification.init))
-        except EvaluationError as error:
-            yield trap_of(error)
 
     def _expanded(self, action: Action, state: State, choices: Value = ()) -> list[_Step]:
         try:

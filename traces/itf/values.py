@@ -154,11 +154,11 @@ class ValueCodec:
                 item = {f: self.encode(field_value(value, f), of) for f, of in variant.fields}
                 return {"tag": name, "value": item or []}
             case types.SetType(element):
-                return {"#set": [self.encode(one, element) for one in _ordered(value)]}
+                return {"#set": [self.encode(one, element) for one in sorted(value, key=order_key)]}
             case types.SeqType(element):
                 return [self.encode(one, element) for one in value]
             case types.MapType(key, of):
-                rows = ((one, value[one]) for one in _ordered(value))
+                rows = ((one, value[one]) for one in sorted(value, key=order_key))
                 return {"#map": [[self.encode(k, key), self.encode(v, of)] for k, v in rows]}
             case types.BagType(element, copies):
                 return self.encode(value, types.MapType(element, types.IntType(1, copies)))
@@ -311,7 +311,7 @@ class ValueCodec:
             case Node():
                 return {"node": value.name, "sort": value.sort.name}
             case frozenset():
-                return {"#set": [self.describe(one) for one in _ordered(value)]}
+                return {"#set": [self.describe(one) for one in sorted(value, key=order_key)]}
             case str():
                 return {"str": str(value)}
             case float() if type(value) is float:
@@ -324,7 +324,8 @@ class ValueCodec:
                 return [self.describe(one) for one in value]
             case FrozenMap():
                 entries = [
-                    [self.describe(key), self.describe(value[key])] for key in _ordered(value)
+                    [self.describe(key), self.describe(value[key])]
+                    for key in sorted(value, key=order_key)
                 ]
                 return {"bag": entries} if isinstance(value, FrozenBag) else {"#map": entries}
         fields = {field: self.describe(getattr(value, field)) for field in field_names(value)}
@@ -394,10 +395,6 @@ class ValueCodec:
 
 def _too_many(where: str, capacity: int, count: int) -> TraceError:
     return TraceError(f"{where}: at most {counted(capacity, 'element')}, found {count}")
-
-
-def _ordered(values: Any) -> list[Value]:
-    return sorted(values, key=order_key)
 
 
 def _distinct(values: list[Value], where: str) -> list[Value]:

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from quorate.support.plurals import counted
 
-from ...event_loop.disk import SQLITE_HEADER, Change, Disk, Entry, Inode, Naming, Write
+from ...event_loop.disk import SQLITE_HEADER, Change, Disk, Entry, Inode, Naming, Write, path_of
 
 _PROGRAM = "the program"
 _KINDS = stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK
@@ -146,7 +146,7 @@ class FollowedFiles:
             elif file.content and os.fstat(file.descriptor).st_size < len(file.content):
                 self.read_content(file)
         for entry, file in reversed(gone.items()):
-            removal = Naming(file.inode, f"the removal of {_shown(entry)}", source=entry)
+            removal = Naming(file.inode, f"the removal of {path_of(entry)}", source=entry)
             self._record(removal, lasts=self._is_sqlites(entry, _JOURNAL))
         self._names = found
         named = set(found.values())
@@ -159,9 +159,9 @@ class FollowedFiles:
         """Record a new name. The names that it accounts for are taken out of those `gone`."""
         earlier = [old for old, other in self._names.items() if other is file]
         source = next((old for old in earlier if old in gone and old not in found), None)
-        text = f"the creation of {_shown(entry)}"
+        text = f"the creation of {path_of(entry)}"
         if source is not None:
-            text = f"the rename of {_shown(source)} to {_shown(entry)}"
+            text = f"the rename of {path_of(source)} to {path_of(entry)}"
             del gone[source]
         replaced = gone.pop(entry).inode if entry in gone else None
         is_exchange = source is None and replaced is not None and bool(earlier)
@@ -220,7 +220,7 @@ class FollowedFiles:
                 if stat.S_ISDIR(status.st_mode):
                     yield from self._below(file.inode, inner)
             except PermissionError:
-                self.unfollowed[f"{_shown((folder, name))} cannot be read"] = None
+                self.unfollowed[f"{path_of((folder, name))} cannot be read"] = None
 
     def _add(self, path: str, status: os.stat_result) -> RealFile:
         flags = os.O_RDONLY if stat.S_ISREG(status.st_mode) else os.O_PATH | os.O_NOFOLLOW
@@ -317,7 +317,3 @@ def _remove(entry: os.DirEntry[str]) -> None:
         shutil.rmtree(entry, ignore_errors=True)
     else:
         Path(entry).unlink(missing_ok=True)
-
-
-def _shown(entry: Entry) -> str:
-    return str(Inode(0, entry[1], parent=entry[0]))
