@@ -168,3 +168,9 @@ def _last_cell_with_class(name: str) -> str:
     return next(
         (cell for cell in cells if heading.search("".join(linecache.getlines(cell)))), NOTEBOOK
     )
+
+
+def names_in(code: CodeType) -> set[str]:
+    """The globals and attributes that some code names, in inner functions too."""
+    inner = (one for one in code.co_consts if isinstance(one, CodeType))
+    return set(code.co_names).union(*map(names_in, inner))

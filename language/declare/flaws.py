@@ -14,12 +14,13 @@ import sys
 import traceback
 from collections.abc import Mapping
 from pathlib import Path
-from types import CodeType, FunctionType, ModuleType
+from types import FunctionType, ModuleType
 from typing import Any, TypeVar, cast
 
 from quorate.support import toml
 from quorate.support.errors import FileError
 
+from ..base.sources import names_in
 from .declarations import FlawDeclaration, ParameterDeclaration, mark_of
 
 S = TypeVar("S")
@@ -87,14 +88,9 @@ def _calls_flaws(spec: type) -> bool:
         if flawed := _flawed_class(base):
             added = {name for name in dir(flawed) if callable(getattr(flawed, name))} - {*dir(base)}
             members = [m for one in {*spec.__mro__} - {*base.__mro__} for m in vars(one).values()]
-            if any(added & _names(m.__code__) for m in members if isinstance(m, FunctionType)):
+            if any(added & names_in(m.__code__) for m in members if isinstance(m, FunctionType)):
                 return True
     return False
-
-
-def _names(code: CodeType) -> set[str]:
-    inner = (_names(one) for one in code.co_consts if isinstance(one, CodeType))
-    return set(code.co_names).union(*inner)
 
 
 def _origin(owner: type) -> tuple[str | None, str]:

@@ -80,13 +80,13 @@ class LateGuard(NamedTuple):
         loops: list[str] = []
 
         def spelled(node: ast.expr) -> str:
-            if self.parameter not in _names(node):
+            if self.parameter not in names_read(node):
                 return f"({ast.unparse(node)})"
             if isinstance(node, ast.Attribute):
                 return f"{spelled(node.value)}.{node.attr}"
             assert isinstance(node, ast.Subscript)
             owner = spelled(node.value)
-            if self.parameter not in _names(node.slice):
+            if self.parameter not in names_read(node.slice):
                 return f"{owner}[{ast.unparse(node.slice)}]"
             entry = f"_entry{len(loops)}"
             loops.append(f"for {entry} in {entries(node.value, owner)}")
@@ -98,7 +98,7 @@ class LateGuard(NamedTuple):
     @property
     def selects_entry(self) -> bool:
         """True if the parameter selects the collection that it has to be in."""
-        return self.parameter in _names(self.test.comparators[-1])
+        return self.parameter in names_read(self.test.comparators[-1])
 
 
 def late_guard(
@@ -198,7 +198,7 @@ class _GuardSearch:
         unbound = set(self._arguments[self._arguments.index(self._parameter) :])
         for count, statement in enumerate(body):
             is_simple = isinstance(statement, ast.Expr | ast.Assign | ast.AnnAssign | ast.Assert)
-            if not is_simple or _names(statement) & unbound:
+            if not is_simple or names_read(statement) & unbound:
                 return count
             self._scan(frame, statement)
             if self._effects.changes or self._effects.branches:
@@ -454,7 +454,7 @@ class _GuardSearch:
             test = self._test(self._resolved(frame, conjunct)) if is_certain else None
             if test is not None and self._is_unchanged(test):
                 self._tests[ast.unparse(test)] = test
-                self._is_late |= self._parameter in _names(test.comparators[-1])
+                self._is_late |= self._parameter in names_read(test.comparators[-1])
                 return True
             self._scan(frame, conjunct, is_test=True)
             if is_certain and not frame.depth:
@@ -481,7 +481,9 @@ class _GuardSearch:
                 ends = [low, high] if self._is_int else [subject]
             case _:
                 return None
-        if _UNKNOWN in _names(condition) or any(self._parameter in _names(end) for end in ends):
+        if _UNKNOWN in names_read(condition) or any(
+            self._parameter in names_read(end) for end in ends
+        ):
             return None
         return condition if self._is_parameter(subject) else None
 
@@ -508,7 +510,7 @@ class _GuardSearch:
             return False
         variables = own.read
         collection = test.comparators[-1]
-        is_local = bool(_names(test) & self._leading_locals)
+        is_local = bool(names_read(test) & self._leading_locals)
         if is_local:
             variables |= self._leading_variables
         is_new = isinstance(test.ops[0], ast.In) and not self._variable(collection)
@@ -530,7 +532,7 @@ class _GuardSearch:
         if self._member(node):
             return True
         if isinstance(node, ast.Subscript):
-            keys = _names(node.slice)
+            keys = names_read(node.slice)
             return bool(keys) and keys <= set(self._arguments[1:]) and self._is_mailbox(node.value)
         return isinstance(node, ast.Attribute) and self._is_mailbox(node.value)
 
@@ -670,7 +672,8 @@ def _name(name: str) -> ast.expr:
     return ast.Name(name, ast.Load())
 
 
-def _names(node: ast.AST) -> set[str]:
+def names_read(node: ast.AST) -> set[str]:
+    """The names in a piece of syntax."""
     return {part.id for part in ast.walk(node) if isinstance(part, ast.Name)}
 
 

@@ -7,18 +7,13 @@ import inspect
 import sys
 from collections.abc import Iterable, Iterator
 from functools import cached_property
-from types import CodeType, FunctionType, ModuleType
+from types import FunctionType, ModuleType
 
+from ..base.sources import names_in
 from ..syntax.wrappers import is_helper
 from .declaration import ProcessMethod
 
 _MAKING = "__new__", "__init__", "__post_init__"
-
-
-def names_in(code: CodeType) -> set[str]:
-    """The globals and attributes that some code names, in inner functions too."""
-    inner = (one for one in code.co_consts if isinstance(one, CodeType))
-    return set(code.co_names).union(*map(names_in, inner))
 
 
 def plain_classes(spec: type) -> list[type]:

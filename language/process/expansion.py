@@ -20,7 +20,7 @@ from quorate.support.annotations import annotations_of
 
 from ..base.diagnostics import syntax_nodes
 from ..base.kinds import Kind
-from ..base.sources import module_syntax
+from ..base.sources import module_syntax, names_in
 from ..declare.declarations import InitialValue, MethodRole, marker
 from ..declare.flaws import GENERATED
 from ..declare.members import spec_classes, type_variables, value_of
@@ -33,7 +33,7 @@ from ..declare.processes import (
     expansion_of,
 )
 from ..values.core import Node
-from .call_graph import names_in, reached
+from .call_graph import reached
 from .calls import require_right_calls
 from .declaration import ProcessMethod
 from .generated_source import compiled

@@ -14,7 +14,7 @@ from quorate.support.files import lines_of
 from quorate.support.lazy_imports import resolve_lazy_imports
 
 from ..base.source_maps import original_span
-from ..base.sources import class_file, source_in_context
+from ..base.sources import class_file, names_in, source_in_context
 from ..declare.records import own_code
 from ..declare.strings import named_strings
 from ..ir.nodes import SourceSpan
@@ -190,5 +190,4 @@ def _heading(span: SourceSpan, file: SourceFile) -> SourceSpan:
 
 def accessors(code: CodeType) -> set[str]:
     """Those of `getattr` and `setattr` that a function or its inner scopes use."""
-    inner = (accessors(constant) for constant in code.co_consts if isinstance(constant, CodeType))
-    return {"getattr", "setattr"}.intersection(code.co_names).union(*inner)
+    return {"getattr", "setattr"} & names_in(code)

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple, cast
 
 from ...base.diagnostics import Code
+from ...declare.late_guards import names_read
 from ...ir.capacity import parts
 from ...ir.nodes import Apply, Bind, Do, Expr, For, Local, Op, SourceSpan, Stmt
 from ...ir.types import DictType, SeqType, SetType
@@ -293,8 +294,3 @@ def draining(body: Builder, pop: ast.Call) -> SourceSpan | None:
         if whole in map(ast.unparse, ast.walk(loop.test)) and CHOICE not in effects_of(body, loop):
             return body.span(loop)
     return None
-
-
-def names_read(node: ast.AST) -> set[str]:
-    """The names in a piece of syntax."""
-    return {one.id for one in ast.walk(node) if isinstance(one, ast.Name)}

@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any, cast
 
 from ...base.diagnostics import Code
+from ...declare.late_guards import names_read
 from ...ir.analysis.definedness import KnownFacts, defined
 from ...ir.nodes import (
     Apply,
@@ -36,7 +37,6 @@ from ..analysis import aliases
 from ..analysis.effects import effects_of
 from ..analysis.ordering import OrderTracker
 from ..changes import loop_sources
-from ..changes.loop_sources import names_read
 from ..core import construct, symbols
 from ..core.alias_facts import AliasTable, has_other_name
 from ..core.builder import Builder

@@ -70,10 +70,7 @@ class Strengthening:
         self._first: list[CandidateClause] | None = None  # those before a state was assumed
 
     def first_enough(
-        self,
-        attempts: Sequence[Sequence[ClauseTemplate]],
-        deadline: Deadline,
-        banned: Collection[CandidateClause] = (),
+        self, attempts: Sequence[Sequence[ClauseTemplate]], deadline: Deadline
     ) -> InductiveClauseSet:
         """Make attempts with some templates each, until one succeeds. Raises LimitReached.
 
@@ -81,7 +78,7 @@ class Strengthening:
         has the clauses that are kept as long as the goals are.
         """
         self._reserve = self.reserve(0)
-        choice = self.attempt(attempts[0], deadline, banned)
+        choice = self.attempt(attempts[0], deadline)
         self.exhausted = attempts[0][-1]
         for number, templates in enumerate(attempts[1:], 1):
             if not choice.open or self.overruns == _MOST_OVERRUNS:
@@ -90,7 +87,7 @@ class Strengthening:
             self._reserve = self.reserve(number)
             try:
                 share = deadline.within(LARGER_SHARE * deadline.remaining)
-                choice = self.attempt(templates, share, banned)
+                choice = self.attempt(templates, share)
             except Limit.TIME.reached():
                 deadline.check()
                 self.overruns += 1
