@@ -38,6 +38,7 @@ from .core.values import State, Value
 from .ending import SearchEnding, figures_by_name
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
+from .evaluation.runtime.primitives import MAX_INTEGER
 from .formulas.guards import is_switched_off, is_unclaimed_ending
 from .formulas.primitives import primitives_in
 from .formulas.registers import reads_registers
@@ -49,7 +50,6 @@ from .symmetry import Orbits
 
 _REMEMBERED_LABELS = 1 << 14  # of each action
 _ALLOCATIONS = 200_000  # between garbage collections, which would scan the stored states in vain
-_CHOICE_BITS = 31
 _OTHER_COUNT = "it rests on a count of generated states, which may be larger under TLC"
 _PAST_EXIT = 'the search has gone on past TLCSet("exit")'
 
@@ -100,6 +100,7 @@ class ModuleMachine:
             expanded=self._ending.expanded if is_watching else None,
             counts_states=counts_states(specification.module),
         )
+        self._has_draws = bool(specification.evaluator_need and draws_in(specification.module))
         self._chance = random.Random(specification.module.seed)
         self._of_atoms = cache(self._predicate)
         self.rules = _Rules(
@@ -199,16 +200,13 @@ class ModuleMachine:
         lifted: Container[str] = (),
     ) -> list[MachineStep]:
         """See `Machine`. A random run asks for single actions, and gets other draws each time."""
-        if rules is None or not self._specification.evaluator_need:
+        if rules is None or not self._has_draws:
             return self._steps(state, self.rules.actions.values() if rules is None else rules)
-        return self._chosen(state, rules, (self._chance.getrandbits(_CHOICE_BITS),))
+        return self._chosen(state, rules, (self._chance.randrange(MAX_INTEGER),))
 
-    def _chosen(
-        self, state: State, rules: Iterable[_Action], choices: tuple[Value, ...]
-    ) -> list[MachineStep]:
+    def _chosen(self, state: State, rules: Iterable[_Action], choices: Value) -> list[MachineStep]:
         with self._evaluator.registers.showing({FRESH: choices}):
             found = self._steps(state, rules)
-        choices = choices if self._evaluator.registers.drawn[1] else ()
         return [MachineStep(replace(label, choices=choices), end) for label, end in found]
 
     def _steps(self, state: State, rules: Iterable[_Action]) -> list[MachineStep]:
@@ -306,8 +304,8 @@ class ModuleMachine:
             found.append(OmissionKind.ONE_DRAW.of(str(module.seed), place=_line_of(draws[0].span)))
         found += OmissionKind.UNNAMED_FAIRNESS.each(module.unnamed_fairness)
         found += OmissionKind.IGNORED_ALGORITHM.each(module.ignored_algorithms)
-        for file, line, message in sorted(self._evaluator.warnings):
-            warning = Diagnostic(Code.DECLARATION, message, SourceSpan(file, line, 1, line, 1))
+        for file, line, text in sorted(self._evaluator.warnings):
+            warning = Diagnostic(Code.DECLARATION, text, SourceSpan(file, line, 1, line, 1))
             found.append(replace(_doubt(warning), since="0.4"))
         return [*found, *map(_doubt, module.warnings)]
 

@@ -170,13 +170,13 @@ class PublicForm:
         state.exact = exact
         return state
 
-    def label(self, action: Action, arguments: Iterable[Value]) -> Label:
+    def label(self, action: Action, arguments: Iterable[Value], choices: Value = ()) -> Label:
         """The label of a step. One that fails may lack its arguments."""
         names = self.parameters[action.name]
         parameters = TlaValues(zip(names, map(self.value, arguments), strict=False))
         kind = self.kinds.get(action.name, Kind.INTERNAL)
         place = SourceLine(action.span.file, action.span.line)
-        return Label(action.name, kind, parameters, place=place)
+        return Label(action.name, kind, parameters, choices, place)
 
 
 def exact_state(state: tuple[Any, ...]) -> State:

@@ -5,8 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import replace
-from functools import cache, cached_property, lru_cache
+from functools import cache, cached_property, lru_cache, partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from ..base.diagnostics import Code
@@ -70,7 +69,8 @@ class ModuleSemantics:
         self._enabled = {fairness.name: fairness.enabled() for fairness in specification.fairness}
         self._predicate = cache(evaluator.predicate)
         self._stepper = cache(evaluator.steps)
-        self._steps = lru_cache(_REMEMBERED_EXPANSIONS)(self._expanded)
+        self._drawn = lru_cache(_REMEMBERED_EXPANSIONS)(self._expanded)
+        self._steps = partial(self._drawn, ())
         self._initial: list[State | Trap] | None = None
 
     @cached_property
@@ -131,7 +131,7 @@ class ModuleSemantics:
             self._initial = [x if isinstance(x, Trap) else self.form.state(x) for x in starts]
         return list(self._initial)
 
-    def _expanded(self, action: Action, state: State, choices: Value = ()) -> list[_Step]:
+    def _expanded(self, choices: Value, action: Action, state: State) -> list[_Step]:
         try:
             with self.evaluator.registers.showing({FRESH: choices}):
                 found = self._stepper(action.body)(state)
@@ -148,11 +148,13 @@ class ModuleSemantics:
             return _Step(arguments, trap_of(error))
         return _Step(arguments, after, is_cut=not is_allowed)
 
-    def _transitions(self, action: Action, steps: Iterable[_Step]) -> list[Transition]:
+    def _transitions(
+        self, action: Action, steps: Iterable[_Step], choices: Value = ()
+    ) -> list[Transition]:
         form = self.form
         return [
             Transition(
-                form.label(action, step.arguments),
+                form.label(action, step.arguments, choices),
                 step.target if isinstance(step.target, Trap) else form.state(step.target),
             )
             for step in steps
@@ -175,13 +177,11 @@ class ModuleSemantics:
         if action is None:
             return []
         arguments = tuple(exact_value(value) for _, value in label.parameters)
-        steps = self._steps(action, exact_state(state), label.choices)
-        if self.specification.evaluator_need:  # Older traces have the draws of unchanged salts.
-            steps = steps + [
-                x for x in self._steps(action, exact_state(state), None) if x not in steps
-            ]
-        found = self._transitions(action, (step for step in steps if step.arguments == arguments))
-        return [replace(x, label=replace(x.label, choices=label.choices)) for x in found]
+        steps = self._drawn(label.choices, action, exact_state(state))
+        if self.specification.evaluator_need:  # Earlier traces have the draws of the plain salts.
+            steps = list(dict.fromkeys(steps + self._drawn(None, action, exact_state(state))))
+        same = (step for step in steps if step.arguments == arguments)
+        return self._transitions(action, same, label.choices)
 
     def bindings(self, action_name: str, state: State) -> list[tuple[Value, ...]]:
         """See `OutlineSemantics`."""

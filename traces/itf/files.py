@@ -236,8 +236,12 @@ def decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label
         action = _action(ir, name)
     except TraceError as error:
         raise TraceError(f"{where}, action: {error}") from None
+    choices = about.get("choices", [])
+    if not isinstance(choices, list):
+        raise fail(f"{where}, choices", "an array", choices)
+    chosen = tuple(codec.recognise(choice, f"{where}, choices") for choice in choices)
     if isinstance(codec, TlaCodec):
-        return _label_of_module(about, where, action, codec)
+        return replace(_label_of_module(about, where, action, codec), choices=chosen)
     kind = about.get("kind", action.kind.value)
     if kind != action.kind.value:
         raise fail(f"{where}, kind", f"{action.kind.value!r}, the kind of {name}", kind)
@@ -254,10 +258,6 @@ def decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label
         )
         for parameter in action.parameters
     )
-    choices = about.get("choices", [])
-    if not isinstance(choices, list):
-        raise fail(f"{where}, choices", "an array", choices)
-    chosen = tuple(codec.recognise(choice, f"{where}, choices") for choice in choices)
     return Label(name, Kind(kind), parameters, chosen)
 
 

@@ -186,7 +186,7 @@ class CompiledModule(TranslatedInstance):
     def remember(self, *, has_ended: bool) -> None:
         """See `TranslatedInstance`."""
         if self.translations:
-            sizes = {key: n for key, n in self.capacities.items() if not _is_warning(key)}
+            sizes = replace(self, hints=replace(self.hints, warnings=frozenset())).capacities
             self.inputs.keep(self, json.dumps(sizes).encode() if has_ended else None)
 
     @property
@@ -284,16 +284,12 @@ def _one_wider(hints: Hints) -> Hints:
     return replace(hints, depth=min(MOST_DEPTH, max(2, 2 * hints.depth)), slack=slack)
 
 
-def _is_warning(key: Key) -> bool:
-    return str(key).startswith(_WARNING)
-
-
 def hints_of(sizes: Mapping[Key, int]) -> Hints:
     """The hints that `CompiledModule.capacities` stand for."""
     texts = sorted(map(str, sizes.keys() - {_DEPTH, _SLACK, _ROOMY, _GENEROUS, _FOR_SOLVER}))
-    warnings = (text.removeprefix(_WARNING) for text in filter(_is_warning, texts))
+    warnings = [text.removeprefix(_WARNING) for text in texts if text.startswith(_WARNING)]
     return Hints(
-        tuple(parsed_state(text) for text in texts if not _is_warning(text)),
+        tuple(parsed_state(text) for text in texts if not text.startswith(_WARNING)),
         warnings=frozenset(map(tuple, map(json.loads, warnings))),
         depth=sizes.get(_DEPTH, 0),
         slack=sizes.get(_SLACK, 0),

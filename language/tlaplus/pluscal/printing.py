@@ -86,7 +86,7 @@ class Printer:
             case tree.Definition(head, parameters, body):
                 heading = f"{_heading(head, parameters)} =="
                 box = self.box(body)
-                if len(box) == 1:
+                if len(box) == 1 or head.name == "vars":  # Scripts look for `vars == <<`.
                     return _beside(f"{heading} ", box)
                 return [heading, *_beside("    ", box)]
             case tree.Instance(head, parameters, module, substitutions):
