@@ -22,7 +22,7 @@ from types import (
 )
 from typing import Any
 
-from quorate.language.cpython.reachable_code import nested
+from quorate.language.base.sources import nested
 from quorate.support.installation import ROOT
 
 _PURE = (

@@ -17,8 +17,7 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 
 from quorate.harness.user_errors import is_own
-from quorate.language.base.sources import module_syntax
-from quorate.language.cpython.reachable_code import nested
+from quorate.language.base.sources import module_syntax, nested
 from quorate.support.system import process_start
 
 _BYTECODE_HEADER = 16  # bytes

@@ -18,7 +18,7 @@ from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any
 
 from quorate.language.base.diagnostics import read_source
-from quorate.language.cpython.reachable_code import nested
+from quorate.language.base.sources import nested
 from quorate.support.files import from_here
 
 from ..user_errors import is_own

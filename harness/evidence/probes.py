@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from types import CodeType
 
-from quorate.language.cpython.reachable_code import nested
+from quorate.language.base.sources import nested
 
 from . import syntax
 from .syntax import Definition, Work

@@ -5,10 +5,10 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Collection, Iterable, Mapping
 from copy import copy, deepcopy
-from typing import Any, ParamSpec, Protocol, TypeGuard, TypeVar
+from typing import Any, ParamSpec, Protocol, TypeVar
 
 from quorate.language.instance import Instance
-from quorate.language.ir.types import BoolType, IntType, MapType, NodeType, Type
+from quorate.language.ir.types import BoolType, IntType, MapType, NodeType, Type, is_node_map
 from quorate.language.values.core import Value
 from quorate.language.values.universe import Universe
 from quorate.support.errors import UsageError
@@ -100,7 +100,7 @@ class ProjectedState:
             self._own = tuple(
                 (variable, reader(kind.value, session.translation))
                 for variable, kind in kinds.items()
-                if variable in own and _is_map(kind)
+                if variable in own and is_node_map(kind)
             )
             self._common = tuple(name for name in wanted if name in session.common)
         apart = {*self._common, *(name for name, _ in self._own)}
@@ -199,10 +199,6 @@ def _history_of(
         return None
     history = SimulatedHistory(instance, session, hidden)
     return history if history.variables else None
-
-
-def _is_map(kind: Type) -> TypeGuard[MapType]:
-    return isinstance(kind, MapType) and isinstance(kind.key, NodeType)
 
 
 def reader(kind: Type, translation: ValueTranslator) -> Callable[[Any], Any]:

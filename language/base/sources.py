@@ -172,5 +172,12 @@ def _last_cell_with_class(name: str) -> str:
 
 def names_in(code: CodeType) -> set[str]:
     """The globals and attributes that some code names, in inner functions too."""
-    inner = (one for one in code.co_consts if isinstance(one, CodeType))
-    return set(code.co_names).union(*map(names_in, inner))
+    return {name for one in nested(code) for name in one.co_names}
+
+
+def nested(code: CodeType) -> Iterator[CodeType]:
+    """Some code, and the code of the functions and comprehensions in it."""
+    yield code
+    for one in code.co_consts:
+        if isinstance(one, CodeType):
+            yield from nested(one)

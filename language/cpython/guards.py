@@ -24,10 +24,10 @@ from quorate.support.annotations import signature_of
 
 from ..base.diagnostics import read_source
 from ..base.failures import ActionDisabled
+from ..base.sources import nested
 from ..declare.declarations import require
 from ..declare.late_guards import conjuncts, late_guard
 from .probes import is_listing
-from .reachable_code import nested
 
 _DEEPEST = 4  # helpers within helpers
 _STORES = {

@@ -24,10 +24,11 @@ from typing import Any
 
 from ..base.diagnostics import read_source
 from ..base.source_maps import original_line
+from ..base.sources import nested
 from ..declare.members import own_code
 from .object_structure import are_equal_values
 from .probes import caught, contains, getter, is_same, probing, seen
-from .reachable_code import ReachableCode, nested
+from .reachable_code import ReachableCode
 
 _SELF = "the trials of this spec"  # a constant in the copy, until it is replaced by the object
 _MAKERS = {"set", "frozenset"}

@@ -16,6 +16,7 @@ from quorate.support.annotations import annotations_of
 
 from ..base.caches import depends_on_globals
 from ..base.kinds import Durability, SourceSpan
+from ..base.sources import nested
 from ..collections.frozen import EmptyCollection, UniformMap
 from ..declare.assumptions import AssumptionError, require_assumptions
 from ..declare.binding import bind, node_sets
@@ -42,7 +43,7 @@ from ..values.labels import Trapped
 from .copies import StateCollectionCopies
 from .declared_types import ANYTHING, DeclaredMap, DeclaredType, StoreMode, holds_library
 from .hints import AnnotationReader
-from .reachable_code import ReachableCode, nested, span_in
+from .reachable_code import ReachableCode, span_in
 from .snapshots import SnapshotReader, SnapshotStore
 from .views import ObjectViewFactory
 

@@ -20,6 +20,7 @@ from quorate.support.lazy_imports import resolve_lazy_imports
 
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
+from ..base.sources import nested
 from ..declare.computed import ComputedDefault
 from ..declare.declarations import is_spec, mark_of
 from .object_structure import LANGUAGE, attributes_of, can_change, is_written_in_python
@@ -304,14 +305,6 @@ def has_identity(value: Any) -> bool:
 def _is_routine(value: object) -> bool:
     is_descriptor = hasattr(type(value), "__get__") and not dataclasses.is_dataclass(value)
     return callable(value) or is_descriptor
-
-
-def nested(code: CodeType) -> Iterator[CodeType]:
-    """Some code, and the code of the functions and comprehensions in it."""
-    yield code
-    for one in code.co_consts:
-        if isinstance(one, CodeType):
-            yield from nested(one)
 
 
 def span_in(code: CodeType, at: dis.Positions | None = None) -> SourceSpan:

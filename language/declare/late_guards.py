@@ -481,9 +481,7 @@ class _GuardSearch:
                 ends = [low, high] if self._is_int else [subject]
             case _:
                 return None
-        if _UNKNOWN in names_read(condition) or any(
-            self._parameter in names_read(end) for end in ends
-        ):
+        if _UNKNOWN in names_read(condition) or any(self._parameter in names_read(x) for x in ends):
             return None
         return condition if self._is_parameter(subject) else None
 

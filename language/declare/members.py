@@ -20,7 +20,7 @@ from quorate.support.annotations import annotations_of, hint_in, without_aliases
 
 from ..base.kinds import SourceSpan
 from ..base.origin import LANGUAGE_FOLDER
-from ..base.sources import is_generated
+from ..base.sources import is_generated, nested
 from ..collections.collections import Nodes
 from ..values.core import Node
 from .assumptions import Assumption, sentence
@@ -241,10 +241,7 @@ def unmarked_start(spec: type) -> Callable[..., Any] | None:
 
 def instructions(code: CodeType) -> Iterator[dis.Instruction]:
     """The bytecode of a function and of the functions in it."""
-    yield from dis.get_instructions(code)
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from instructions(inner)
+    return (step for one in nested(code) for step in dis.get_instructions(one))
 
 
 def assigned(code: CodeType) -> Iterator[str]:

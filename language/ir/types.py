@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import lru_cache, wraps
 from math import comb, prod
-from typing import TypeVar
+from typing import TypeGuard, TypeVar
 
 from ..base.kinds import NodeSort as NodeSort
 
@@ -317,3 +317,8 @@ def class_name(kind: Type) -> str:
     name = kind.name if isinstance(kind, RecordType) else ""
     stem, _, level = name.rpartition("__")
     return stem if stem and level.isdigit() else name
+
+
+def is_node_map(kind: Type) -> TypeGuard[MapType]:
+    """True for a map whose keys are nodes."""
+    return isinstance(kind, MapType) and isinstance(kind.key, NodeType)

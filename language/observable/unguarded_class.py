@@ -18,6 +18,7 @@ from ..base.failures import ActionDisabled
 from ..base.source_maps import original_line
 from ..cpython.arguments import Binding
 from ..cpython.machine import SpecMachine
+from ..declare.late_guards import conjuncts, names_read
 from ..declare.members import DeclarationError
 from ..guards import DropRule, Guard, UnguardedStep
 from ..machine import MachineStep
@@ -207,9 +208,7 @@ def _opposite(condition: ast.expr) -> ast.expr:
 def _operands(condition: ast.expr) -> list[ast.expr]:
     """The conjuncts of a condition. One that binds a name cannot be evaluated in parts."""
     binds = any(isinstance(node, ast.NamedExpr) for node in ast.walk(condition))
-    if isinstance(condition, ast.BoolOp) and isinstance(condition.op, ast.And) and not binds:
-        return [part for value in condition.values for part in _operands(value)]
-    return [condition]
+    return [condition] if binds else list(conjuncts(condition))
 
 
 def _is_negation(condition: ast.expr) -> bool:
@@ -229,7 +228,7 @@ def _is_spec(node: ast.expr) -> bool:
 
 
 def _names(node: ast.AST) -> set[str]:
-    return {part.id for part in ast.walk(node) if isinstance(part, ast.Name)} - {"self"}
+    return names_read(node) - {"self"}
 
 
 def _assignments(function: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:

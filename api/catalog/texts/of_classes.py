@@ -8,7 +8,7 @@ import textwrap
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from quorate.language.cpython.reachable_code import nested
+from quorate.language.base.sources import nested
 from quorate.language.declare.flaws import with_flaws
 from quorate.language.instance import Instance
 from quorate.language.spec import Spec

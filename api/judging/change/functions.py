@@ -13,7 +13,7 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any, Protocol
 
 from quorate.language.base.diagnostics import read_source, syntax_nodes, syntax_tree
-from quorate.language.cpython.reachable_code import nested
+from quorate.language.base.sources import nested
 from quorate.language.declare.declarations import mark_of
 from quorate.language.declare.parts import NamedMixin
 from quorate.support.annotations import annotations_of

@@ -77,7 +77,7 @@ class PredicateSourceWriter(PythonWriter):
 
     def collected(self, text: str, kind: types.Type) -> str:
         """Convert a new map over nodes to a list."""
-        return f"list({text}.values())" if _of_nodes(kind) else text
+        return f"list({text}.values())" if types.is_node_map(kind) else text
 
     def in_order(self, source: Expr) -> str:
         """Iterate over a sequence, or over a set in the canonical order."""
@@ -127,7 +127,7 @@ class PredicateSourceWriter(PythonWriter):
                 args = [f"known({args[0]})"]
             case Op.EQ if all(isinstance(arg.type, types.NodeType) for arg in expr.args):
                 args = [f"{arg}.index" for arg in args]
-            case Op.GET if _of_nodes(expr.args[0].type):
+            case Op.GET if types.is_node_map(expr.args[0].type):
                 args = [args[0], f"{args[1]}.index"]
             case Op.AT:
                 return f"{args[0]}[{args[1]}]"
@@ -135,13 +135,13 @@ class PredicateSourceWriter(PythonWriter):
                 args = [f"tuple({arg})" for arg in args]
             case Op.FIELD if _is_slots(expr):
                 return self.collected(f"slots({args[0]}, {self._keys(expr.type)})", expr.type)
-            case Op.WITH if _of_nodes(expr.type):
+            case Op.WITH if types.is_node_map(expr.type):
                 old = self.held(args[0])
                 at = self.held(f"{args[1]}.index")
                 return f"[*{old}[:{at}], {args[2]}, *{old}[{at} + 1 :]]"
             case Op.WITH:
                 return f"{{**{args[0]}, {args[1]}: {args[2]}}}"
-            case Op.RECORD if isinstance(expr.type, types.DictType) and _of_nodes(
+            case Op.RECORD if isinstance(expr.type, types.DictType) and types.is_node_map(
                 expr.args[0].type
             ):
                 slots = f"dict(zip({self._keys(expr.args[0].type)}, {args[0]}))"
@@ -188,7 +188,7 @@ class PredicateSourceWriter(PythonWriter):
             case (
                 Apply(_, Op.GET, (Var(kind, name, after), one)),
                 Apply(_, Op.GET, (Var(_, other_name, other_after), other)),
-            ) if name == other_name and first == "0" and _of_nodes(kind):
+            ) if name == other_name and first == "0" and types.is_node_map(kind):
                 if after is not other_after and one == other:
                     kept = self.kept.setdefault(name, UnchangedPrefixes())
                     self.constants[f"kept_{name}"] = kept.agree
@@ -226,7 +226,3 @@ def _slots(whole: Value, keys: tuple[Value, ...]) -> dict[Value, Value]:
     if len(found) > len(keys):
         raise ValueError("a key of a dict is beyond its declared bound")
     return found
-
-
-def _of_nodes(kind: types.Type) -> bool:
-    return isinstance(kind, types.MapType) and isinstance(kind.key, types.NodeType)

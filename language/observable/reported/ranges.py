@@ -12,8 +12,8 @@ from itertools import pairwise
 from types import CodeType
 from typing import Any
 
+from ...base.sources import nested
 from ...collections.collections import Nodes
-from ...cpython.reachable_code import nested
 from ...values.core import Node, Value
 
 MOST_WIDENING = 500

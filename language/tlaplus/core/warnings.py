@@ -24,12 +24,10 @@ def missing_key(clause: Term) -> SpecWarning:
 
 def changed_variable(variable: Variable, subscript: Term) -> SpecWarning:
     """The warning that an `UNCHANGED` has contradicted an assignment."""
-    return warning_at(
-        subscript, f"{variable.name} is both changed and UNCHANGED, so no step results"
-    )
+    return warning_at(subscript, f"{variable.name} is both changed and UNCHANGED here")
 
 
-def of_claims(module: ConfiguredModule, uses: UseTable) -> Iterator[SpecWarning]:
+def of_claims(module: ConfiguredModule, uses: UseTable, is_fair: bool) -> Iterator[SpecWarning]:
     """Yield the claims that say less than their place in the configuration suggests."""
     for claim in module.invariants:
         if uses.of_definition(claim).level is Level.CONSTANT:
@@ -38,7 +36,7 @@ def of_claims(module: ConfiguredModule, uses: UseTable) -> Iterator[SpecWarning]
         if uses.of_definition(claim).level is Level.STATE:
             message = "is checked only in the initial states: list it under INVARIANT, or write []"
             yield warning_at(claim, f"the PROPERTY {claim.name} {message}{claim.name}")
-        elif module.specification and _has_conjunct(module.specification, claim):
+        elif is_fair and module.specification and _has_conjunct(module.specification, claim):
             yield warning_at(claim, f"{claim.name} cannot fail, since the specification assumes it")
 
 

@@ -95,7 +95,7 @@ class _Reader:
             return Specification(module, None, (), unchecked=tuple(self._unchecked))
         init, relation = behaviour
         claims = self._claims()
-        self._evaluator.warnings.update(of_claims(module, self._uses))
+        self._evaluator.warnings.update(of_claims(module, self._uses, bool(self._fairness)))
         names = unique([fairness.name for fairness in self._fairness])
         named = zip(self._fairness, names, strict=True)
         found = Specification(
