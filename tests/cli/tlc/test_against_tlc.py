@@ -32,6 +32,12 @@ def states_in(text: str) -> list[list[str]]:
     return [sorted("".join(block.split()).split("/\\")) for block in blocks]
 
 
+def warnings_in(text: str) -> list[str]:
+    """Without TLC's advice on Java, and on the fairness that would rule out a counterexample."""
+    lines = (line for line in text.splitlines() if line.startswith("Warning:"))
+    return [line for line in lines if not re.search("garbage collector|stuttering counter", line)]
+
+
 def matching(pattern: re.Pattern[str], text: str) -> list[str]:
     text = re.sub(r"__DebuggerExpr__\d+|CommandLine\w+", "ADDED", text)
     return [line for line in text.splitlines() if pattern.match(line)]
@@ -56,11 +62,21 @@ def test_tlc_agrees(name, quorate):
     theirs = tlc(case.write())
     assert theirs.returncode == case.status, theirs.stdout
     assert case.line in theirs.stdout.splitlines()
+    assert warnings_in(ours) or not warnings_in(theirs.stdout)
     if case.is_exact:
         assert states_in(ours) == states_in(theirs.stdout)
         assert matching(_TITLE, ours) == matching(_TITLE, theirs.stdout)
     if case.status == 0 and "-simulate" not in case.flags:
         assert matching(_TOTALS, ours) == matching(_TOTALS, theirs.stdout)
+
+
+@with_tlc
+@pytest.mark.parametrize(
+    "name", [name for name, case in CASES.items() if case.status < 14 and not case.flags]
+)
+def test_tlc_agrees_when_the_search_goes_on(name, quorate):
+    words = CASES[name]._replace(flags="-continue").write()
+    assert quorate("tlc", *words).status == tlc(words).returncode
 
 
 @pytest.mark.parametrize(

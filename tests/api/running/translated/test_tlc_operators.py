@@ -266,6 +266,18 @@ def test_possible_predicates_are_witnesses_and_a_periodic_one_is_named(check):
     assert "violated: Never" in check(body, "_POSSIBLE Top Never").out
 
 
+def test_a_register_is_set_behind_a_disjunct_that_holds(check):
+    body = r"""
+VARIABLE x
+ASSUME TLCSet(1, FALSE)
+Init == x = 0
+Next == (x < 9 \/ (x = 2 /\ TLCSet(1, TRUE))) /\ x' = (x + 1) % 4
+Unused == TLCGet(1) = FALSE
+"""
+    assert check(body, "POSTCONDITION Unused").status == 1
+    assert check(body.replace("x = 2", "x = 7"), "POSTCONDITION Unused").status == 0
+
+
 TRACKED = "ASSUME TLCSet(1, 0)  T == IF x > TLCGet(1) THEN TLCSet(1, x) ELSE TRUE  "
 TRACKED += "P == TLCGet(1) < 3"
 

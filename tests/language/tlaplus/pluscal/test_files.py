@@ -264,3 +264,13 @@ def test_a_model_value_that_looks_like_a_boolean_is_pointed_out(tmp_path):
     text = "---- MODULE M ----\nCONSTANT On\nVARIABLE x\nInit == x = 0\nNext == On /\\ x' = 1\n===="
     result = check(write(tmp_path, text, "CONSTANT On = True INIT Init NEXT Next"))
     assert "True, a model value; for the Boolean, write TRUE" in result.reason
+
+
+def test_a_long_tuple_of_variables_begins_in_the_line_of_its_name(tmp_path):
+    names = ", ".join(f"counter_of_level_{level} = 0" for level in range(6))
+    path = tmp_path / "M.tla"
+    path.write_text(ALGORITHM.replace("y = 0;", f"y = 0, {names};") + END)
+    api.translate(path)
+    (line,) = (line for line in path.read_text().splitlines() if line.startswith("vars =="))
+    assert line.startswith("vars == <<pc, x")
+    assert line.endswith(",")
