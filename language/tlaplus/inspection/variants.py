@@ -16,7 +16,7 @@ from ..core.specification import Claim, ConfiguredModule, Fairness, Specificatio
 from ..core.terms import Builtin, Call, Let, Literal, Term
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE, TRUE, ModelValue, Value
-from ..evaluation.generation.facts import EFFECTS
+from ..evaluation.generation.facts import REGISTERS
 from ..formulas.guards import is_unclaimed_ending
 from ..formulas.primitives import primitives_in, refuse_effects
 from ..formulas.rewriting import copied
@@ -93,7 +93,7 @@ class ModuleVariants(Generic[_Instance]):
             sink.raise_if_any()
         except SpecErrors as errors:
             raise UsageError(f"in the condition: {errors.diagnostics[0].message}") from None
-        if any(use.name in EFFECTS for use, _ in primitives_in([formula])):
+        if any(use.name in REGISTERS for use, _ in primitives_in([formula])):
             raise UsageError("the condition uses a register, which is no part of a state")
         if self._uses.of(formula).level is Level.TEMPORAL:
             raise UsageError("the condition is a temporal formula: describe a state or a step")
