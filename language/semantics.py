@@ -142,6 +142,9 @@ class WideSemantics(Protocol):
     def is_initial(self, state: State) -> bool | None:
         """True for an initial state."""
 
+    def was_stuck(self, state: State) -> bool:
+        """True if a state has no step under the random draws of version 0.3."""
+
     def has_unlisted_step(self, state: State, label: Label, after: State) -> bool | None:
         """True for a step that `taken` lacks only because its action has too many."""
 

@@ -224,6 +224,8 @@ class TlcRun:
         if report.unchecked:
             console.error(f"Quorate has not checked {', '.join(report.unchecked)}: {report.reason}")
             return OTHER_FAILURE
+        if any(failure.kind is FailureKind.TEMPORAL_PROPERTY for failure in report.passed):
+            return STATUSES[FailureKind.TEMPORAL_PROPERTY]
         if not options.simulates:
             if report.stopped_by:
                 console.warn(f"The search is incomplete: {report.stopped_by}")

@@ -34,10 +34,6 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 
-def _sorted(items: Iterable[Any]) -> list[Any]:
-    return sorted(items, key=order_key)
-
-
 class Set(SetMethods, Generic[T]):
     """A finite set. Elements are values: to change one, remove it and add another."""
 
@@ -72,7 +68,7 @@ class Set(SetMethods, Generic[T]):
 
     def update(self, *others: Iterable[T]) -> None:
         """Add every element of other collections."""
-        for item in _sorted(freeze(item) for items in others for item in items):
+        for item in sorted((freeze(x) for items in others for x in items), key=order_key):
             self.add(item)
 
     def clear(self) -> None:
@@ -83,7 +79,7 @@ class Set(SetMethods, Generic[T]):
         return freeze(item) in self._items
 
     def __iter__(self) -> Iterator[T]:
-        return iter(_sorted(self._items))
+        return iter(sorted(self._items, key=order_key))
 
     def __len__(self) -> int:
         return len(self._items)
@@ -346,7 +342,7 @@ class Bag(MutableCollection, Generic[T]):
     _container = dict
 
     def frozen(self) -> Value:
-        return FrozenBag({key: self._items[key] for key in _sorted(self._items)})
+        return FrozenBag({key: self._items[key] for key in sorted(self._items, key=order_key)})
 
     def add(self, item: T) -> None:
         """Add one copy."""
@@ -382,7 +378,7 @@ class Bag(MutableCollection, Generic[T]):
         return freeze(item) in self._items
 
     def __iter__(self) -> Iterator[T]:
-        return iter(_sorted(self._items))
+        return iter(sorted(self._items, key=order_key))
 
     def __len__(self) -> int:
         return sum(self._items.values())
@@ -398,4 +394,4 @@ class Bag(MutableCollection, Generic[T]):
         return hash(self.frozen())
 
     def __repr__(self) -> str:
-        return "bag" + repr({key: self._items[key] for key in _sorted(self._items)})
+        return "bag" + repr({key: self._items[key] for key in sorted(self._items, key=order_key)})

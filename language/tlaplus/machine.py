@@ -175,7 +175,6 @@ class ModuleMachine:
         """See `Machine`."""
         self._evaluator.registers.restart()
         self._ending.restart()
-        self._chance.seed(self._specification.module.seed)
         thresholds = gc.get_threshold()
         gc.set_threshold(_ALLOCATIONS)
         try:

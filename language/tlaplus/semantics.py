@@ -110,6 +110,10 @@ class ModuleSemantics:
         starts = self.initial_states()
         return state in starts or (None if any(map(_is_limit, starts)) else False)
 
+    def was_stuck(self, state: State) -> bool:
+        """See `WideSemantics`."""
+        return not any(self._drawn(None, x, exact_state(state)) for x in self._actions.values())
+
     def has_unlisted_step(self, state: State, label: Label, after: State) -> bool | None:
         """See `WideSemantics`."""
         action = self._actions.get(label.action)

@@ -14,7 +14,12 @@ from quorate.language.ir.walk import state_read
 from quorate.language.ltl.formulas import Operator, atoms_of
 from quorate.language.outline import inspector_of, judges_start, semantics_of
 from quorate.language.progress import cases
-from quorate.language.semantics import FairnessSemantics, Semantics, TemporalSemantics
+from quorate.language.semantics import (
+    FairnessSemantics,
+    Semantics,
+    TemporalSemantics,
+    WideSemantics,
+)
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap, Trapped
 from quorate.language.values.universe import Universe
@@ -202,8 +207,9 @@ def _step(subject: _TraceUnderCheck, wanted: bool = False) -> ClaimVerdict:
 
 
 def _deadlock(subject: _TraceUnderCheck) -> ClaimVerdict:
-    enabled = subject.semantics.successors(subject.last)
-    if enabled:
+    semantics = subject.semantics
+    enabled = semantics.successors(subject.last)
+    if enabled and not (isinstance(semantics, WideSemantics) and semantics.was_stuck(subject.last)):
         return ClaimVerdict(False, f"{step_text(enabled[0].label)} is enabled in the last state")
     if subject.semantics.cut(subject.last):
         unbounded = semantics_of(subject.ir, subject.universe, bounded=False)
@@ -217,7 +223,7 @@ def _bounds(subject: _TraceUnderCheck) -> ClaimVerdict:
     step = subject.trace.meta.trap
     if step is None:
         return _valueless(subject)
-    for transition in subject.semantics.successors(subject.last):
+    for transition in subject.semantics.taken(subject.last, step.label):
         if transition.label.is_told_as(step.label) and isinstance(transition.target, Trap):
             return ClaimVerdict(True, f"{step_text(step.label)}: {transition.target.message}")
     return ClaimVerdict(False, f"{step_text(step.label)} does not fail in the last state")

@@ -43,7 +43,6 @@ from .reading import AmendedSource, prints_in
 from .report import FailureKind, ModuleFailure, ModuleReport, ModuleRun
 
 _NO_DEPTH = 2**31 - 1
-_ENDING = FailureKind.INITIAL_PROPERTY, FailureKind.TEMPORAL_PROPERTY  # even under -continue
 _NO_WITNESS = "nothing inside the constraints is a witness of"
 _CONFINED = "the constraints exclude each step from the last state, which TLC takes for a deadlock"
 
@@ -201,7 +200,7 @@ class ModuleRunner:
         assert finding.path is not None
         failure = self._describer.of_safety(finding.name, *search.run_along(finding.path))
         is_before_runs = isinstance(search, UniformRuns) and not search.runs
-        if is_before_runs or failure.kind in _ENDING:
+        if is_before_runs or failure.kind is FailureKind.INITIAL_PROPERTY:
             return False
         self._passed.setdefault(finding.name, failure)
         if self._options.on_violation is not None:

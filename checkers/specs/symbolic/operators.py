@@ -341,7 +341,7 @@ def as_collection(value: Symbolic) -> Collection:
     return value
 
 
-def as_bit(value: Symbolic) -> Bit:
+def as_bit(value: object) -> Bit:
     """A value that is true or false."""
     assert isinstance(value, bool | z3.BoolRef)
     return value

@@ -107,6 +107,7 @@ class TranslationInputs:
             if not hints.is_roomy:
                 raise
             return self.translated(replace(hints, is_roomy=False))  # Tables need few numbers.
+        evaluator.warnings &= hints.warnings  # Tables have arguments that no run may have.
         return replace(self.instance_of(translation, hints), translations=1)
 
     def instance_of(self, translation: Translation, hints: Hints) -> CompiledModule:

@@ -12,6 +12,7 @@ from quorate.support.limits import allow_interruption
 
 from ..core import terms
 from ..core.specification import ConfiguredModule
+from ..core.structure import digest_of
 from ..core.terms import Name, Term
 from ..core.values import State, Value
 from .errors import CallSite, EvaluationError
@@ -27,6 +28,7 @@ from .runtime.memos import Memo, MemoPool
 
 Step = tuple[tuple[Value, ...], State]
 """The arguments of a step, and the state after it."""
+StepsOf = Callable[..., list[Step]]
 
 _FAILURES = (Failure, TypeError, LookupError, RecursionError)
 _MAX_SHARED_VALUES = 200_000
@@ -118,10 +120,10 @@ class Evaluator:
             self._guarded(lambda: program.namespace[name](program.blank, program.blank, add), term)
         return list(states)
 
-    def steps(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., list[Step]]:
+    def steps(self, term: Term, names: Sequence[Name] = ()) -> StepsOf:
         """A function from a state, and a value for each of the names, to the steps of an action."""
-        computed = self._computed_steps(term, names)
         facts = self._guarded(lambda: self._program.facts.of(term), term)
+        computed = self._computed_steps(term, names, digest_of(term) if facts.has_register else "")
         relevant = facts.relevant
         count = len(self.module.variables)
         if not facts.is_pure or not 0 < len(relevant) < count:
@@ -147,7 +149,7 @@ class Evaluator:
 
         return steps
 
-    def _computed_steps(self, term: Term, names: Sequence[Name]) -> Callable[..., list[Step]]:
+    def _computed_steps(self, term: Term, names: Sequence[Name], action: str) -> StepsOf:
         name = self._function(term, names, Mode.ACTION)
         namespace = self._program.namespace
         blank = self._program.blank
@@ -157,7 +159,7 @@ class Evaluator:
 
         def steps(state: State, *values: Value) -> list[Step]:
             targets: list[Sequence[Value]] = []
-            self.registers.drawn = state, 0
+            self.registers.drawn = (state, action), 0
             try:
                 namespace[name](state, blank, *values, targets.append)
             except _FAILURES as error:
@@ -233,6 +235,7 @@ class Evaluator:
         """Explain a failure, or evaluate again on a larger stack if that is all it lacked."""
         outcome: Any = error
         if isinstance(error, RecursionError):
+            self.registers.drawn = self.registers.drawn[0], 0
             outcome = with_deep_recursion(lambda: evaluate(*arguments))
         if isinstance(outcome, Exception):
             raise explained(outcome, self._program, term.span) from None

@@ -19,6 +19,7 @@ from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..formulas.inputs import reads_files
 from ..formulas.primitives import primitives_in
+from ..library.index import FRESH
 from ..public import PublicForm, exact_state, exact_value
 from ..syntax.errors import deep_stack
 from .aliases import alias_texts, is_usable
@@ -171,7 +172,8 @@ class ModuleInspector:
     def printed(self, state: State, label: Label) -> str:
         """The values of the conjuncts of a step that are `Print` or `PrintT`, a line for each."""
         action = self._actions[label.action]
-        if not any(use.name in ("Print", "PrintT") for use, _ in primitives_in([action.body])):
+        names = {use.name for use, _ in primitives_in([action.body])}
+        if FRESH in names or names.isdisjoint(("Print", "PrintT")):  # A walk would draw anew.
             return ""
         wanted = tuple(exact_value(value) for _, value in label.parameters)
         outputs = self._walk(action.name, exact_state(state)).printed

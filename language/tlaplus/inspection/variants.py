@@ -94,7 +94,7 @@ class ModuleVariants(Generic[_Instance]):
         except SpecErrors as errors:
             raise UsageError(f"in the condition: {errors.diagnostics[0].message}") from None
         if any(use.name in REGISTERS for use, _ in primitives_in([formula])):
-            raise UsageError("the condition uses a register, which is no part of a state")
+            raise UsageError("the condition uses a register or a draw, which no state has")
         if self._uses.of(formula).level is Level.TEMPORAL:
             raise UsageError("the condition is a temporal formula: describe a state or a step")
         return self._with_claims([self._witness(name, formula)])

@@ -13,6 +13,7 @@ from quorate.language.ir.types import NodeType
 
 from .. import bits
 from ..bits import Bit
+from ..operators import as_bit
 from . import counting
 from .integers import term_of
 from .logic import exists, forall
@@ -34,7 +35,6 @@ from .values import (
     SortSize,
     UnboundedInt,
     UnorderedSequence,
-    as_bit,
     as_set,
 )
 

@@ -31,6 +31,7 @@ from quorate.support.interrupts import raise_if_interrupted
 
 from .. import bits
 from ..bits import Bit
+from ..operators import as_bit
 from . import counting, integers
 from .compare import LogicValueComparer
 from .generalizing import LIMIT, OrderedIntType, SizeDependentType
@@ -56,7 +57,6 @@ from .values import (
     SortSize,
     UnboundedInt,
     UnorderedSequence,
-    as_bit,
     as_set,
     as_tuple,
 )

@@ -35,6 +35,7 @@ from quorate.language.ir.walk import types_of
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import PropertyConjunct, place_of
+from ..operators import as_bit
 from ..queries import SolverAnswer
 from ..terms import applications
 from .expressions import LogicExpressionEncoder, LogicScope
@@ -43,7 +44,7 @@ from .logic import exists
 from .obligations import ProofGoal, ProofGoals
 from .queries import PATIENT, QUICK, AskSolver, ProofQuery
 from .theory import LogicState, LogicTransition
-from .values import LogicSet, Meaning, NotFirstOrder, as_bit, describe
+from .values import LogicSet, Meaning, NotFirstOrder, describe
 
 PERSISTS = "`when` stays true until the goal is met"
 NEVER_GROWS = "no step lets the ranking grow while the claim waits"

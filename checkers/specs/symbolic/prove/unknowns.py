@@ -15,6 +15,7 @@ from quorate.language.ir.capacity import is_wide
 
 from .. import bits
 from ..bits import Bit
+from ..operators import as_bit
 from .generalizing import OrderedIntType
 from .integers import term_of
 from .logic import FirstOrderSignature, forall
@@ -34,7 +35,6 @@ from .values import (
     SortElement,
     UnboundedInt,
     UnorderedSequence,
-    as_bit,
     as_tuple,
     describe,
 )

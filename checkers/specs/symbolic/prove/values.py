@@ -183,12 +183,6 @@ class QuantifiedValues:
     fits: Bit = True
 
 
-def as_bit(value: Meaning) -> Bit:
-    """A value that is true or false."""
-    assert isinstance(value, bool | z3.BoolRef)
-    return value
-
-
 def as_set(value: Meaning) -> LogicSet:
     """The elements of a set or sequence. Raises `NotFirstOrder`."""
     found = value.members if isinstance(value, UnorderedSequence) else value

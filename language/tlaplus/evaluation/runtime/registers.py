@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
-from ...core.values import TRUE, Function, State, Value, function_of
+from ...core.values import TRUE, Function, Value, function_of
 from ...library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS, FRESH, NAMED_REGISTER
 from .failures import Failure, expected
 
@@ -25,8 +25,8 @@ class Registers:
         self.has_read_clock = False
         self.has_exited = False
         """True if TLC would have ended its search."""
-        self.drawn: tuple[State, int] = (), 0
-        """The state in which an action is being tried, and the number of its draws so far."""
+        self.drawn: tuple[Value, int] = (), 0
+        """The state and the action that is being tried in it, and the count of its draws."""
 
     def get(self, key: Value, default: Value = None) -> Value:
         """`TLCGet`, or with a default, `TLCGetOrDefault`."""
