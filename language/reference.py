@@ -23,7 +23,7 @@ from .ir.types import BoolType, DictType, IntType, OptionType, SeqType, SetType,
 from .ltl.formulas import Formula
 from .schema.checking import StoreTarget, check
 from .values.core import State, Value
-from .values.labels import Label, Transition, Trap, Trapped
+from .values.labels import Label, Transition, Trap, Trapped, call_of
 
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .cpython.machine import SpecMachine
@@ -150,11 +150,11 @@ class ReferenceSemantics:
         def ask(machine: SpecMachine, snapshot: Snapshot) -> list[Transition]:
             calls: dict[Any, tuple[Label, list[Transition], list[MachineStep]]] = {}
             for one in found:
-                calls.setdefault(_call(one.label), (one.label, [], []))[1].append(one)
+                calls.setdefault(call_of(one.label), (one.label, [], []))[1].append(one)
             limited = {one.label.action for one in found if _limited([one])}
             rules = [rule for name, rule in machine.rules.actions.items() if name not in limited]
             for step in machine.steps(snapshot, rules):
-                calls.setdefault(_call(step.label), (step.label, [], []))[2].append(step)
+                calls.setdefault(call_of(step.label), (step.label, [], []))[2].append(step)
             failing = {step.label.action for step in found if isinstance(step.target, Trap)}
             told = []
             for label, theirs, own in calls.values():
@@ -414,10 +414,6 @@ def same_failure(
 def _shown(machine: SpecMachine, snapshot: Snapshot, names: Sequence[str]) -> State:
     places = map(list(machine.program.variables).index, names)
     return tuple([machine.objects.value(snapshot[at], snapshot, at) for at in places])
-
-
-def _call(label: Label) -> object:
-    return label.action, label.parameters
 
 
 def _traps(steps: Sequence[Transition | MachineStep]) -> list[Trap]:

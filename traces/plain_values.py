@@ -134,15 +134,13 @@ def _is_scalar(item: Any, value: int | str | Node) -> bool:
     return table.is_model_value(item, name) if isinstance(value, Node) else item == name
 
 
-def cover_each_other(
-    items: Sequence[Any], values: Collection[Value], fits: Callable[[Any, Value], bool]
-) -> bool:
-    """True if each item fits a value, and each value has an item of its own."""
-    if len(items) < len(values):
-        return False
-    owners: dict[int, Value] = {}
+def matching(
+    items: Sequence[Any], values: Sequence[Any], fits: Callable[[Any, Any], bool]
+) -> dict[int, Any] | None:
+    """Give each value the position of an item of its own that fits it, if that is possible."""
+    owners: dict[int, Any] = {}
 
-    def assign(value: Value, tried: set[int]) -> bool:
+    def assign(value: Any, tried: set[int]) -> bool:
         for at in sorted(range(len(items)), key=owners.__contains__):  # free ones first
             if at not in tried and fits(items[at], value):
                 tried.add(at)
@@ -151,8 +149,16 @@ def cover_each_other(
                     return True
         return False
 
+    return owners if all(assign(value, set()) for value in values) else None
+
+
+def cover_each_other(
+    items: Sequence[Any], values: Collection[Value], fits: Callable[[Any, Value], bool]
+) -> bool:
+    """True if each item fits a value, and each value has an item of its own."""
     listed = list(values)
-    if not all(assign(value, set()) for value in listed):
+    owners = matching(items, listed, fits) if len(items) >= len(listed) else None
+    if owners is None:
         return False
     repeated = (item for at, item in enumerate(items) if at not in owners)
     return all(any(fits(item, value) for value in listed) for item in repeated)

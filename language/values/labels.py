@@ -75,3 +75,8 @@ class Trapped(Exception):
     def __init__(self, trap: Trap) -> None:
         super().__init__(trap.message)
         self.trap = trap
+
+
+def call_of(label: Label) -> object:
+    """The part of a label that the code is told: its action and its parameters."""
+    return label.action, label.parameters

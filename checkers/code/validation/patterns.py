@@ -31,6 +31,7 @@ from quorate.language.values.tuples import field_value
 from quorate.language.values.universe import Universe
 from quorate.traces.interchange.typed import Keyed, TypedReader
 from quorate.traces.itf.values import Json, fail
+from quorate.traces.plain_values import matching
 from quorate.traces.trace import TraceError
 
 from .persistent import LargeBag, record, settled
@@ -100,18 +101,7 @@ class SubsetPattern:
 
     def matches(self, copies: Sequence[Value]) -> bool:
         """True if each logged element can be matched with a copy of its own."""
-        owners: dict[int, Pattern] = {}
-
-        def seat(told: Pattern, tried: set[int]) -> bool:
-            for place in sorted(range(len(copies)), key=owners.__contains__):  # free ones first
-                if place not in tried and told.admits(copies[place]):
-                    tried.add(place)
-                    if place not in owners or seat(owners[place], tried):
-                        owners[place] = told
-                        return True
-            return False
-
-        return all(seat(one, set()) for one in self.elements)
+        return matching(copies, self.elements, lambda copy, told: told.admits(copy)) is not None
 
 
 @dataclass(frozen=True)

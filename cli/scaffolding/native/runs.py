@@ -20,7 +20,7 @@ from quorate.checkers.code.conformance.inputs import explore
 from quorate.checkers.code.conformance.moves import edge_coverage
 from quorate.checkers.code.conformance.planning import ShortestPathTree, plan_walks
 from quorate.checkers.code.conformance.runner.cases import LabelFollower
-from quorate.checkers.code.conformance.sampling.states import call_of, spread
+from quorate.checkers.code.conformance.sampling.states import spread
 from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.harness.programs.channel import encode
 from quorate.harness.programs.values import json_values
@@ -30,7 +30,7 @@ from quorate.language.roles.no_value import is_no_value
 from quorate.language.spellings.table import is_name_of_none
 from quorate.language.values.core import FrozenBag, Node, State, Value, order_key
 from quorate.language.values.enums import name_of
-from quorate.language.values.labels import Label
+from quorate.language.values.labels import Label, call_of
 from quorate.language.values.tuples import field_names, has_fields
 from quorate.support.errors import UsageError, abridged
 from quorate.traces.formatting import step_text

@@ -14,10 +14,11 @@ from typing import TypeVar
 
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
+from quorate.language.values.labels import call_of
 
 from ..probes.probes import StepMoment, with_commits
 from ..runner.cases import IN_TURN, OverlapCase
-from .states import SampledStep, call_of
+from .states import SampledStep
 
 T = TypeVar("T")
 

@@ -21,7 +21,7 @@ from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
 from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
 from quorate.language.values.core import Node, Value
-from quorate.language.values.labels import Label
+from quorate.language.values.labels import Label, call_of
 from quorate.language.values.tla import nodes_of, tla_text
 from quorate.traces.formatting import show
 from quorate.traces.participants.events import SYSTEM, message_of
@@ -30,7 +30,7 @@ from quorate.traces.participants.nodes import guess_behind
 from ..runner.cases import Lanes, OverlapCase
 from ..runner.trust import TrustedSteps
 from .priorities import LIVE_READER, pair_rank, ranked
-from .states import SampledStates, SampledStep, call_of, in_turn, spread
+from .states import SampledStates, SampledStep, in_turn, spread
 
 T = TypeVar("T")
 Sways = Callable[[OverlapCase, Label, Label], bool]

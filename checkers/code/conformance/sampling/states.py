@@ -18,7 +18,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
-from quorate.language.values.labels import Label, Trap
+from quorate.language.values.labels import Label, Trap, call_of
 from quorate.support.omissions import Omission
 from quorate.traces.participants.nodes import node_of
 from quorate.traces.spec_run import SpecRun
@@ -246,11 +246,6 @@ def steered_actions(instance: Instance) -> set[str]:
 def sampled(spec: SpecGraph | SampledStates, seed: int) -> SampledStates:
     """The states of a graph, unless they have been sampled already."""
     return GraphStates(spec, seed) if isinstance(spec, SpecGraph) else spec
-
-
-def call_of(label: Label) -> Hashable:
-    """The part of a label that the code is told: its action and its parameters."""
-    return label.action, label.parameters
 
 
 def spread(found: Iterable[tuple[Hashable, T]], chance: Random) -> list[T]:
