@@ -135,7 +135,7 @@ def _is_scalar(item: Any, value: int | str | Node) -> bool:
 
 
 def matching(
-    items: Sequence[Any], values: Sequence[Any], fits: Callable[[Any, Any], bool]
+    items: Sequence[Any], values: Collection[Any], fits: Callable[[Any, Any], bool]
 ) -> dict[int, Any] | None:
     """Give each value the position of an item of its own that fits it, if that is possible."""
     owners: dict[int, Any] = {}
@@ -156,12 +156,11 @@ def cover_each_other(
     items: Sequence[Any], values: Collection[Value], fits: Callable[[Any, Value], bool]
 ) -> bool:
     """True if each item fits a value, and each value has an item of its own."""
-    listed = list(values)
-    owners = matching(items, listed, fits) if len(items) >= len(listed) else None
+    owners = matching(items, values, fits) if len(items) >= len(values) else None
     if owners is None:
         return False
     repeated = (item for at, item in enumerate(items) if at not in owners)
-    return all(any(fits(item, value) for value in listed) for item in repeated)
+    return all(any(fits(item, value) for value in values) for item in repeated)
 
 
 def elements_of(item: Any) -> list[Any] | None:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import gc
-import random
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, lru_cache, partial
 from pathlib import Path
+from random import Random
 from typing import NamedTuple, NoReturn
 
 from quorate.support.omissions import Omission, OmissionKind, SourceLine
@@ -101,7 +101,7 @@ class ModuleMachine:
             counts_states=counts_states(specification.module),
         )
         self._has_draws = bool(specification.evaluator_need and draws_in(specification.module))
-        self._chance = random.Random(specification.module.seed)
+        self._chance = Random(specification.module.seed)
         self._of_atoms = cache(self._predicate)
         self.rules = _Rules(
             {action.name: self._action(action) for action in specification.actions},

@@ -211,7 +211,7 @@ def _deadlock(subject: _TraceUnderCheck) -> ClaimVerdict:
     enabled = semantics.successors(subject.last)
     if enabled and not (isinstance(semantics, WideSemantics) and semantics.was_stuck(subject.last)):
         return ClaimVerdict(False, f"{step_text(enabled[0].label)} is enabled in the last state")
-    if subject.semantics.cut(subject.last):
+    if semantics.cut(subject.last):
         unbounded = semantics_of(subject.ir, subject.universe, bounded=False)
         for step in unbounded.successors(subject.last):
             reason = f"only a bound keeps {step_text(step.label)} from the last state"

@@ -19,7 +19,7 @@ from .inference.shapes import MOST_ELEMENTS, count, values_in
 from .operations.functions import applied
 from .strictness import Strictness
 
-_MOST_ROWS = 256  # of a table of results
+MOST_ROWS = 256  # of a table of results
 SPACES = "SUBSET", "->", r"\X", "Seq", "Nat", "Int", "STRING"
 """The operators whose result is better tested than listed."""
 
@@ -67,7 +67,7 @@ class Constants:
     ) -> Symbolic | None:
         """The result of a constant operator from a table, if its arguments have few values."""
         varying = {at: value for at, value in enumerate(arguments) if not isinstance(value, Known)}
-        if math.prod(count(value.shape) for value in varying.values()) > _MOST_ROWS:
+        if math.prod(count(value.shape) for value in varying.values()) > MOST_ROWS:
             return None
         columns = (
             (value.value,) if isinstance(value, Known) else values_in(value.shape)

@@ -32,7 +32,7 @@ from .building.builder import Builder, NotTranslatable, TooLarge, Undefined
 from .building.context import Context
 from .building.literals import any_value, literal
 from .building.symbolic import Symbolic
-from .constants import Constants
+from .constants import MOST_ROWS, Constants
 from .hints import Hints
 from .inference import encoding, shapes
 from .inference.encoding import sort_of, type_of
@@ -40,6 +40,7 @@ from .inference.lattice import ValueShapes, join, widened, with_whole_sets
 from .inference.nesting import NestingLimit
 from .inference.shapes import BOOLEANS, BY_NAME, NOTHING, Nodes, Shape, admits, integers
 from .inlining import Environment, Thunk, components
+from .operations.arithmetic import plus
 from .operations.conversion import Converter
 from .operations.functions import applied
 from .operations.stores import Place, store_all
@@ -438,9 +439,16 @@ def _case_environment(code: Context, cases: Cases) -> Environment:
         raise NotTranslatable("the formula ranges over an empty set")
     numbers = integers(0, len(cases.values) - 1)
     case = code.computed(code.parameter(type_of(numbers), "case"), numbers)
-    columns = (function_of(enumerate(column)) for column in zip(*cases.values, strict=True))
-    values = (applied(code, code.known(column), case) for column in columns)
-    return dict(zip(cases.names, values, strict=True))
+    columns = zip(cases.names, zip(*cases.values, strict=True), strict=True)
+    return {name: applied(code, *_table_of(code, column, case)) for name, column in columns}
+
+
+def _table_of(code: Context, column: Sequence[Value], case: Symbolic) -> tuple[Symbolic, Symbolic]:
+    """A table, and the key of a case. The literal of a long one would be nested too deeply."""
+    if len(column) <= MOST_ROWS:
+        return code.known(function_of(enumerate(column))), case
+    shape = shapes.Sequences(code.shapes.of_all(column), shapes.Extent.exactly(0, len(column)))
+    return code.computed(literal(code, shape, column), shape), plus(code, case, 1)
 
 
 def _symmetric_sets(specification: Specification) -> list[Nodes]:

@@ -94,6 +94,28 @@ def test_no_search_goes_on_after_a_formula_about_steps_that_tlc_refuses(quorate)
     assert quorate("tlc", "-continue", "M").status == 13
 
 
+def test_a_search_goes_on_to_an_invariant_after_a_temporal_formula_has_failed(quorate):
+    Case(claim=r"[](x # 3) /\ ~<>(x = 2)").write()
+    ran = quorate("tlc", "-continue", "M")
+    assert ran.status == 13
+    assert "Error: Invariant Claim is violated." in ran.out
+
+
+def test_no_warning_comes_from_a_table_of_arguments_that_no_run_has(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    Path("M.tla").write_text(r"""---- MODULE M ----
+EXTENDS Integers
+VARIABLES x, y
+RECURSIVE G(_)
+G(k) == IF k > 9 THEN G(k - 1) ELSE [[n \in {0, 2} |-> 1] EXCEPT ![k] = 2][0]
+Init == x = 0 /\ y = 1
+Next == x' = 2 - x /\ y' = G(x)
+====""")
+    Path("M.cfg").write_text("INIT Init NEXT Next")
+    ran = quorate("tlc", "M")
+    assert (ran.status, warnings_in(ran.out)) == (0, [])
+
+
 def test_a_property_that_the_specification_assumes_is_named(quorate):
     Case().write()
     Path("M.cfg").write_text("SPECIFICATION Spec PROPERTY Fair")

@@ -23,9 +23,15 @@ Init == round = 0 /\ votes = {start}
 Next == round < 9 /\ round' = round + 1 /\ votes' = {later}
 I == {claim}
 """
+COIN = r"""
+VARIABLE n
+Init == n = 0
+Next == RandomElement(1..20) > 2 /\ n' = n + 1
+"""
 PAIR = "<<Pick(1..1000), Pick(1..1000)>>"
 EQUAL = "votes[1] = votes[2]"
 KEPT = Path(__file__).parents[3] / "compatibility" / "draws-of-plain-salts.itf.json"
+KEPT_DEADLOCK = KEPT.with_name("deadlock-of-plain-salts.itf.json")
 
 
 def write(body, cfg="INIT Init NEXT Next INVARIANT I CHECK_DEADLOCK FALSE"):
@@ -88,6 +94,36 @@ def test_a_draw_that_fairness_has_to_repeat_is_a_doubt(quorate):
     assert (ran.status, ran.json["properties"]["I"]) == (0, "holds")
     (doubt,) = ran.json["doubts"]
     assert "steps repeat its value" in str(doubt)
+
+
+def test_two_actions_draw_apart(quorate):
+    body = VOTES.format(start="0", later="Pick(1..1000)", claim="TRUE").replace("< 9", "< 1")
+    write(body + "Twin == Next /\\ TRUE  Both == Next \\/ Twin\n", "INIT Init NEXT Both")
+    assert quorate("check", "M.tla", "--no-deadlock", "--json", "-").json["distinct_states"] == 3
+
+
+def test_draws_within_a_deep_recursion_replay(quorate):
+    total = "RECURSIVE Sum(_)  Sum(n) == IF n = 0 THEN 0 ELSE Pick(1..1000) + Sum(n - 1)\n"
+    body = VOTES.format(start="0", later="Sum(3000)", claim="round < 1")
+    write(body.replace("Init ==", f"{total}Init =="))
+    assert replayed(quorate, quorate("check", "M.tla", "--json", "-")) == 0
+
+
+def test_a_random_run_that_ends_in_a_false_assertion_replays(quorate):
+    write(DISK.replace("lost' = (page", 'Assert(FALSE, "crash") /\\ lost\' = (page'))
+    ran = quorate("check", "M.tla", "--engine", "swarm", "--json", "-")
+    assert (ran.json["violations"][0]["property"], replayed(quorate, ran)) == ("assertions", 0)
+
+
+def test_a_counterexample_shows_no_print_of_another_draw(quorate):
+    body = VOTES.format(start="0", later="votes", claim="round < 1")
+    write(body.replace("round < 9", 'PrintT(<<"drew", Pick(1..1000)>>)'))
+    assert "drew" not in quorate("check", "M.tla").out
+
+
+def test_a_deadlock_under_the_earlier_draws_still_replays(quorate):
+    write(COIN, "INIT Init NEXT Next")
+    assert quorate("replay", shutil.copy(KEPT_DEADLOCK, "kept.itf.json")).status == 0
 
 
 def test_a_trace_in_which_all_calls_drew_the_same_still_replays(quorate):

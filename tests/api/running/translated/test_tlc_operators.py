@@ -516,3 +516,11 @@ def test_a_postcondition_can_count_witnesses(check, count, status):
 )
 def test_rare_forms_that_tlc_reads(check, text, cfg):
     assert check(RING + text, f"INVARIANT I {cfg}").status == 0
+
+
+def test_a_formula_with_hundreds_of_instances_is_compiled(check, monkeypatch):
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    body = RING + r"P == \A v \in 1..400 : [](x = v - OFFSET => [](x = v - OFFSET))"
+    for offset, status in (("-9", 0), ("399", 1)):
+        ran = check(body.replace("OFFSET", f"({offset})"), "PROPERTY P", "--json", "-")
+        assert (ran.status, ran.json["engine"]) == (status, "explore")
