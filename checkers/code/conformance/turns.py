@@ -206,9 +206,9 @@ class Turns:
             waiting = [x for x in self._open() if x not in passed or x.part.is_final]
             others = [x for x in self._open() if not (x is task or x.part.is_final)]
             passed.add(task)
-            if task.is_needed:
-                continue  # It has had its share, and will get all the spare time.
-            self.take(task, Turn(self._time_for(task, waiting), share if others else 1.0))
+            is_late = task.has_begun and not task.searches and self._work.deadline.is_over
+            if not (task.is_needed or is_late):  # One that is needed will get all the spare time.
+                self.take(task, Turn(self._time_for(task, waiting), share if others else 1.0))
 
     def _time_for(self, task: Task, waiting: Collection[Task]) -> Deadline:
         """A part gets half of its usual time even if others have overrun."""

@@ -380,3 +380,26 @@ def test_a_paused_instance_goes_on_although_the_needed_one_is_late(quorate, monk
     put("clearing", "large")
     _, large = conform(quorate, *AMPLE)["instances"]
     assert large["driven"] == large["edges"]
+
+
+def test_after_the_time_limit_no_search_in_a_larger_instance_begins(
+    quorate, till, monkeypatch, manual_clock
+):
+    late = []
+    take = turns.Turns.take
+
+    def noted(self, task, turn):
+        if self._work.deadline.is_over:
+            late.append(task.part)
+        is_larger = task.part.work.stage.value == "larger"
+        if not (is_larger and self._work.is_small):  # Slow code finishes no run in the small pass.
+            take(self, task, turn)
+        if is_larger and not self._work.is_small:
+            manual_clock.advance(100_000)
+
+    till(RIGHT)
+    monkeypatch.setattr(turns.Turns, "take", noted)
+    found = conform(quorate, *AMPLE)
+    assert late[-1].is_final
+    assert not [part for part in late if part.is_in_larger]
+    assert "cut short by the time limit" in str(found["doubts"])
