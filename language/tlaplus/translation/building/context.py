@@ -95,9 +95,9 @@ class Context(Builder, ABC):
         self.will_build(value, self.block)
         return self.once(key, lambda: self.kept(self.converted(value, shape)))
 
-    def warn_unless(self, test: Expr, warning: SpecWarning) -> Expr:
+    def warn_unless(self, test: Expr, warning: SpecWarning | None) -> Expr:
         """A condition, whose failure is a trap until the evaluator has given its warning."""
-        if not (self.hints.is_for_solver or warning in self.hints.warnings):
+        if warning and not (self.hints.is_for_solver or warning in self.hints.warnings):
             self.check(test)
         return test
 

@@ -235,7 +235,7 @@ def changed(
     function: Symbolic,
     key: Symbolic,
     change: Callable[[Symbolic], Symbolic],
-    warning: SpecWarning,
+    warning: SpecWarning | None = None,
 ) -> Symbolic:
     """`[function EXCEPT ![key] = change(@)]`."""
 

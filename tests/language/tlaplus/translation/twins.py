@@ -1,6 +1,7 @@
 """Holds the IR of a module against the evaluator, state by state."""
 
 import random
+from dataclasses import replace
 
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.verifier import verify
@@ -55,11 +56,25 @@ class Twins:
         return list(visited), list(seen)
 
     def translate(self, states, **hints):
-        self.translation = translate(self.specification, self.evaluator, Hints(states, **hints))
+        return self._translated(Hints(states, **hints))
+
+    def _translated(self, hints):
+        self.hints = replace(hints, warnings=frozenset(self.evaluator.warnings))
+        self.translation = translate(self.specification, self.evaluator, self.hints)
         return self.translation
 
     def differences(self, states):
-        """Each is what differs, the state, the evaluator's answer and that of the IR."""
+        """Each is what differs, the state, the evaluator's answer and that of the IR.
+
+        As in a search, the IR loses the trap for each warning that the evaluator gives.
+        """
+        found = list(self._differences(states))
+        while found and self.evaluator.warnings - self.hints.warnings:
+            self._translated(self.hints)
+            found = list(self._differences(states))
+        yield from found
+
+    def _differences(self, states):
         translation = self.translation
         problems = verify(translation.ir)
         assert not problems, str(problems[0])
