@@ -10,7 +10,8 @@ BagAdd(bag, item) ==
 BagRemoveAll(bag, item) == [kept \in (DOMAIN bag) \ {item} |-> bag[kept]]
 
 BagRemove(bag, item) ==
-    IF CopiesIn(item, bag) = 1 THEN BagRemoveAll(bag, item) ELSE [bag EXCEPT ![item] = @ - 1]
+    IF item \notin DOMAIN bag THEN bag
+    ELSE IF bag[item] = 1 THEN BagRemoveAll(bag, item) ELSE [bag EXCEPT ![item] = @ - 1]
 
 LOCAL Repeated(item, copies) == CASE copies > 0 -> [at \in 1..copies |-> item]
 
