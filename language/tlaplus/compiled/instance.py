@@ -36,9 +36,12 @@ _MOST_SUCCESSORS = 50_000  # that random runs list for a solver
 
 _DEPTH = "depth"
 _SLACK = "slack"
-_ROOMY = "roomy"
-_GENEROUS = "generous"
-_FOR_SOLVER = "for a solver"
+_SWITCHES = {
+    "roomy": "is_roomy",
+    "generous": "is_generous",
+    "for a solver": "is_for_solver",
+    "lazy": "is_lazy",
+}
 _WARNING = "warning "
 
 
@@ -194,13 +197,8 @@ class CompiledModule(TranslatedInstance):
     def capacities(self) -> Mapping[Key, int]:
         """The hints, in the form in which a checkpoint stores them."""
         sizes: dict[Key, int] = dict.fromkeys(map(state_text, self.hints.states), 1)
-        switches = {
-            _ROOMY: self.hints.is_roomy,
-            _GENEROUS: self.hints.is_generous,
-            _FOR_SOLVER: self.hints.is_for_solver,
-        }
         sizes |= {_WARNING + json.dumps(warning): 1 for warning in sorted(self.hints.warnings)}
-        sizes |= {name: 1 for name, is_on in switches.items() if is_on}
+        sizes |= {key: 1 for key, name in _SWITCHES.items() if getattr(self.hints, name)}
         return sizes | {_DEPTH: self.hints.depth, _SLACK: self.hints.slack}
 
     def take_capacities(self, sizes: Mapping[Key, int]) -> None:
@@ -277,6 +275,7 @@ def _ever_wider(hints: Hints) -> Iterator[Hints]:
         depth = max(2, 2 * depth)
         yield replace(hints, depth=depth, slack=slack)
         slack = min(slack + 1, MOST_SLACK)
+    yield replace(hints, is_lazy=True)
 
 
 def _one_wider(hints: Hints) -> Hints:
@@ -287,14 +286,12 @@ def _one_wider(hints: Hints) -> Hints:
 
 def hints_of(sizes: Mapping[Key, int]) -> Hints:
     """The hints that `CompiledModule.capacities` stand for."""
-    texts = sorted(map(str, sizes.keys() - {_DEPTH, _SLACK, _ROOMY, _GENEROUS, _FOR_SOLVER}))
+    texts = sorted(map(str, sizes.keys() - {_DEPTH, _SLACK, *_SWITCHES}))
     warnings = [text.removeprefix(_WARNING) for text in texts if text.startswith(_WARNING)]
     return Hints(
         tuple(parsed_state(text) for text in texts if not text.startswith(_WARNING)),
         warnings=frozenset(map(tuple, map(json.loads, warnings))),
         depth=sizes.get(_DEPTH, 0),
         slack=sizes.get(_SLACK, 0),
-        is_roomy=_ROOMY in sizes,
-        is_generous=_GENEROUS in sizes,
-        is_for_solver=_FOR_SOLVER in sizes,
+        **{name: key in sizes for key, name in _SWITCHES.items()},
     )

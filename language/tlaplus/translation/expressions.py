@@ -176,7 +176,8 @@ class ExpressionTranslator(ABC):
         if not isinstance(term, terms.Call):
             return translate(inner.term, inner.environment)
         if not is_recursion(term):
-            if term.definition.library:  # Its loops would evaluate an argument in every round.
+            # The loops of a library would evaluate an argument in every round.
+            if term.definition.library and not self.code.hints.is_lazy:
                 for name in filter(lambda name: not name.arity, term.definition.parameters):
                     self._passed(inner.environment[name], (Generated, Tabulated))
             return translate(inner.term, inner.environment)

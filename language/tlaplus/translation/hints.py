@@ -19,6 +19,7 @@ class Hints:
     the types have all that the invariants allow, and a set has room for all its possible elements.
     If it `is_for_solver`, a choice is made without regard to the number of its values.
     Other code traps wherever the evaluator would add to the `warnings` that are known.
+    If it `is_lazy`, the arguments of library operators are evaluated only where they are used.
     """
 
     states: Collection[State] = ()
@@ -27,4 +28,5 @@ class Hints:
     is_roomy: bool = False
     is_generous: bool = False
     is_for_solver: bool = False
+    is_lazy: bool = False
     warnings: frozenset[SpecWarning] = frozenset()

@@ -116,6 +116,22 @@ Next == x' = 2 - x /\ y' = G(x)
     assert (ran.status, warnings_in(ran.out)) == (0, [])
 
 
+@pytest.mark.parametrize("unused", ["[f EXCEPT ![x] = 1]", "f[x]"])
+def test_an_argument_that_a_library_does_not_use_gives_no_warning(unused, quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    Path("M.tla").write_text(rf"""---- MODULE M ----
+EXTENDS Integers, Functions
+VARIABLES x, f
+Init == x = 0 /\ f = <<<<0>>, <<0>>>>
+Next == x' = (x + 1) % 4 /\ f' = f /\ IsRestriction(<<>>, {unused})
+====""")
+    Path("M.cfg").write_text("INIT Init NEXT Next")
+    ran = quorate("tlc", "M")
+    assert (ran.status, warnings_in(ran.out)) == (0, [])
+    assert "not compiled" not in ran.out
+    assert quorate("check", "M.tla", "--checkpoint", "saved").status == 0
+
+
 def test_a_property_that_the_specification_assumes_is_named(quorate):
     Case().write()
     Path("M.cfg").write_text("SPECIFICATION Spec PROPERTY Fair")

@@ -22,6 +22,7 @@ RULES = [
     rule for rule in all_rules() if "`" in rule.text and rule.tags <= TAGS | {"leaf", "partial"}
 ]
 MOST_VARIABLES = 3
+UNUSED_ARGUMENT = 161  # the seed of a library call that never needs an EXCEPT with a missing key
 
 
 class VaryingGrammar(Grammar):
@@ -79,7 +80,7 @@ def test_an_operator_has_the_values_and_errors_of_the_evaluator(tmp_path, rule, 
 def test_a_spec_has_the_steps_and_claims_of_the_evaluator(tmp_path, seed):
     twins = Twins(specs.spec(seed, community=seed % 2).write(tmp_path))
     visited, seen = twins.walk(30)
-    twins.translate(seen, is_roomy=seed % 3 == 0)
+    twins.translate(seen, is_roomy=seed % 3 == 0, is_lazy=seed == UNUSED_ARGUMENT)
     assert list(twins.differences(visited)) == []
 
 
