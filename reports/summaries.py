@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self
 
 from quorate.checkers.result import CheckResult, Violation
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, limits_among
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.itf.untyped import as_trace
@@ -228,6 +228,21 @@ class NodeSummary:
         names = self.result.coverage.judged
         told = counted(len(names), "claim") if brief else ", ".join(names)
         return f"judged: {told or 'no claim'}"
+
+    @property
+    def remarks(self) -> tuple[str, ...]:
+        """The lines on what was judged, and on the limits."""
+        return self.claims_judged(brief=False), self.not_checked
+
+    @property
+    def brief_remarks(self) -> tuple[str, ...]:
+        """Like `remarks`, with the number of the claims in place of their names."""
+        return self.claims_judged(brief=True), self.not_checked
+
+    @property
+    def not_checked(self) -> str:
+        """The line on the limits."""
+        return f"not checked: {'; '.join(map(str, limits_among(self.omissions)))}"
 
     @property
     def happened(self) -> list[str]:

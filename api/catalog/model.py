@@ -514,6 +514,11 @@ class Model(abc.ABC):
         """True if an implementation is given by its command."""
         return self._program(name) is not None
 
+    def program_files(self, name: str) -> list[str]:
+        """The files that the command of an implementation names; none for code in Python."""
+        program: Any = self._program(name) or held(name)
+        return program.named_files() if hasattr(program, "named_files") else []
+
     def program_code(self, name: str) -> TestedCode | None:
         """The same files for a result, with the doubts about them; None for code in Python."""
         program: Any = self._program(name) or held(name)

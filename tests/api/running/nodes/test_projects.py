@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate import api
+from quorate.api.catalog import registry
 from quorate.api.catalog.registry import find
 from quorate.api.judging.report_data import _of_nodes
 from quorate.api.running.replay import files_of
@@ -245,3 +246,12 @@ def test_the_report_has_all_sizes_of_the_cluster(project):
     (job,) = (job for job in api.ci().evidence if job.engine == "conform")
     assert _of_nodes(job, job.evidence).instance == "2 nodes"
     assert _of_nodes(job, replace(job.evidence, sizes=(2, 3, 5))).instance == "2 to 5 nodes"
+
+
+def test_released_members_that_no_output_reads_still_work(project):
+    Path("sleeper.py").write_text(SLEEPER.format(define="def", sleep="time.sleep"))
+    summary = api.conform("tally", against="sleeper.py:Sleeper").evidence.summary
+    assert summary.not_checked.startswith("not checked: ")
+    assert summary.remarks == (summary.claims_judged(brief=False), summary.not_checked)
+    assert summary.brief_remarks == (summary.claims_judged(brief=True), summary.not_checked)
+    assert registry.find("raft").program_files("raft") == []
