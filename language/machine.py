@@ -210,6 +210,18 @@ class Rules(Protocol):
         """The refinements that need `Machine.tracker`."""
 
 
+class Alternative(NamedTuple):
+    """One of the things that a simulation chooses among: a `case` of a numbered `part` of the spec.
+
+    `Machine.steps` takes its `rule`, and gives steps of the `action`.
+    """
+
+    action: str
+    rule: Any
+    part: int
+    case: int
+
+
 class Machine(Protocol):
     """A spec as a transition system. Its steps and predicates are used within `entered`.
 

@@ -62,6 +62,12 @@ class Translator(Protocol):
     def for_solvers(self) -> TranslatedInstance:
         """A translation for which nothing runs that `has_wide_choice`. Raises SpecErrors."""
 
+    def for_runs(self, states: Collection[MachineState]) -> TranslatedInstance:
+        """A translation for just these states and those of earlier calls. Raises SpecErrors.
+
+        If they show nothing that the last translation lacks, it is more generous than that.
+        """
+
     def restored(self, capacities: Mapping[Key, int]) -> TranslatedInstance:
         """The translation that has these `capacities`."""
 
@@ -146,6 +152,10 @@ class TranslatedInstance(Instance, ABC):
     @abstractmethod
     def decoded(self, state: State) -> MachineState:
         """The machine's form of a state."""
+
+    @abstractmethod
+    def encoded(self, states: Iterable[MachineState]) -> list[State]:
+        """The IR's form of some states that it `admits`, from which it can take steps."""
 
     @abstractmethod
     def is_surely_initial(self, state: MachineState, numbers: Collection[int] = ()) -> bool:

@@ -16,6 +16,7 @@ from ..base.kinds import Kind
 from ..inspection import SpecVariants
 from ..instance import Instance
 from ..ir import nodes
+from ..machine import Alternative
 from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledProperty
 from ..roles.table import Role, SpecRoles
 from ..translated import TranslatableInstance, TranslationCache, Translator
@@ -36,6 +37,8 @@ from .core.uses import Level, UseTable
 from .core.values import ModelValue, State, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
+from .formulas.alternatives import alternatives_of
+from .formulas.naming import unique
 from .formulas.specifying import specification_of
 from .formulas.tlc import draws_in
 from .modules.finding import text_of
@@ -247,6 +250,20 @@ class ModuleInstance(TranslatableInstance):
             automata=automata,
         )
         return ModuleTranslator(self, semantics, part, cache)
+
+    def simulated(self, cache: TranslationCache) -> tuple[list[Alternative], Translator]:
+        """The alternatives of a simulation, and a translator whose actions are their parts."""
+        from .compiled.translator import ModuleTranslator
+
+        semantics = self.evaluator()
+        assert isinstance(semantics, ModuleSemantics)
+        with deep_stack():
+            parts = list(alternatives_of(self.specification, self.module_evaluator))
+        names = unique([part.name for part in parts])
+        actions = tuple(replace(part, name=name) for part, name in zip(parts, names, strict=True))
+        split = replace(self.specification, actions=actions, view=None, symmetry=(), fairness=())
+        translator = ModuleTranslator(self, semantics, split, cache)
+        return list(semantics.machine.alternatives(parts)), translator
 
     def starting_in(self, state: State) -> ModuleInstance:
         """See `TranslatableInstance`."""

@@ -17,6 +17,7 @@ from ..base.diagnostics import Code, Diagnostic
 from ..base.kinds import Kind, SourceSpan
 from ..ltl.formulas import all_of
 from ..machine import (
+    Alternative,
     Conventions,
     FairnessRule,
     MachineStep,
@@ -37,7 +38,7 @@ from .core.terms import Definition, Name, Term
 from .core.values import State, Value
 from .ending import SearchEnding, figures_by_name
 from .evaluation.errors import EvaluationError
-from .evaluation.evaluator import Evaluator
+from .evaluation.evaluator import Evaluator, Step, StepsOf
 from .evaluation.runtime.primitives import MAX_INTEGER
 from .formulas.guards import is_switched_off, is_unclaimed_ending
 from .formulas.primitives import primitives_in
@@ -139,6 +140,15 @@ class ModuleMachine:
     def _action(self, action: Action) -> _Action:
         label = lru_cache(_REMEMBERED_LABELS)(partial(self._form.label, action))
         return _Action(label(()).kind, self._evaluator.steps(action.body), label)
+
+    def alternatives(self, parts: Iterable[Action]) -> Iterator[Alternative]:
+        """The cases of some parts of actions."""
+        for number, part in enumerate(parts):
+            steps = self._evaluator.steps(part.body, part.cases.names)
+            whole = self.rules.actions[part.name]
+            for case, values in enumerate(part.cases.values):
+                rule = whole._replace(steps=partial(_steps_in_case, steps, values))
+                yield Alternative(part.name, rule, number, case)
 
     def _claim(self, claim: Claim) -> PropertyRule:
         assumed = self._specification.fairness if claim.kind.of_runs else ()
@@ -316,6 +326,10 @@ class ModuleMachine:
     def objection(self) -> str:
         """See `Machine`."""
         return ""
+
+
+def _steps_in_case(steps: StepsOf, values: tuple[Value, ...], state: State) -> list[Step]:
+    return steps(state, *values)
 
 
 def _line_of(span: SourceSpan) -> SourceLine:

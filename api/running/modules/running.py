@@ -23,6 +23,8 @@ from quorate.checkers.specs.cpython.search import (
 from quorate.checkers.specs.cpython.uniform_runs import RandomRuns, Run, UniformRuns
 from quorate.checkers.specs.excluded_runs import within_specification
 from quorate.checkers.specs.second_opinion.plain_search import search_under_cpython
+from quorate.checkers.specs.translated.cache import NoTranslations
+from quorate.checkers.specs.translated.simulation import CompiledSimulation
 from quorate.checkers.specs.unchecked import about_search, verdict_at_end, with_hidden_witnesses
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.machine import SearchFigures
@@ -30,6 +32,7 @@ from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.tlaplus.semantics import ModuleSemantics
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
+from quorate.support.system import usable_cores
 from quorate.traces.trace import OF_RUNS
 
 from ...catalog.modules import ModuleModel
@@ -154,29 +157,43 @@ class ModuleRunner:
         return result
 
     def _own_search(self) -> CPythonStateSearch:
-        """A search by the evaluator alone."""
+        """A search whose every finding is the evaluator's own."""
         options = self._options
         machine = self._machine
         limits = PythonSearchLimits(seconds=options.time_limit)
-        deadlock = self._settings.deadlock
         search: CPythonStateSearch
-        if (plan := options.random_runs) is not None:
-            search = (ContinuingRuns if options.keep_going else UniformRuns)(
-                machine, plan, limits, deadlock=deadlock, seed=options.seed, on_run=self._pass_on
-            )
+        if options.random_runs is not None:
+            search = self._simulation(options.random_runs, limits)
         else:
             claims = machine.rules.claims
             search = (ContinuingSearch if options.keep_going else CPythonStateSearch)(
                 machine,
                 list(claims),
                 limits,
-                deadlock=deadlock,
+                deadlock=self._settings.deadlock,
                 graph=options.graph or any(claim.kind.of_runs for claim in claims.values()),
                 reduction=machine.reduction(symmetry=bool(self._settings.symmetry)),
             )
         if isinstance(search, ContinuingSearch):
             search.passes = partial(self._passes, search)
         return search
+
+    def _simulation(self, plan: RandomRuns, limits: PythonSearchLimits) -> UniformRuns:
+        options = self._options
+        alternatives, translator = self._instance.simulated(NoTranslations())
+        runs = (ContinuingRuns if options.keep_going else UniformRuns)(
+            self._machine,
+            alternatives,
+            plan,
+            limits,
+            deadlock=self._settings.deadlock,
+            seed=options.seed,
+            on_run=self._pass_on,
+        )
+        if options.on_run is None:
+            workers = options.workers or usable_cores()
+            runs.beginnings = CompiledSimulation(runs, translator, workers, _note_loss).beginnings
+        return runs
 
     def _pass_on(self, run: Run) -> None:
         if self._options.on_run is not None:
@@ -326,3 +343,7 @@ def _waiting(result: CheckResult) -> int:
             is_expanded = violation.kind == "deadlock" or trace.meta.trap is not None
             return sum(result.search.levels[len(trace) if is_expanded else len(trace) - 1 :])
     return 0
+
+
+def _note_loss(reason: str) -> None:
+    notify(f"note: not compiled: {reason}; the evaluator takes the runs, many times slower")

@@ -1,4 +1,4 @@
-"""Random runs of a fixed length in which each enabled action is equally likely.
+"""Random runs of a fixed length in which each enabled alternative is equally likely.
 
 Unlike those of `stateful/swarm/`, they find deadlocks and loops, and are not shrunk.
 """
@@ -6,11 +6,13 @@ Unlike those of `stateful/swarm/`, they find deadlocks and loops, and are not sh
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
+from contextlib import closing
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from quorate.language.base.kinds import PropertyKind
-from quorate.language.machine import Machine, MachineState, MachineStep, SearchFigures
+from quorate.language.machine import Alternative, Machine, MachineState, MachineStep, SearchFigures
 from quorate.language.values.labels import Label, Trap
 from quorate.support.limits import LimitReached
 from quorate.support.plurals import counted
@@ -39,8 +41,16 @@ class RandomRuns:
     depth: int | None = 100
 
 
+class Beginning(NamedTuple):
+    """The part of a run that is drawn already: some steps, and the alternative to try next."""
+
+    start: MachineState
+    steps: Sequence[tuple[Alternative, MachineState]] = ()
+    first: Alternative | None = None
+
+
 class UniformRuns(CPythonStateSearch):
-    """Stores the graph of one run at a time. Each step of a drawn action is judged.
+    """Stores the graph of one run at a time. Each step of a drawn alternative is judged.
 
     `on_run` gets every run that ends without a finding. As in TLC's simulation, a state from which
     no step stays inside the constraints is a deadlock.
@@ -49,6 +59,7 @@ class UniformRuns(CPythonStateSearch):
     def __init__(
         self,
         machine: Machine,
+        alternatives: Sequence[Alternative],
         plan: RandomRuns,
         limits: PythonSearchLimits,
         *,
@@ -62,10 +73,14 @@ class UniformRuns(CPythonStateSearch):
         """True once all runs of the plan are taken."""
         self.is_confined = False
         """True if the last state has steps, but none inside the constraints."""
-        self._plan = plan
-        self._chance = random.Random(seed)
+        self.has_strayed = False
+        """True if a step of a beginning has turned out to be none."""
+        self.alternatives = list(alternatives)
+        self.plan = plan
+        self.chance = random.Random(seed)
+        self.beginnings = self.drawn_beginnings
+        self.on_judged: Callable[[Sequence[MachineStep]], None] = lambda _: None
         self._on_run = on_run
-        self._actions = list(machine.rules.actions.values())
         self._run: Run = []
 
     def run(self) -> str:
@@ -74,12 +89,8 @@ class UniformRuns(CPythonStateSearch):
             self._start()
             starts = list(self.states)
             self.starts = len(starts)
-            while starts and not self.failures and self.runs != self._plan.count:
-                self.runs += 1
-                self._walk(self._chance.choice(starts))
-                if self.failures or self._breaks_progress():
-                    return ""
-                self._on_run(self._run)
+            if starts and not self.failures and self._finds_violation(starts):
+                return ""
         except (LimitReached, MemoryError, KeyboardInterrupt) as stop:
             return reason_for(stop)
         if self.failures or not self.generated:
@@ -87,18 +98,35 @@ class UniformRuns(CPythonStateSearch):
         self.is_done = True
         return f"the limit of {counted(self.runs, 'run')} was reached"
 
+    def drawn_beginnings(self, starts: Sequence[MachineState]) -> Generator[Beginning]:
+        """An initial state for each run that the plan has left."""
+        while self.runs != self.plan.count:
+            yield Beginning(self.chance.choice(starts))
+
+    def _finds_violation(self, starts: Sequence[MachineState]) -> bool:
+        with closing(self.beginnings(starts)) as beginnings:
+            for beginning in beginnings:
+                self.runs += 1
+                self._walk(beginning)
+                if self.failures or self._breaks_progress():
+                    return True
+                self._on_run(self._run)
+        return False
+
     def figures(self) -> SearchFigures:
         """The figures so far. States are not told apart, and there is always more to do."""
         generated = self.generated
         return SearchFigures(len(self._run), generated, generated, 1, self.starts, self.runs)
 
-    def _heed_limits(self) -> None:
+    def heed_limits(self) -> None:
+        """Report the figures. Raises LimitReached."""
         if self.machine.hooks.expanded:
             self.machine.hooks.expanded(self.figures())
         self.require_limits()
 
-    def _walk(self, start: MachineState) -> None:
+    def _walk(self, beginning: Beginning) -> None:
         assert self.edges is not None
+        start = beginning.start
         self.witnesses = {name: self.detached(run) for name, run in self.witnesses.items()}
         for store in (self.states, self._numbers, self._parents, self._labels, self._images):
             store.clear()
@@ -106,8 +134,8 @@ class UniformRuns(CPythonStateSearch):
         at = self._store(start, (), PathToState(None, ((None, start),)))
         self.initial[:] = [at]
         self.edges[:] = [OutgoingEdges()]
-        self._heed_limits()
-        while len(self._run) - 1 != self._plan.depth and (step := self._draw(at)):
+        self.heed_limits()
+        while len(self._run) - 1 != self.plan.depth and (step := self._step(at, beginning)):
             label, target = step
             assert not isinstance(target, Trap)
             found = self._numbers.get(target)
@@ -122,21 +150,46 @@ class UniformRuns(CPythonStateSearch):
             self._run.append((label, target))
             self.longest = max(self.longest, len(self._run))
             at = found
-            self._heed_limits()
+            self.heed_limits()
         self.expanded = len(self.states)
 
-    def _draw(self, at: int) -> MachineStep | None:
+    def _step(self, at: int, beginning: Beginning) -> MachineStep | None:
+        """The next step of a beginning, which is counted already, or else a new one."""
+        taken = len(self._run) - 1
+        if taken >= len(beginning.steps):
+            return self._draw(at, beginning.first if taken == len(beginning.steps) else None)
+        alternative, target = beginning.steps[taken]
+        allowed = self._judged(at, self.machine.steps(self.states[at], [alternative.rule]))
+        step = next((step for step in allowed if step.target == target), None)
+        self.has_strayed |= step is None
+        return None if self.failures else step
+
+    def _shuffled(self, first: Alternative | None) -> Iterator[Alternative]:
+        """The alternatives in a random order, of which a step mostly needs only the beginning."""
+        if first is not None:
+            yield first
+        order = self.alternatives
+        for tried in range(len(order)):
+            drawn = self.chance.randrange(tried, len(order))
+            order[tried], order[drawn] = order[drawn], order[tried]
+            if order[tried] is not first:
+                yield order[tried]
+
+    def _draw(self, at: int, first: Alternative | None) -> MachineStep | None:
         """A step inside the constraints, unless there is none or something has failed."""
         is_stuck = True
-        self._chance.shuffle(self._actions)
-        for action in self._actions:
-            steps = self.machine.steps(self.states[at], [action])
-            is_stuck = is_stuck and not steps
+        for alternative in self._shuffled(first):
+            steps = self.machine.steps(self.states[at], [alternative.rule])
+            if not steps:
+                continue
+            self.generated += len(steps)
+            self.coverage[alternative.action] += len(steps)
+            is_stuck = False
             allowed = self._judged(at, steps)
             if self.failures:
                 return None
             if allowed:
-                return self._chance.choice(allowed)
+                return self.chance.choice(allowed)
         self.is_confined = not is_stuck
         if self.deadlock:
             self._fail(EvidenceRun("deadlock", "deadlock", PathToState(at)))
@@ -144,11 +197,10 @@ class UniformRuns(CPythonStateSearch):
 
     def _judged(self, at: int, steps: Sequence[MachineStep]) -> list[MachineStep]:
         """Judge some steps, and return those that a run may take."""
+        self.on_judged(steps)
         allowed = []
         for step in steps:
             label, target = step
-            self.generated += 1
-            self.coverage[label.action] += 1
             if isinstance(target, Trap):
                 self._fail(EvidenceRun("", "trap", PathToState(at), target, label))
                 break

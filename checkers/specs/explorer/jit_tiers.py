@@ -80,7 +80,7 @@ class JitTierUpgrade:
         self._renew_kernels()
         if self._under_way is None and self._todo and self._is_due(self._todo[0]):
             self._since = time.perf_counter()
-            self._under_way = _next_build(self._todo[0])
+            self._under_way = next_build(self._todo[0])
         if self._under_way is None or not self._under_way.done():
             return None
         made = self._under_way.finish()
@@ -154,7 +154,8 @@ class JitTierUpgrade:
         self._todo = []
 
 
-def _next_build(spec: NativeSpec) -> BackgroundSpecBuild | BackgroundMediumBuild:
+def next_build(spec: NativeSpec) -> BackgroundSpecBuild | BackgroundMediumBuild:
+    """Start to make the code of the next level."""
     if spec.next_level == MEDIUM:
         return BackgroundMediumBuild(spec)
     return BackgroundSpecBuild.start(spec)

@@ -86,6 +86,15 @@ class TranslationInputs:
         self.runs.walk(self.runs.starts(), extremes, RUN_SECONDS, _MOST_SUCCESSORS)
         return self.translated(_with_states(hints, extremes.states))
 
+    def for_runs(self, states: Collection[State], last: CompiledModule | None) -> CompiledModule:
+        """See `Translator`."""
+        extremes = ExtremeStates(states).states
+        hints = _with_states(last.hints if last else Hints(is_roomy=True), extremes)
+        has_same_warnings = self.semantics.evaluator.warnings <= hints.warnings
+        if last and has_same_warnings and all(map(last.admits, extremes)):
+            hints = _one_wider(hints)
+        return self.translated(hints)
+
     def _as_before(self, earlier: bytes, states: Iterable[State]) -> CompiledModule | None:
         """The translation for earlier hints alone, if some states fit it.
 
@@ -142,6 +151,13 @@ class CompiledModule(TranslatedInstance):
     def decoded(self, state: State) -> State:
         """See `TranslatedInstance`."""
         return self.translation.decoded(state)
+
+    def encoded(self, states: Iterable[State]) -> list[State]:
+        """See `TranslatedInstance`."""
+        # No step reads the variables that the translation has added, so any values will do.
+        (filler,) = IREvaluator(replace(self.ir, start=()), self.universe).initial_states()
+        assert not isinstance(filler, Trap)
+        return [own + filler[len(own) :] for own in map(self.translation.encoded, states)]
 
     def is_surely_initial(self, state: State, numbers: Collection[int] = ()) -> bool:
         """See `TranslatedInstance`."""
@@ -239,12 +255,8 @@ class CompiledModule(TranslatedInstance):
     def _gets_past(self, short: Unforeseen) -> bool:
         if not all(map(self.translation.admits, short.states)):
             return False
-        # No step reads the variables that the translation has added, so any values will do.
-        (filler,) = IREvaluator(replace(self.ir, start=()), self.universe).initial_states()
-        assert not isinstance(filler, Trap)
-        encoded = map(self.translation.encoded, short.states)
         try:
-            short.repeat(self.evaluator(), *(state + filler[len(state) :] for state in encoded))
+            short.repeat(self.evaluator(), *self.encoded(short.states))
         except Unforeseen:
             return False
         return True

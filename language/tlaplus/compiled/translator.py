@@ -42,6 +42,7 @@ class ModuleTranslator:
         self._semantics = semantics
         self._cache = cache
         self._specification = specification
+        self._last: CompiledModule | None = None
 
     @deep_stack()
     def expected_seconds(self) -> float:
@@ -76,6 +77,11 @@ class ModuleTranslator:
     def for_solvers(self) -> TranslatedInstance:
         """See `Translator`."""
         return self._at_most(lambda inputs: inputs.for_solvers())
+
+    def for_runs(self, states: Collection[State]) -> TranslatedInstance:
+        """See `Translator`."""
+        self._last = self._at_most(lambda inputs: inputs.for_runs(states, self._last))
+        return self._last
 
     def restored(self, capacities: Mapping[Key, int]) -> TranslatedInstance:
         """See `Translator`."""

@@ -80,26 +80,27 @@ class ConfiguredModule:
         return tuple(Call(it, (), it.span) for it in definitions if it is not None)
 
 
+@dataclass(frozen=True)
+class Cases:
+    """The values of the names that a quantifier binds around a formula."""
+
+    names: tuple[Name, ...] = ()
+    values: tuple[tuple[Value, ...], ...] = ((),)
+
+
 @dataclass(frozen=True, eq=False)
 class Action:
     """A named part of the next-state relation, which is the disjunction of all of them.
 
-    `body` has no free names. Each way to satisfy it passes one `Labelled`, with a value for each
-    of the `parameters`.
+    `body` has no free names but those of the `cases`, which only a simulation takes out of it.
+    Each way to satisfy it passes one `Labelled`, with a value for each of the `parameters`.
     """
 
     name: str
     parameters: tuple[str, ...]
     body: Term
     span: SourceSpan
-
-
-@dataclass(frozen=True)
-class Cases:
-    r"""The values of the names that `\A` binds around a temporal formula."""
-
-    names: tuple[Name, ...] = ()
-    values: tuple[tuple[Value, ...], ...] = ((),)
+    cases: Cases = Cases()
 
 
 @dataclass(frozen=True, eq=False)

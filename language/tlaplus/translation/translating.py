@@ -122,6 +122,7 @@ class _Body:
 class _Translator:
     """Behind the module's variables, the IR has one for each part of the view that is no variable.
 
+    If actions have cases, the next one says which case they take. The caller has to set it.
     The last says if the step to the state has met the action constraint, where there is one.
     """
 
@@ -149,6 +150,9 @@ class _Translator:
         self._nesting = NestingLimit(seen, hints.depth)
         for part in self._derived:
             self._add_variable("view", self._shape_in_hints(evaluator, part))
+        self._case = len(self._names)
+        if counts := [len(it.cases.values) for it in specification.actions if it.cases.names]:
+            self._add_variable("case", integers(0, max(counts) - 1))
         if specification.action_constraint:
             self._add_variable("allowed", BOOLEANS)
 
@@ -195,14 +199,14 @@ class _Translator:
         init = self._specification.init
         assert init is not None
         units = [
-            (init, Frame.START),
-            *((a.body, Frame.ACTION) for a in self._specification.actions),
+            (init, Frame.START, Cases()),
+            *((a.body, Frame.ACTION, a.cases) for a in self._specification.actions),
         ]
         bodies: dict[int, _Body] = {}
         for rounds in range(_MOST_ROUNDS + 1):
-            for number, (term, frame) in enumerate(units):
+            for number, unit in enumerate(units):
                 if number not in bodies or self._is_outdated(bodies[number]):
-                    bodies[number] = self._body(term, frame)
+                    bodies[number] = self._body(*unit)
                     if rounds < _MOST_ROUNDS:
                         self._widen(bodies[number].stored)
         return list(bodies.values())
@@ -255,17 +259,20 @@ class _Translator:
             raise Undefined
         return code.computed(code.variable(type_of(shape), self._names[index], after=after), shape)
 
-    def _body(self, term: Term, frame: Frame, cases: Cases | None = None) -> _Body:
+    def _body(self, term: Term, frame: Frame, cases: Cases, *, of_fairness: bool = False) -> _Body:
         def write(translator: StepTranslator, body: _Body) -> _Body:
             end = partial(self._end_step, translator, body)
 
             def whole() -> None:
-                translator.code.block.is_of_step = True
-                translator.step(term, _case_environment(translator.code, cases or Cases()), end)
+                code = translator.code
+                code.block.is_of_step = True
+                is_given = cases.names and not of_fairness
+                case = self._read(code, body, self._case, False) if is_given else None
+                translator.step(term, _case_environment(code, cases, case), end)
 
             block, _ = translator.code.nested(whole)
             # If other ways are complete, that one is most likely never taken, and is left to trap.
-            if cases is not None and translator.open_variable and not body.is_complete:
+            if of_fairness and translator.open_variable and not body.is_complete:
                 name = translator.open_variable
                 raise NotTranslatable(f"the action of this fairness leaves `{name}` open")
             body.statements = tuple(block.statements)
@@ -307,7 +314,7 @@ class _Translator:
         return values
 
     def _fairness(self, fairness: Fairness) -> nodes.Fairness:
-        body = self._body(fairness.step, Frame.ACTION, fairness.cases)
+        body = self._body(fairness.step, Frame.ACTION, fairness.cases, of_fairness=True)
         parameters = _case_parameters(fairness.cases)
         step = nodes.Action(fairness.name, Kind.INTERNAL, parameters, body.statements)
         return nodes.Fairness(fairness.name, fairness.is_strong, (), span=fairness.span, step=step)
@@ -433,12 +440,12 @@ def _case_parameters(cases: Cases) -> tuple[nodes.Parameter, ...]:
     return (nodes.Parameter("case", numbers),) if cases.names else ()
 
 
-def _case_environment(code: Context, cases: Cases) -> Environment:
-    """The values of some names in the case that the parameter says."""
+def _case_environment(code: Context, cases: Cases, case: Symbolic | None = None) -> Environment:
+    """The values of some names in a case, by default the one that the parameter says."""
     if not cases.values:
         raise NotTranslatable("the formula ranges over an empty set")
     numbers = integers(0, len(cases.values) - 1)
-    case = code.computed(code.parameter(type_of(numbers), "case"), numbers)
+    case = case or code.computed(code.parameter(type_of(numbers), "case"), numbers)
     columns = zip(cases.names, zip(*cases.values, strict=True), strict=True)
     return {name: applied(code, *_table_of(code, column, case)) for name, column in columns}
 

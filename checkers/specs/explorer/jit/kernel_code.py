@@ -50,7 +50,7 @@ _NAMES = {
         *("labelled", "label_all", "number_starts", "classify", "spread_nodes"),
         *("nearest_fair", "nearest_goal", "route", "fair_parts"),
     ),
-    "swarm": ("walk",),
+    "swarm": ("walk", "simulate"),
 }
 
 _ARGUMENTS = 7  # at most; a C function ignores those that it does not have

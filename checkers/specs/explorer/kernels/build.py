@@ -49,7 +49,7 @@ def _kernels(family: str) -> dict[str, Any]:
     from .graph import components, edges, paths, reach, states, survey
     from .product import labelling, nodes, parts
     from .runs import segments, sorting
-    from .swarm import walking
+    from .swarm import uniform, walking
 
     of_search = (work_sharing.offer, visited.enter_again)
     kernels = {
@@ -72,7 +72,7 @@ def _kernels(family: str) -> dict[str, Any]:
             *(nodes.spread_nodes, nodes.nearest_fair, nodes.nearest_goal, nodes.route),
             parts.fair_parts,
         ),
-        "swarm": (walking.walk,),
+        "swarm": (walking.walk, uniform.simulate),
     }
     return {kernel.__name__: kernel for kernel in kernels[family]}
 

@@ -1,117 +1,57 @@
-"""Gives the kernel of random runs its memory and its tables, and reads its runs."""
+"""Gives the kernel of `--engine swarm` its tables, and reads its runs."""
 
 from __future__ import annotations
 
-import ctypes
-import mmap
 import random
 from array import array
-from collections.abc import Iterable
 
-from quorate.language.ir.nodes import PropertyKind
 from quorate.language.ir.walk import state_read
 
-from ...explorer.jit.codegen import FAST
-from ...explorer.jit.kernel_code import kernels_of
-from ...explorer.jit.native import NativeSpec
 from ...explorer.kernels.swarm import fields as f
 from ..stepper import WITNESSES, CompiledStepper
 from ..walk import RandomWalk, RandomWalker
+from .control import KernelControl, packed
 from .phases import draw_paused, draw_phase
 from .views import MOST_VARIABLES, Column, columns_of, draw_views, node_bits
 
 _PHASES = 256
 _LINKS = 1 << 21
 _POINT_WORDS = 1 << 23
-_SUCCESSORS = 1 << 10
 _ALL = (1 << 64) - 1
-_LARGEST = (1 << 63) - 1
 
 
-class NativeWalker:
-    """Takes up to `runs` runs of up to `depth` steps. Index it with the numbers of `fields`."""
+class NativeWalker(KernelControl):
+    """The runs of `--engine swarm`."""
 
     def __init__(
         self, stepper: CompiledStepper, chance: random.Random, *, runs: int, depth: int
     ) -> None:
+        native = stepper.native
+        seed = chance.getrandbits(62)
+        super().__init__("walk", native, stepper.abstract_specs, runs=runs, depth=depth, seed=seed)
         self._stepper = stepper
         self._chance = chance
-        self._kernel = kernels_of("swarm", FAST)["walk"]
-        self._control = (ctypes.c_int64 * f.FIELDS)()
-        self._memory: dict[int, memoryview] = {}
         self._leaves: list[array[int]] = []
-        native = stepper.native
-        self._words = native.words
         self._places = {v.name: native.codec.layout.parts[v.name] for v in stepper.ir.variables}
         self._columns = [column for named in self._places.items() for column in columns_of(*named)]
-        self._control[f.WORDS] = native.words
-        self._control[f.ACTION_COUNT] = len(stepper.ir.actions)
         self._control[f.INITIAL_COUNT] = len(stepper.initial)
-        self._control[f.MAX_RUNS] = min(runs, _LARGEST)
-        self._control[f.MAX_DEPTH] = min(depth, _LARGEST)
-        self._control[f.RANDOM] = chance.getrandbits(62)
         self._fill(f.INITIAL, b"".join(map(self._bytes, stepper.initial)))
         self._fill(f.OWN_BITS, self._bytes(stepper.plain(-1)))
         self._fill(f.ARGUMENT_BITS, self._bytes(stepper.given(-1)))
         self._allocate_buffers()
-        self.use(native)
-        self.look_for_all_but(())
-
-    def __getitem__(self, field: int) -> int:
-        return int(self._control[field])
 
     def _bytes(self, state: int) -> bytes:
         return state.to_bytes(8 * self._words, "little")
-
-    def _allocate(self, field: int, words: int) -> None:
-        """Point a field at zeros. Only the pages that get used take memory."""
-        memory = mmap.mmap(-1, 8 * max(words, 1), flags=mmap.MAP_PRIVATE)
-        self._memory[field] = memoryview(memory).cast("q")
-        self._control[field] = ctypes.addressof(ctypes.c_char.from_buffer(memory))
-
-    def _fill(self, field: int, content: bytes) -> None:
-        self._allocate(field, len(content) // 8)
-        ctypes.memmove(self[field], content, len(content))
 
     def _allocate_buffers(self) -> None:
         specs = self._stepper.native, *self._stepper.abstract_specs
         for field in (f.STATE, f.NEXT, f.NOTES_SEEN):
             self._allocate(field, self._words)
-        for field in (f.WEIGHTS, f.TAKEN):
-            self._allocate(field, self[f.ACTION_COUNT])
+        self._allocate(f.WEIGHTS, self[f.ACTION_COUNT])
         self._allocate(f.IMAGES, 2 * max(spec.words for spec in specs))
-        self._allocate(f.COUNTERS, max(spec.counters for spec in specs))
-        self._allocate(f.TOLERATED, 1 + len(self._stepper.native.traps))
         self._allocate(f.DIGESTS, 1 + f.STEP_DIGEST)
         self._allocate(f.LINKS, _LINKS * f.LINK_SIZE)
         self._control[f.LINK_LIMIT] = _LINKS
-        self._reserve(_SUCCESSORS * self._words)
-
-    def _reserve(self, words: int) -> None:
-        self._allocate(f.SUCCESSORS, words)
-        self._control[f.SUCCESSOR_WORDS] = words
-
-    def use(self, native: NativeSpec) -> None:
-        """Call this code of the spec from now on."""
-        self._native = native
-        addresses = native.addresses
-        self._control[f.CONSTRAINT] = addresses.get("constraint", 0)
-        self._control[f.PREDICATES] = addresses["some_predicates"]
-        self._control[f.STEP_PREDICATES] = addresses["steps"]
-        self._fill(f.ACTIONS, _packed(native.expand_by.values()))
-        table: list[int] = []
-        for number, spec in enumerate(self._stepper.abstract_specs):
-            table += addresses[f"abstract_{number}"], spec.addresses["expand"], spec.words
-        self._fill(f.REFINEMENTS, _packed([*table, 0]))
-
-    def look_for_all_but(self, reached: Iterable[str]) -> None:
-        """Stop at each violation, and at each witness that is not among these."""
-        properties = self._stepper.ir.properties
-        wanted = {claim.name for claim in properties}.difference(reached)
-        invariants = {claim.name for claim in properties if claim.kind is PropertyKind.ALWAYS}
-        self._control[f.USUAL] = _mask(self._native.predicate_names, invariants)
-        self._control[f.WANTED] = _mask(self._native.predicate_names, wanted)
-        self._control[f.WANTED_OF_STEPS] = _mask(self._native.step_names, wanted)
 
     def tolerate_trap(self) -> None:
         """Go around the last trap from now on."""
@@ -137,7 +77,7 @@ class NativeWalker:
         table = []
         for _ in range(_PHASES):
             phase = draw_phase(kinds, self._chance)
-            table.append(_packed([phase.run_length, phase.length, phase.held_back, *phase.weights]))
+            table.append(packed([phase.run_length, phase.length, phase.held_back, *phase.weights]))
             table += map(self._bytes, draw_paused(node_sets, self._chance))
         self._fill(f.PHASES, b"".join(table))
         self._control[f.PHASE_COUNT] = _PHASES
@@ -156,7 +96,7 @@ class NativeWalker:
             table += place.word, place.word + place.layout.size
             table.append(place.bits if place.layout.small else _ALL)
             table += address, address + 8 * words, 2 * number
-        self._fill(f.VARIABLES, _packed(table))
+        self._fill(f.VARIABLES, packed(table))
         self._control[f.VARIABLE_COUNT] = len(columns)
 
     def _write_views(self, names: list[str]) -> None:
@@ -170,13 +110,6 @@ class NativeWalker:
         self._control[f.VIEW_COUNT] = len(views)
 
     # Runs
-
-    def walk(self, turns: int) -> int:
-        """Take up to so many steps, and return the kernel's answer."""
-        answer = self._kernel(ctypes.addressof(self._control), turns)
-        if answer == f.NEEDS_BUFFER:
-            self._reserve(8 * self[f.SUCCESSOR_WORDS])
-        return answer
 
     def last_run(self, walker: RandomWalker) -> RandomWalk:
         """Take the steps of the current run again in Python, which judges them anew."""
@@ -193,18 +126,6 @@ class NativeWalker:
                 walker.take(walk, action, self._stepper.expand(walk.states[-1], action)[index])
         return walk
 
-    def taken(self) -> list[int]:
-        """The number of steps by each action."""
-        return list(self._memory[f.TAKEN][: self[f.ACTION_COUNT]])
-
     def notes_seen(self) -> int:
         """A state with the notes of all branches that were taken."""
         return int.from_bytes(self._memory[f.NOTES_SEEN], "little")
-
-
-def _packed(words: Iterable[int]) -> bytes:
-    return array("Q", words).tobytes()
-
-
-def _mask(names: Iterable[str], chosen: set[str]) -> int:
-    return sum(1 << number for number, name in enumerate(names) if name in chosen)

@@ -1,1 +1,1 @@
-"""The kernel of `--engine swarm`. `stateful/swarm/` makes its tables, and reads its runs."""
+"""The kernels of random runs: `walk` for `--engine swarm`, and `simulate` for TLC's `-simulate`."""

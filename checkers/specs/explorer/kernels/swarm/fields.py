@@ -65,9 +65,21 @@ LINKS_KEPT = 48  # those behind it lead to no restart point
 LINK_LIMIT = 49
 POINTS_END = 50  # the address for the next restart point
 POINTS_LIMIT = 51
-FIELDS = 52
 
-# The answers of `walk`.
+# Uniform runs. An alternative is the number of an action, plus its case times CASES.
+RUN = 52  # for each state of the run under way: the alternative that has led to it, and its words
+ALTERNATIVES = 53  # a table, in any order
+ALTERNATIVE_COUNT = 54
+ALTERNATIVE = 55
+CASE_WORD = 56  # the word of a state, and its bits, from which an action reads its case
+CASE_SHIFT = 57
+CASE_MASK = 58
+SEEKS_DEADLOCK = 59
+IS_STOPPED = 60  # by another thread
+FIELDS = 61
+CASES = 1 << 32
+
+# The answers of `walk` and `simulate`.
 GOES_ON = 0
 HIT = 1  # the run to LAST_LINK violates a claim or reaches a witness; or a claim traps
 STEP_TRAPS = 2  # ACTION traps at the end of that run

@@ -67,7 +67,7 @@ def _expand(control, function, state, words):  # type: ignore[no-untyped-def]
 
 
 @njit
-def _expand_by(control, action):  # type: ignore[no-untyped-def]
+def expand_by(control, action):  # type: ignore[no-untyped-def]
     """Write the successors by an action. It has none if it runs into a tolerated trap."""
     poke(control, f.ACTION, action)
     function = peek(peek(control, f.ACTIONS), action)
@@ -127,7 +127,7 @@ def _draw_step(control):  # type: ignore[no-untyped-def]
         action = _draw_action(control, total)
         total -= peek(weights, action)
         poke(weights, action, 0)
-        count = _expand_by(control, action)
+        count = expand_by(control, action)
         if peek(control, f.TRAP):
             return f.STEP_TRAPS, _NONE, 0, 0
         if count < 0:
@@ -188,7 +188,7 @@ def _judge_refinement(control, refinement):  # type: ignore[no-untyped-def]
 
 
 @njit
-def _judge(control):  # type: ignore[no-untyped-def]
+def judge(control):  # type: ignore[no-untyped-def]
     """Judge the step from STATE to NEXT, and that state."""
     state = peek(control, f.STATE)
     after = peek(control, f.NEXT)
@@ -220,7 +220,7 @@ def _step(control):  # type: ignore[no-untyped-def]
     if rank == _NONE:
         return answer, False
     _record_step(control, action, index)
-    answer = _judge(control)
+    answer = judge(control)
     if answer != f.GOES_ON or rank == _STUTTERS:
         return answer, False
     changed = renew_digests(control, state, peek(control, f.NEXT))
