@@ -31,7 +31,7 @@ from .designs import compare, extended, is_cut, state_like
 from .false_guards import GuardTrials, compound_arguments
 from .flaw_findings import FlawEvidence, FlawFinding
 from .flaws import FlawTester, claim_is_true
-from .replay import ANYWHERE, IMPLEMENTATION, PARTED, ReplayResult, omitting, replay_on_code
+from .replay import ANYWHERE, IMPLEMENTATION, PARTED, CodeReplay, ReplayResult, omitting
 
 T = TypeVar("T")
 
@@ -222,9 +222,9 @@ class RepairTester:
 
         def replayed() -> ReplayResult:
             semantics = design.reference()
-            return replay_on_code(
-                run, semantics, self.adapter, ir=design.ir, flaws=self.switches, instance=design
-            )
+            return CodeReplay(
+                run, design.ir, self.adapter, self.switches, semantics=semantics, instance=design
+            ).with_doubts()
 
         return with_capacity(design, replayed)
 

@@ -181,17 +181,11 @@ def replay(
     derive the history variables that the adapter hides. Raises TraceError where the trace does
     not belong to the spec.
     """
-    result = replay_alone(
-        trace,
-        semantics,
-        adapter,
-        ir=ir,
-        universe=universe,
-        flaws=flaws,
-        step_limit=step_limit,
-        judge=judge,
-        instance=instance,
-    )
+    result = replay_on_spec(trace, semantics, ir, universe)
+    if adapter is not None:
+        result = CodeReplay(
+            trace, ir, adapter, flaws, step_limit, semantics, universe, instance, judge
+        ).after(result)
     return omitting(result, reference_doubts(semantics))
 
 
@@ -201,96 +195,6 @@ def reference_doubts(semantics: Semantics) -> list[Omission]:
         return []
     subject = f"not confirmed by CPython, where {semantics.difference} differs"
     return [OmissionKind.UNCONFIRMED.of(subject, "`quorate.api` lets CPython decide")]
-
-
-def replay_alone(
-    trace: Trace,
-    semantics: Semantics,
-    adapter: AnyAdapter | None = None,
-    *,
-    ir: SpecIR,
-    universe: Universe,
-    flaws: tuple[str, ...] | None = None,
-    step_limit: float = 10.0,
-    judge: Judge | None = None,
-    instance: Instance | None = None,
-    strict: bool = False,
-) -> ReplayResult:
-    """Replay as `replay` does, for a caller that asks CPython itself.
-
-    With `strict`, a wrong result of a step is a divergence with every `Control`.
-    """
-    trace.validate()
-    if trace.variables != tuple(variable.name for variable in ir.variables):
-        raise TraceError(f"the trace's variables are not those of {ir.name}")
-    ended = _SpecReplay(trace, semantics, ir, universe).replay()
-    if ended.outcome is not Outcome.REPRODUCED or adapter is None:
-        return ended
-    if trace.meta.property_kind == ANYWHERE:
-        reason = "an implementation cannot be put into the first state, which need not be reachable"
-        told = changed(ended, on=IMPLEMENTATION, step=0, label=None, reason=reason)
-        return changed(told, outcome=Outcome.INCONCLUSIVE)
-    return replay_on_code(
-        trace,
-        semantics,
-        adapter,
-        ir=ir,
-        universe=universe,
-        flaws=flaws,
-        step_limit=step_limit,
-        judge=judge,
-        instance=instance,
-        strict=strict,
-    )
-
-
-def replay_on_code(
-    trace: Trace,
-    semantics: Semantics,
-    adapter: AnyAdapter,
-    *,
-    ir: SpecIR,
-    universe: Universe | None = None,
-    flaws: tuple[str, ...] | None = None,
-    step_limit: float = 10.0,
-    judge: Judge | None = None,
-    instance: Instance | None = None,
-    strict: bool = False,
-) -> ReplayResult:
-    """The second half of `replay_alone`. Without a `universe`, no way out of a loop is tried."""
-    chosen = trace.meta.flaws if flaws is None else flaws
-    code = _CodeReplay(
-        trace=trace,
-        ir=ir,
-        adapter=adapter,
-        judge=judge,
-        limit=step_limit,
-        semantics=semantics,
-        universe=universe,
-        instance=instance,
-        strict=strict and not trace.meta.flaws,
-    )
-    with outside.recording() as record:
-        result = code.replay(chosen, waits=True)
-    has_failed = result.outcome not in (*_FOLLOWED, Outcome.INCONCLUSIVE)
-    if has_failed and result.has_drawn and code.meets_leftover(chosen):
-        result = changed(result, outcome=Outcome.INCONCLUSIVE, reason=COLLISION, reason_parts=None)
-    result = omitting(result, record.doubts([outside.Contact.REFUSED]))
-    if result.outcome in _FOLLOWED:
-        early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
-        result = omitting(result, [*pending_work(result.compared.pending), *early])
-        result = omitting(result, list(result.compared.readings.doubts()))
-        if not trace.meta.flaws:  # Otherwise right code may well return other results.
-            result = omitting(result, list(result.compared.results.doubts()))
-    if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
-        return result
-    # This trace claims only that the states agree.
-    if not result.compared.times:
-        return changed(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
-    if not trace.labels:
-        result = omitting(result, [OmissionKind.NOTHING_REPLAYED.of("the trace has none")])
-    hidden = result.compared.never_shown(trace.variables)
-    return omitting(result, OmissionKind.HIDDEN_STATE.each(hidden))
 
 
 def follow(
@@ -308,10 +212,7 @@ def follow(
     With `semantics`, a forbidden step may trigger another step that the spec allows. Results are
     only compared with them, and a program needs them to get its values in the usual spelling.
     """
-    chosen = trace.meta.flaws if flaws is None else flaws
-    return _CodeReplay(
-        trace=trace, ir=ir, adapter=adapter, judge=judge, limit=step_limit, semantics=semantics
-    ).replay(chosen)
+    return CodeReplay(trace, ir, adapter, flaws, step_limit, semantics, judge=judge).replay()
 
 
 def follow_in(
@@ -327,23 +228,30 @@ def follow_in(
     return with_capacity(instance, lambda: steps(ir=instance.ir, semantics=instance.reference()))
 
 
-def meets_leftover(
-    trace: Trace,
-    adapter: AnyAdapter,
-    *,
-    ir: SpecIR,
-    flaws: tuple[str, ...],
-    step_limit: float,
-    semantics: Semantics | None = None,
-) -> bool:
-    """True if the code fails on a trace only because all sessions draw the same random names."""
-    code = _CodeReplay(
-        trace=trace, ir=ir, adapter=adapter, judge=None, limit=step_limit, semantics=semantics
+def _ended_at(trace: Trace, on: str, outcome: Outcome, step: int, reason: str) -> ReplayResult:
+    """The result of a replay in which all steps up to this one agree."""
+    return ReplayResult(
+        outcome=outcome,
+        on=on,
+        step=step,
+        label=trace.labels[step - 1] if step else None,
+        reason=reason,
+        expected=trace.meta.outcome,
+        steps=step,
     )
-    return adapter.control is Control.SCHEDULED and code.meets_leftover(flaws)
 
 
 # -- on the spec ----------------------------------------------------------------------------------
+
+
+def replay_on_spec(
+    trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe
+) -> ReplayResult:
+    """The first half of `replay`, for a caller that asks CPython itself. Raises TraceError."""
+    trace.validate()
+    if trace.variables != tuple(variable.name for variable in ir.variables):
+        raise TraceError(f"the trace's variables are not those of {ir.name}")
+    return _SpecReplay(trace, semantics, ir, universe).replay()
 
 
 @dataclass(frozen=True)
@@ -384,17 +292,7 @@ class _SpecReplay:
         return self.semantics.has_unlisted_step(before, label, after)
 
     def _ended(self, outcome: Outcome, step: int, reason: str) -> ReplayResult:
-        label = self.trace.labels[step - 1] if step else None
-        expected = self.trace.meta.outcome
-        return ReplayResult(
-            outcome=outcome,
-            on=SPEC,
-            step=step,
-            label=label,
-            reason=reason,
-            expected=expected,
-            steps=step,
-        )
+        return _ended_at(self.trace, SPEC, outcome, step, reason)
 
     def _not_initial(self, initial: list[State | Trap]) -> ReplayResult:
         several = "an initial state" if len(initial) != 1 else "the initial state"
@@ -444,45 +342,92 @@ _OUTCOME_OF = {True: Outcome.REPRODUCED, False: Outcome.NOT_REPRODUCED, None: Ou
 
 # -- on the implementation ------------------------------------------------------------------------
 
+_UNREACHABLE = "an implementation cannot be put into the first state, which need not be reachable"
+
 _OF_WHAT_FOLLOWS = ("always_possible", "deadlock")
 """Kinds of property that equal states do not settle between a flawed design and correct code."""
 
 
 @dataclass
-class _CodeReplay:
-    """Proposes a trace to the runner, once, and judges its claim."""
+class CodeReplay:
+    """Proposes a trace to the runner, once, and judges its claim. `replay` explains the fields.
+
+    Without a `universe`, no way out of a loop is tried. With `strict`, a wrong result of a step is
+    a divergence with every `Control`.
+    """
 
     trace: Trace
     ir: SpecIR
     adapter: AnyAdapter
-    judge: Judge | None
-    limit: float
+    flaws: tuple[str, ...] | None = None
+    step_limit: float = 10.0
     semantics: Semantics | None = None
     universe: Universe | None = None
     instance: Instance | None = None
+    judge: Judge | None = None
     strict: bool = False
     seed: int = 0
 
     def __post_init__(self) -> None:
+        self._flaws = self.trace.meta.flaws if self.flaws is None else self.flaws
+        self._is_strict = self.strict and not self.trace.meta.flaws
         self._evidence: dict[int, StepEvidence] = {}
         self._seen: list[Named] = []
         self._step = 0  # the number of the one that is under way
 
-    def meets_leftover(self, flaws: tuple[str, ...]) -> bool:
+    def after(self, on_spec: ReplayResult) -> ReplayResult:
+        """Go on from the replay on the spec, if that has reproduced a trace that code can take."""
+        if on_spec.outcome is not Outcome.REPRODUCED:
+            return on_spec
+        if self.trace.meta.property_kind == ANYWHERE:
+            told = changed(on_spec, on=IMPLEMENTATION, step=0, label=None, reason=_UNREACHABLE)
+            return changed(told, outcome=Outcome.INCONCLUSIVE)
+        return self.with_doubts()
+
+    def with_doubts(self) -> ReplayResult:
+        """Replay, and add the doubts that are left."""
+        trace = self.trace
+        with outside.recording() as record:
+            result = self.replay(waits=True)
+        has_failed = result.outcome not in (*_FOLLOWED, Outcome.INCONCLUSIVE)
+        if has_failed and result.has_drawn and self.meets_leftover():
+            result = changed(
+                result, outcome=Outcome.INCONCLUSIVE, reason=COLLISION, reason_parts=None
+            )
+        result = omitting(result, record.doubts([outside.Contact.REFUSED]))
+        if result.outcome in _FOLLOWED:
+            early = OmissionKind.EARLY_ANSWER.each(sorted(result.compared.early))
+            result = omitting(result, [*pending_work(result.compared.pending), *early])
+            result = omitting(result, list(result.compared.readings.doubts()))
+            if not trace.meta.flaws:  # Otherwise right code may well return other results.
+                result = omitting(result, list(result.compared.results.doubts()))
+        if trace.meta.property or result.outcome is not Outcome.REPRODUCED:
+            return result
+        # This trace claims only that the states agree.
+        if not result.compared.times:
+            return changed(result, outcome=Outcome.INCONCLUSIVE, reason=NOTHING_SHOWN)
+        if not trace.labels:
+            result = omitting(result, [OmissionKind.NOTHING_REPLAYED.of("the trace has none")])
+        hidden = result.compared.never_shown(trace.variables)
+        return omitting(result, OmissionKind.HIDDEN_STATE.each(hidden))
+
+    def meets_leftover(self) -> bool:
+        """True if the code fails only because all sessions draw the same random names."""
+
         def agrees(seed: int) -> bool:
-            result = changed(self, seed=seed).replay(flaws)
+            result = changed(self, seed=seed).replay()
             return result.has_drawn and result.outcome in _FOLLOWED
 
-        return collides(agrees)
+        return self.adapter.control is Control.SCHEDULED and collides(agrees)
 
-    def replay(self, flaws: tuple[str, ...], *, waits: bool = False) -> ReplayResult:
+    def replay(self, *, waits: bool = False) -> ReplayResult:
         """Replay. With `waits`, work that is pending after the last step gets real time."""
         trace = self.trace
-        setup = SessionSetup.of_trace(trace, self.ir, self.semantics, self.adapter, self.limit)
-        with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
+        setup = SessionSetup.of_trace(trace, self.ir, self.semantics, self.adapter, self.step_limit)
+        with Runner.threaded(setup, trace.meta.parameters, self._flaws) as runner:
             stops = runner.take(
                 trace.named(0),
-                self._steps(runner, flaws),
+                self._steps(runner),
                 seed=self.seed,
                 waits=waits,
                 before_close=partial(self._conclude, runner),
@@ -500,7 +445,7 @@ class _CodeReplay:
             return changed(result, outcome=stops[-1].stopped.outcome, reason=problem)
         return changed(result, notes=(*result.notes, problem))
 
-    def _steps(self, runner: Runner, flaws: tuple[str, ...]) -> Iterator[ProposedStep]:
+    def _steps(self, runner: Runner) -> Iterator[ProposedStep]:
         """Propose the steps, and a lasso's loop twice: equal projections can hide a counter."""
         trace = self.trace
         last = len(trace.labels)
@@ -512,7 +457,7 @@ class _CodeReplay:
                 step = step._replace(torn_from=trace.states[-2])
             yield step
             has_result = runner.session.result is not None
-            if (is_last and trace.meta.needs_result) or (self.strict and has_result):
+            if (is_last and trace.meta.needs_result) or (self._is_strict and has_result):
                 runner.session.require_result()
             self._note_agreed(runner)
         every = tuple(self._seen)
@@ -522,7 +467,7 @@ class _CodeReplay:
             for self._step in filter(trace.repeats, range(last + 1) if trace.is_lasso else ()):
                 yield AllowedStep.of(trace, self._step)
                 self._note_agreed(runner)
-            self._result: ReplayResult = changed(self._judged(runner, every, flaws), shown=every)
+            self._result: ReplayResult = changed(self._judged(runner, every), shown=every)
         if self._result.outcome not in _FOLLOWED:
             yield BreakOff()
 
@@ -610,9 +555,7 @@ class _CodeReplay:
             reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
             self._result = self._agreed(Outcome.REPRODUCED, last, reason)
 
-    def _judged(
-        self, runner: Runner, seen: Sequence[Named], flaws: tuple[str, ...]
-    ) -> ReplayResult:
+    def _judged(self, runner: Runner, seen: Sequence[Named]) -> ReplayResult:
         """Check the trace's claim on the implementation, after all steps agreed."""
         last = len(self.trace.states) - 1
         about = self.trace.meta
@@ -637,7 +580,7 @@ class _CodeReplay:
             told = self.judge(shown)
         if told is not None:
             return changed(self._told(told, last), is_judged_by_code=True)
-        if about.property_kind in _OF_WHAT_FOLLOWS and set(flaws) != set(about.flaws):
+        if about.property_kind in _OF_WHAT_FOLLOWS and set(self._flaws) != set(about.flaws):
             reason = (
                 f"all steps agree, but {about.property} is about the steps that can follow, and "
                 "those are others with other flaws"
@@ -686,19 +629,8 @@ class _CodeReplay:
         return changed(ended, differences=stopped.differences, reason_parts=parts)
 
     def _ended(self, outcome: Outcome, index: int, reason: str) -> ReplayResult:
-        label = self.trace.labels[index - 1] if index else None
-        expected = self.trace.meta.outcome
-        steps = max(0, index - 1)
-        ended = ReplayResult(
-            outcome=outcome,
-            on=IMPLEMENTATION,
-            step=index,
-            label=label,
-            reason=reason,
-            expected=expected,
-            steps=steps,
-        )
-        return changed(ended, control=self.adapter.control)
+        ended = _ended_at(self.trace, IMPLEMENTATION, outcome, index, reason)
+        return changed(ended, steps=max(0, index - 1), control=self.adapter.control)
 
 
 def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:

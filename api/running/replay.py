@@ -18,7 +18,13 @@ from quorate.harness.evidence.record import StepRecord, recording
 from quorate.harness.flaws import STUCK, FlawTester, lacks
 from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
 from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
-from quorate.harness.replay import IMPLEMENTATION, ReplayResult, omitting, replay_alone
+from quorate.harness.replay import (
+    IMPLEMENTATION,
+    CodeReplay,
+    ReplayResult,
+    omitting,
+    replay_on_spec,
+)
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
@@ -238,22 +244,24 @@ def _replayed(
             mistake = _failing_instance(loaded) or ""
             about = replace(about, flaws=(mistake,), parameters=stored(correct.parameters))
             trace = replace(trace, meta=about)
-        result = replay_alone(
+        semantics = instance.reference()
+        result = replay_on_spec(trace, semantics, instance.ir, instance.universe)
+        if adapter is None:
+            return result
+        result = CodeReplay(
             trace,
-            instance.reference(),
+            instance.ir,
             adapter,
-            ir=instance.ir,
+            flaws,
+            semantics=semantics,
             universe=instance.universe,
-            flaws=flaws,
             instance=instance,
             strict=loaded.is_strict,
-        )
-        if adapter is not None and is_repaired(trace, result):
+        ).after(result)
+        if is_repaired(trace, result):
             design = correct or loaded.design(frozenset(flaws))
             return RepairTester(trace, result, design, adapter, flaws, loaded.is_strict).result()
-        if adapter is None or result.on != IMPLEMENTATION:
-            return result
-        if not about.flaws:
+        if result.on != IMPLEMENTATION or not about.flaws:
             return result
         if correct is not None:
             tester = FlawTester(lambda flawed: instance if flawed else correct, adapter)

@@ -30,7 +30,7 @@ from quorate.harness.lockstep.calls import InlineExecutor
 from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import SessionRun
 from quorate.harness.lockstep.stops import ReplayStopped
-from quorate.harness.replay import replay_on_code
+from quorate.harness.replay import CodeReplay
 from quorate.language import Spec, instantiate, parameter, request, require, within
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
@@ -450,7 +450,7 @@ def test_a_replay_tells_an_earlier_file_from_a_mistake(tmp_path, excess, outcome
     instance = instantiate(Once)
     trace = conform(instance, CarefulUploader(tmp_path, excess=1), workers=1).groups[0].trace
     adapter = CarefulUploader(tmp_path, excess=excess)
-    result = replay_on_code(trace, instance.evaluator(), adapter, ir=instance.ir)
+    result = CodeReplay(trace, instance.ir, adapter, semantics=instance.evaluator()).with_doubts()
     assert result.outcome.value == outcome
 
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Self
 
 from quorate.harness.lockstep.collisions import COLLISION
-from quorate.harness.replay import meets_leftover
+from quorate.harness.replay import CodeReplay
 from quorate.language.instance import Instance
 from quorate.support.limits import Deadline
 from quorate.support.omissions import INTERRUPTION
@@ -93,14 +93,14 @@ class LargerSearch(Search):
         self.finding = Finding(CampaignStage.LARGER, work.nearest(instance), instance, group)
         if group.first.outcome is Outcome.INCONCLUSIVE or group.trace.meta.keys is not None:
             return
-        if meets_leftover(
+        if CodeReplay(
             group.trace,
+            instance.ir,
             work.adapter,
-            ir=instance.ir,
-            semantics=instance.reference(),
             flaws=work.options.flaws,
             step_limit=work.options.step_limit,
-        ):
+            semantics=instance.reference(),
+        ).meets_leftover():
             self.finding = None
             work.reasons.append(COLLISION)
 
