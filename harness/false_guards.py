@@ -21,7 +21,7 @@ from quorate.traces.formatting import is_record
 from .assumptions import Assumptions
 from .designs import state_like
 from .in_flight import empty_values
-from .lockstep.session_run import BY_ENVIRONMENT
+from .lockstep.steps import BY_ENVIRONMENT
 
 _KEPT = 1 << 14  # answers
 

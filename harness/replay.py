@@ -46,9 +46,8 @@ from .lockstep.coverage import ComparedVariableCounts, pending_work, shows_anyth
 from .lockstep.derived import history_shows_claim
 from .lockstep.fair_runs import LassoExitTester
 from .lockstep.runner import Runner, RunPhase, RunStop
-from .lockstep.session_run import UNAIMED
 from .lockstep.setup import SessionSetup
-from .lockstep.steps import AllowedStep, BreakOff, ForbiddenStep, ProposedStep
+from .lockstep.steps import UNAIMED, AllowedStep, BreakOff, ForbiddenStep, ProposedStep
 from .lockstep.stops import ReasonParts, ReplayStopped
 from .lockstep.torn_steps import steps_from
 

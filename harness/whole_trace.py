@@ -35,9 +35,8 @@ from .lockstep.line_tracing import Mismatch, mismatches
 from .lockstep.result_record import wrong_result_doubt
 from .lockstep.results import SpecResults, result_differences
 from .lockstep.runner import Runner, RunStop
-from .lockstep.session_run import UNAIMED
 from .lockstep.setup import SessionSetup
-from .lockstep.steps import AllowedStep, BreakOff, ProposedStep, TriedStep, UncomparedStep
+from .lockstep.steps import UNAIMED, AllowedStep, BreakOff, ProposedStep, TriedStep, UncomparedStep
 from .lockstep.stops import ReplayStopped
 from .lockstep.torn_steps import discard_doubts, only_discards
 

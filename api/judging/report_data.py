@@ -13,7 +13,7 @@ from quorate.checkers.errors import SpecProblem
 from quorate.checkers.result import PYTHON, PropertyVerdict
 from quorate.checkers.specs.review.result import ReviewResult
 from quorate.harness.judgement import judge_replay, of_correct, same_end
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.user_errors import is_own
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.sources import class_file

@@ -27,8 +27,7 @@ from quorate.traces.trace import Outcome
 from ..adapter import RunningTimer
 from ..assumptions import Assumptions
 from .runner import Runner
-from .session_run import BY_ENVIRONMENT, UNAIMED
-from .steps import AllowedStep, ForbiddenStep
+from .steps import BY_ENVIRONMENT, UNAIMED, AllowedStep, ForbiddenStep
 from .stops import ReplayStopped
 from .torn_steps import steps_from
 

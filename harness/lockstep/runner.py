@@ -96,7 +96,7 @@ class Runner:
         self.compared = ComparedVariableCounts()
         self.calls = InlineExecutor()
         self._executor = executor or self.calls
-        self.session = setup.session(self._executor, self.compared)
+        self.session = SessionRun(setup, self._executor, self.compared)
         self.judge: ClaimJudge | None = None
         self.shown: Named = {}
         self.close_problem = ""
@@ -316,7 +316,7 @@ class Runner:
 
     def _new_session(self, seed: int) -> SessionRun:
         """Copying an earlier session would hide state that sessions share by mistake."""
-        self.session = self.setup.session(self._executor, self.compared)
+        self.session = SessionRun(self.setup, self._executor, self.compared)
         self.session.seed = seed
         return self.session
 

@@ -27,7 +27,7 @@ from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Setting
 
-from ..adapter import AnyAdapter, AttachedSpec, NondeterministicStep, StepRefused, is_threaded
+from ..adapter import NondeterministicStep, StepRefused, is_threaded
 from ..event_loop.intercepting import intercepting, wrap_all_locks_once
 from ..event_loop.loop import DeterministicTask, SimulatedLoop, described_error
 from ..event_loop.patience import PATIENCE
@@ -38,6 +38,7 @@ from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
 from ..event_loop.threaded.threads import THREAD_PREFIX
 from ..outside import note_omission
 from ..user_errors import BUGS, UnhandledTaskError, raised_by_code
+from .setup import SessionSetup
 from .steps import Firing
 
 T = TypeVar("T")
@@ -282,15 +283,14 @@ class ScheduledSession:
 
     def __init__(
         self,
-        adapter: AnyAdapter,
+        setup: SessionSetup,
         parameters: Mapping[str, Setting],
         flaws: tuple[str, ...],
-        processes: Sequence[ProcessTable],
-        seed: int = 0,
-        spec: AttachedSpec | None = None,
+        seed: int,
     ) -> None:
-        self._start = lambda driver: driver.start(adapter, parameters, flaws, spec)
-        self._tables = processes
+        adapter = setup.adapter
+        self._start = lambda driver: driver.start(adapter, parameters, flaws, setup.spec)
+        self._tables = setup.processes
         self._learnt = _learnt.setdefault(type(adapter), {})
         self._steps: list[_ReplayedSpecStep] = []
         self._initial: Named = {}

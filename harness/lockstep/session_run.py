@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import itertools
 import time
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack, suppress
 from copy import deepcopy
 from functools import wraps
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
-from quorate.language.declare.processes import ALL_ENDED, ProcessTable
+from quorate.language.declare.processes import ALL_ENDED
 from quorate.language.ir.nodes import Kind, SpecIR
 from quorate.language.semantics import Semantics
 from quorate.language.values.labels import Label
@@ -20,12 +20,11 @@ from quorate.support.plurals import counted
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
-from quorate.traces.trace import Outcome, Setting
+from quorate.traces.trace import Outcome, Setting, Trace
 
 from ..adapter import (
     Adapter,
     AnyAdapter,
-    AttachedSpec,
     Control,
     ForkableSession,
     HasTimers,
@@ -47,11 +46,12 @@ from ..evidence.record import SessionNotes, StepRecord, current_record
 from ..evidence.summary import StepEvidence
 from ..servers import leases
 from ..servers.contract import Unschedulable
-from .calls import Call, CallExecutor, call_text
+from .calls import Call, CallExecutor, ThreadExecutor, call_text
 from .coverage import ComparedVariableCounts, misplaced_text
 from .external import ExternalAdapter
 from .result_record import wrong_result_reason
-from .results import ResultTrail, SpecResults
+from .results import ResultTrail
+from .setup import SessionSetup
 from .steps import Firing
 from .stops import ReasonParts, ReplayStopped, stop_for
 from .torn_steps import described, is_covered
@@ -62,12 +62,6 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 T = TypeVar("T")
 
-UNAIMED = Kind.DELIVER, Kind.TIMEOUT
-"""Kinds of step that may trigger another step of the same kind, because several actions share one
-timer or message. All other steps must happen exactly as labelled.
-"""
-BY_ENVIRONMENT = Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
-"""Kinds of step that an implementation cannot refuse."""
 ALL_EFFECTS = "all (the session has no method `effects`)"
 
 SHORT_WAIT = 0.1
@@ -100,41 +94,24 @@ def _unless_unreached(
 class SessionRun:
     """One session of an adapter. Methods raise ReplayStopped when the run ends.
 
-    The adapter receives copies of values. `patience` is the time to wait after each step for a
-    `ReportsQuiescence` session to become quiet. `compared` records the variables it shows. `texts`
-    are the variables that may hold strings. `background` has the session's tasks, timers and
-    threads; `has_raised` is set once one of them or the code has raised, which may be as late as
-    `close`. `processes` are those of the spec, which a session on the scheduled loop has steered.
-    The `trail` compares what steps return with `results`. An `ExternalAdapter` gets `semantics`,
-    and a `LayeredSession` gets `spec`.
+    The adapter receives copies of values. `compared` records the variables it shows. `background`
+    has the session's tasks, timers and threads; `has_raised` is set once one of them or the code
+    has raised, which may be as late as `close`. The `trail` compares the results of steps.
     """
 
     def __init__(
         self,
-        adapter: AnyAdapter,
-        variables: tuple[str, ...],
+        setup: SessionSetup,
         calls: CallExecutor,
-        patience: float,
         compared: ComparedVariableCounts | None = None,
-        texts: frozenset[str] = frozenset(),
-        processes: Sequence[ProcessTable] = (),
-        results: SpecResults | None = None,
-        semantics: Semantics | None = None,
-        spec: AttachedSpec | None = None,
     ) -> None:
-        self._spec = spec
-        self._results = results
-        self._semantics = semantics
+        self._setup = setup
         self._returned: object = None
         self.trail: ResultTrail | None = None
-        self._texts = texts
-        self._processes = processes
         self._scheduled: ScheduledSession | None = None
         # `AsyncCaller` awaits coroutines, so asynchronous sessions need no special handling.
-        self._adapter = cast(Adapter, adapter)
-        self._variables = variables
+        self._adapter = cast(Adapter, setup.adapter)
         self.calls = calls
-        self._patience = patience
         self.compared = ComparedVariableCounts() if compared is None else compared
         self.background = BackgroundTasks()
         self.has_raised = False
@@ -165,7 +142,7 @@ class SessionRun:
         self, parameters: Mapping[str, Setting], flaws: tuple[str, ...], initial: Named
     ) -> Named:
         """Make the session; its state, which is the initial one."""
-        if reason := model_mismatch(self._adapter, self._variables):
+        if reason := model_mismatch(self._adapter, self._setup.variables):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         if leases.reset_in_place and self._adapter.control is not Control.SCHEDULED:
             try:
@@ -177,7 +154,7 @@ class SessionRun:
         with leases.without_setup():
             own = made = self._call("start", lambda: self._made(parameters, flaws))
         self.background.keep()
-        needed = ("project",) if self._scheduled and self._processes else _METHODS
+        needed = ("project",) if self._scheduled and self._setup.processes else _METHODS
         if self._scheduled is not None:
             self._session = made
             own = self._scheduled.session
@@ -189,20 +166,19 @@ class SessionRun:
         if begins is not None:
             self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
-        if results := self._results:
+        if results := self._setup.results:
             self.trail = ResultTrail(results, parameters, results.start(initial), initial)
         return self._compare(initial, tuple)
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
+        setup = self._setup
         if isinstance(self._adapter, ExternalAdapter):
-            return self._adapter.start(parameters, flaws, self._semantics, self._patience)
+            return self._adapter.start(parameters, flaws, setup.semantics, setup.patience)
         if self._adapter.control is not Control.SCHEDULED:
             return with_loop(lambda: self._adapter.start(dict(parameters), flaws))
         from .scheduled import ScheduledSession
 
-        made = ScheduledSession(
-            self._adapter, parameters, flaws, self._processes, self.seed, self._spec
-        )
+        made = ScheduledSession(setup, parameters, flaws, self.seed)
         self._scheduled = made
         return made
 
@@ -379,8 +355,8 @@ class SessionRun:
         shown = self._call("project", self._given().project)
         if type(shown) is not dict and not isinstance(shown, Mapping):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, f"project returned {shown!r}, not a mapping")
-        if unknown := sorted(map(str, shown.keys() - self._variables)):
-            known = ", ".join(self._variables)
+        if unknown := sorted(map(str, shown.keys() - self._setup.variables)):
+            known = ", ".join(self._setup.variables)
             reason = f"project gives {', '.join(unknown)}; the spec's variables are {known}"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         return shown
@@ -444,14 +420,7 @@ class SessionRun:
         """A run that goes on by itself from here."""
         session = self._session
         assert isinstance(session, ForkableSession)
-        copied = SessionRun(
-            adapter=self._adapter,
-            variables=self._variables,
-            calls=self.calls,
-            patience=self._patience,
-            compared=self.compared,
-            texts=self._texts,
-        )
+        copied = SessionRun(self._setup, self.calls, self.compared)
         copied._notes = self._notes and self._notes.forked()
         copied.trail = self.trail
         copied.background.enter()
@@ -569,13 +538,13 @@ class SessionRun:
             self.compared.pending.update(self.background.pending())
 
     def _await_quiet(self, session: ReportsQuiescence, what: Call) -> None:
-        deadline = Deadline(self._patience)
+        deadline = Deadline(self._setup.patience)
         pause, longest = _PAUSES
         while not (quiet := self._call("quiet", session.quiet)):
             self._require_sound()
             if deadline.is_over:
                 after = call_text(what, "")
-                reason = f"not quiet within {counted(self._patience, 'second')} after {after}"
+                reason = f"not quiet within {counted(self._setup.patience, 'second')} after {after}"
                 raise ReplayStopped(Outcome.INCONCLUSIVE, ReasonParts(reason, self.still_running()))
             self._pause(pause)
             pause = min(2 * pause, longest)
@@ -611,7 +580,7 @@ class SessionRun:
     def _agreed(self, expected: Named, shown: Named, effects: tuple[str, ...] = ()) -> Named:
         """Return the projected state. Raises ReplayStopped on a difference or on extra effects."""
         found = self.compared.differences(expected, shown)
-        if found and (reason := misplaced_text(expected, shown, self._texts)):
+        if found and (reason := misplaced_text(expected, shown, self._setup.texts)):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         if effects:
             reason = f"beyond the spec's step it did: {', '.join(effects)}"
@@ -636,6 +605,13 @@ def _done(what: Call, result: object) -> None:
         )
 
 
-def is_passive(ir: SpecIR) -> bool:
-    """Return True if a spec has no step that the code could take by itself."""
-    return all(action.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for action in ir.actions)
+def threaded_run(
+    adapter: AnyAdapter,
+    trace: Trace,
+    ir: SpecIR,
+    seconds: float,
+    semantics: Semantics | None = None,
+) -> SessionRun:
+    """A session in a thread of its own, for a caller that also closes its `calls`."""
+    setup = SessionSetup.of_trace(trace, ir, semantics, adapter, seconds)
+    return SessionRun(setup, ThreadExecutor(setup.call_limit))

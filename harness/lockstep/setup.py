@@ -14,11 +14,9 @@ from quorate.language.semantics import Semantics
 from quorate.traces.trace import Trace
 
 from ..adapter import AnyAdapter, AttachedSpec, Control, LayeredAdapter
-from .calls import CallExecutor, ThreadExecutor
-from .coverage import ComparedVariableCounts
 from .external import ExternalAdapter
 from .results import SpecResults
-from .session_run import SessionRun, is_passive
+from .steps import is_passive
 
 NO_NUMBER = "unused"
 """Replaces a parameter for one run, to show if the adapter reads it."""
@@ -26,7 +24,12 @@ NO_NUMBER = "unused"
 
 @dataclass(frozen=True)
 class SessionSetup:
-    """All that a session has to know of its spec. `SessionRun` explains the fields.
+    """All that a session has to know of its spec.
+
+    `patience` is the time to wait after each step for a `ReportsQuiescence` session to become
+    quiet. `texts` are the variables that may hold strings. `processes` are those of the spec, which
+    a session on the scheduled loop has steered. What steps return is compared with `results`. An
+    `ExternalAdapter` gets `semantics`, and a `LayeredSession` gets `spec`.
 
     Make it once for many sessions, since `results` has a cache. A caller that judges the results of
     steps itself replaces that field with None.
@@ -93,23 +96,6 @@ class SessionSetup:
         """The same for a call that does not use our processor. A program keeps its own time."""
         return self.call_limit if isinstance(self.adapter, ExternalAdapter) else self.patience
 
-    def session(
-        self, calls: CallExecutor, compared: ComparedVariableCounts | None = None
-    ) -> SessionRun:
-        """A new session, which has yet to be started."""
-        return SessionRun(
-            adapter=self.adapter,
-            variables=self.variables,
-            calls=calls,
-            patience=self.patience,
-            compared=compared,
-            texts=self.texts,
-            processes=self.processes,
-            results=self.results,
-            semantics=self.semantics,
-            spec=self.spec,
-        )
-
 
 def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessTable]) -> float:
     """The time for a call of a session. Steering its processes may take many runs in one."""
@@ -121,15 +107,3 @@ def call_limit(seconds: float, adapter: AnyAdapter, processes: Sequence[ProcessT
 def with_strings(ir: SpecIR) -> frozenset[str]:
     """The variables that may hold strings."""
     return frozenset(v.name for v in ir.variables if any(map(is_string, types_of(v.type))))
-
-
-def threaded_run(
-    adapter: AnyAdapter,
-    trace: Trace,
-    ir: SpecIR,
-    seconds: float,
-    semantics: Semantics | None = None,
-) -> SessionRun:
-    """A session in a thread of its own, for a caller that also closes its `calls`."""
-    setup = SessionSetup.of_trace(trace, ir, semantics, adapter, seconds)
-    return setup.session(ThreadExecutor(setup.call_limit))

@@ -7,12 +7,25 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from quorate.language.ir.nodes import Kind, SpecIR
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Trace
 
 from .stops import ReplayStopped
+
+UNAIMED = Kind.DELIVER, Kind.TIMEOUT
+"""Kinds of step that may trigger another step of the same kind, because several actions share one
+timer or message. All other steps must happen exactly as labelled.
+"""
+BY_ENVIRONMENT = Kind.CRASH, Kind.RESTART, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
+"""Kinds of step that an implementation cannot refuse."""
+
+
+def is_passive(ir: SpecIR) -> bool:
+    """Return True if a spec has no step that the code could take by itself."""
+    return all(action.kind in (Kind.REQUEST, *BY_ENVIRONMENT) for action in ir.actions)
 
 
 class AllowedStep(NamedTuple):

@@ -25,8 +25,8 @@ from ..event_loop.hosts import task_of
 from ..event_loop.scheduler import unscheduled
 from ..event_loop.sessions import LATE, SessionDriver, quick_copy
 from ..evidence.record import REBOOTS
-from ..lockstep.session_run import BY_ENVIRONMENT
 from ..lockstep.setup import NO_NUMBER
+from ..lockstep.steps import BY_ENVIRONMENT
 from ..user_errors import raised_by_code
 from .calls import Calls
 from .hosts import IS_PROJECTING, HostGroup, RunningHost, called, impossible

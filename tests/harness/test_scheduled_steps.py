@@ -29,6 +29,7 @@ from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.lockstep.calls import InlineExecutor
 from quorate.harness.lockstep.coverage import pending_work
 from quorate.harness.lockstep.session_run import SessionRun
+from quorate.harness.lockstep.setup import SessionSetup
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.replay import CodeReplay
 from quorate.language import Spec, instantiate, parameter, request, require, within
@@ -81,12 +82,17 @@ class QuietCounter(Counter):
         return self.inbox.empty() and not self.lock.locked()
 
 
+def session_of(adapter):
+    setup = SessionSetup(adapter, 1, ("count",), frozenset(), (), None, None, is_passive=False)
+    return SessionRun(setup, InlineExecutor())
+
+
 @pytest.fixture
 def started():
     runs = []
 
     def start(adapter):
-        runs.append(SessionRun(adapter, ("count",), InlineExecutor(), 1))
+        runs.append(session_of(adapter))
         runs[-1].start({}, (), {"count": 0})
         return runs[-1]
 
@@ -141,7 +147,7 @@ def test_a_session_repeats_exactly():
     adapters = [Recorder(), Recorder()]
     began = time.time()
     for adapter in adapters:
-        session = SessionRun(adapter, ("count",), InlineExecutor(), 1)
+        session = session_of(adapter)
         session.start({}, (), {"count": 0})
         session.step(ADD, {"count": 0}, {"count": 0})
         assert session.close() == ""

@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
 from quorate.harness.assumptions import Assumptions
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, UNAIMED
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT, UNAIMED
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind, PropertyKind
 from quorate.language.retries import AutoCapacityEvaluator

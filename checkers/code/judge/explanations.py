@@ -15,7 +15,7 @@ from itertools import combinations
 
 from quorate.harness.history import CallerVariables, Fault, History
 from quorate.harness.lockstep.results import result_differences
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.lockstep.torn_steps import may_replace
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import State, Value

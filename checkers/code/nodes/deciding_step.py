@@ -6,7 +6,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from quorate.harness.designs import alongside
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.language.semantics import Semantics
 from quorate.traces.differences import parts_of
 from quorate.traces.participants.events import message_of

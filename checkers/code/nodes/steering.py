@@ -14,7 +14,7 @@ from random import Random
 from typing import NamedTuple
 
 from quorate.harness.guarantees import NetworkGuarantee
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.nodes.events import EventKind
 from quorate.harness.nodes.run import Envelope, NodeRun, delivery, reading
 from quorate.harness.nodes.schedule import NodeStep

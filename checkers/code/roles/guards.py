@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from quorate.harness.assumptions import TrustedGuard
 from quorate.harness.in_flight import taken_out
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard, Relation, UnguardedStep
 from quorate.language.roles.table import Role

@@ -21,7 +21,7 @@ from quorate.checkers.code.conformance.moves import edge_coverage
 from quorate.checkers.code.conformance.planning import ShortestPathTree, plan_walks
 from quorate.checkers.code.conformance.runner.cases import LabelFollower
 from quorate.checkers.code.conformance.sampling.states import spread
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.programs.channel import encode
 from quorate.harness.programs.values import json_values
 from quorate.language.instance import Instance

@@ -21,7 +21,7 @@ from quorate.harness.event_loop.sessions import StepBlocked
 from quorate.harness.event_loop.sqlite_locks import is_locked
 from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Reboot
 from quorate.harness.lockstep.crash_points import CrashPoints
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.servers.protocols import is_database_library
 from quorate.harness.system.keys import on_key
 from quorate.harness.user_errors import error_line, outcome_of, raised_by_code

@@ -12,7 +12,7 @@ from itertools import count, islice
 from typing import NamedTuple
 
 from quorate.harness.in_flight import messages_in
-from quorate.harness.lockstep.session_run import UNAIMED
+from quorate.harness.lockstep.steps import UNAIMED
 from quorate.language.base.kinds import TrapKind
 from quorate.language.guards import Guard, UnguardedSemantics, UnguardedStep
 from quorate.language.observable import unguarded

@@ -26,7 +26,7 @@ from quorate.harness.history import (
     ProcessesEnd,
     Refusal,
 )
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT, is_passive
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT, is_passive
 from quorate.harness.outside import note_omission
 from quorate.harness.system.keys import on_key
 from quorate.harness.user_errors import outcome_of

@@ -16,8 +16,7 @@ from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER
 from quorate.harness.evidence.record import Fact, count_trial
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
-from quorate.harness.lockstep.steps import AllowedStep
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT, AllowedStep
 from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind

@@ -27,7 +27,7 @@ from quorate.harness.event_loop.schedule import CRASH
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.event_loop.threaded import threads
 from quorate.harness.history import CallerVariables
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_omission
 from quorate.harness.servers.protocols import is_database_library
 from quorate.harness.user_errors import is_adapters_module, is_foreign, is_own

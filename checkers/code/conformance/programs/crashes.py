@@ -13,7 +13,7 @@ from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Answer, Fault, Reboot
 from quorate.harness.lockstep.crash_points import MOST
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
 from quorate.harness.programs.watching.files import is_within
 from quorate.harness.programs.watching.watcher import FilePoint

@@ -9,7 +9,7 @@ from quorate.harness.event_loop.files import FILES
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Answer, Call, History, Refusal
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import State

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from quorate.harness.adapter import StepRefused
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.user_errors import RemoteException
 from quorate.language.base.kinds import Kind
 from quorate.language.values.labels import Label

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.false_guards import GuardTrials
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
 from quorate.language.instance import Instance
 from quorate.language.values.core import State

@@ -17,7 +17,7 @@ from random import Random
 from typing import NamedTuple, TypeVar
 
 from quorate.harness.event_loop.schedule import CANCEL, CRASH
-from quorate.harness.lockstep.session_run import BY_ENVIRONMENT
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
 from quorate.language.values.core import Node, Value
