@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from time import monotonic
 from typing import Any, TypeVar
 
@@ -27,39 +28,21 @@ class ForwardRequest(HttpError):
         self.node = node
 
 
+@dataclass(eq=False, repr=False, slots=True)
 class HttpRequest:
     """A request that gets one answer. Later answers are ignored."""
 
-    __slots__ = (
-        "answer_fields",
-        "began",
-        "body",
-        "done",
-        "forwarded",
-        "method",
-        "path",
-        "respond",
-        "waiting_in",
-    )
-
-    def __init__(
-        self,
-        method: str,
-        path: str,
-        body: bytes,
-        respond: Callable[[HttpRequest, int, bytes], None],
-    ) -> None:
-        self.method = method
-        self.path = path
-        self.body = body
-        self.respond = respond
-        self.answer_fields = b""
-        """Further lines for the head of the answer."""
-        self.began = monotonic()
-        self.done = False
-        self.forwarded = False
-        self.waiting_in: dict[HttpRequest, Any] = {}
-        """A table that the request leaves when it is answered."""
+    method: str
+    path: str
+    body: bytes
+    respond: Callable[[HttpRequest, int, bytes], None]
+    answer_fields: bytes = b""
+    """Further lines for the head of the answer."""
+    began: float = field(default_factory=monotonic)
+    done: bool = False
+    forwarded: bool = False
+    waiting_in: dict[HttpRequest, Any] = field(default_factory=dict)
+    """A table that the request leaves when it is answered."""
 
     def read(self, kind: type[T]) -> T:
         """The JSON body as a dataclass, a msgspec Struct or a plain type. Raises HttpError."""
