@@ -54,20 +54,9 @@ def console_for(file: IO[str]) -> Console:
     )
 
 
-def render(
-    trace: Trace,
-    console: Console,
-    *,
-    participants: Participants | None = None,
-    full: bool = False,
-    printed: Mapping[int, list[str]] | None = None,
-) -> None:
-    """Print a trace: header, steps, diagram, claim. `full` shows every step and variable.
-
-    `printed` has the spec's own output by step.
-    """
-    lines = trace_lines(trace, participants=participants, full=full, printed=printed)
-    print_lines(lines, console)
+def render(trace: Trace, console: Console) -> None:
+    """Print a trace: header, steps, diagram, claim."""
+    print_lines(trace_lines(trace), console)
 
 
 def trace_lines(
@@ -79,7 +68,10 @@ def trace_lines(
     printed: Mapping[int, list[str]] | None = None,
     why: Explanation | None = None,
 ) -> Iterator[Text]:
-    """The lines that `render` prints, with a diagram of at most this width, and `why` it fails."""
+    """The lines that `render` prints, with a diagram of at most this width, and `why` it fails.
+
+    `full` shows every step and variable. `printed` has the spec's own output by step.
+    """
     yield from _header(trace)
     yield from why_lines(why) if why else ()
     yield from _steps(trace, full, printed or {}, why)

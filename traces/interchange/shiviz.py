@@ -11,20 +11,19 @@ from quorate.language.values.core import FrozenMap, State, Value
 from quorate.support.escaping import plain
 
 from ..formatting import is_record, record_fields, step_text
-from ..participants.events import Participants, events, message_of
+from ..participants.events import events, message_of
 from ..participants.numbered import with_named_nodes
 from ..trace import Trace
 
 Clock = dict[str, int]
 
 
-def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
+def shiviz(trace: Trace) -> str:
     """Write the ShiViz log, ordering each receipt after the step that sent the message."""
     clocks: list[Clock] = []
     latest: dict[str, Clock] = {}
     lines: list[str] = []
-    labels = trace.labels if participants else with_named_nodes(trace, trace.labels)
-    for index, event in enumerate(events(labels, participants)):
+    for index, event in enumerate(events(with_named_nodes(trace, trace.labels))):
         host = plain("_".join(event.target.split()))
         clock = dict(latest.get(host, {}))
         for other, count in _cause(trace, index, clocks).items():
@@ -32,7 +31,7 @@ def shiviz(trace: Trace, *, participants: Participants | None = None) -> str:
         clock[host] = clock.get(host, 0) + 1
         latest[host] = clock
         clocks.append(clock)
-        step = event.text if participants else step_text(trace.labels[index])
+        step = step_text(trace.labels[index])
         text = plain(" ".join((step + trace.remark(index + 1)).splitlines()))
         lines += [text, f"{host} {json.dumps(dict(sorted(clock.items())))}"]
     return "\n".join([*lines, ""])
