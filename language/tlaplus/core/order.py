@@ -4,16 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import lru_cache
-from typing import Any
 
 from .values import TRUE, Boolean, ModelValue, Value
 
-_MAX_REMEMBERED = 4096
+_MAX_REMEMBERED = 1 << 15
+
+
+def _of_number(number: int) -> bytes:
+    size = (abs(number).bit_length() + 7) // 8
+    head = (1 << 15) + (size if number > 0 else -size)
+    return head.to_bytes(2) + (number % 256**size).to_bytes(size)
 
 
 @lru_cache(maxsize=64)
-def _index_keys(length: int) -> list[tuple[int, int]]:
-    return [(2, index) for index in range(1, length + 1)]
+def _index_keys(length: int) -> bytes:
+    return b"".join(b"2" + _of_number(index) for index in range(1, length + 1))
 
 
 class ValueOrder:
@@ -21,7 +26,7 @@ class ValueOrder:
 
     def __init__(self, names: Iterable[str]) -> None:
         self._ranks = {name: rank for rank, name in enumerate(dict.fromkeys(names))}
-        self._of_functions: dict[Value, tuple[Any, ...]] = {}
+        self._keys: dict[Value, bytes] = {}
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -32,33 +37,40 @@ class ValueOrder:
         """The position of a name. Strings that a spec builds share the last."""
         return self._ranks.get(name, len(self._ranks))
 
-    def key(self, value: Value) -> tuple[Any, ...]:
-        """The sort key of a value."""
+    def key(self, value: Value) -> bytes:
+        """The sort key of a value. No key is the beginning of another, so keys can be joined.
+
+        Many values share a part, such as the entry of a log, so keys are remembered.
+        """
+        known = self._keys.get(value)
+        if known is None:
+            if len(self._keys) > _MAX_REMEMBERED:
+                self._keys.clear()
+            known = self._keys[value] = self._new_key(value)
+        return known
+
+    def _new_key(self, value: Value) -> bytes:
         kind = type(value)
         if kind is ModelValue:
-            return 0, self.rank(value.name), value.name
+            return b"0" + self._of_name(value.name)
         if kind is Boolean:
-            return 1, value is TRUE
+            return b"1" + _of_number(value is TRUE)
         if kind is int:
-            return 2, value
+            return b"2" + _of_number(value)
         if kind is str:
-            return 3, self.rank(value), value
+            return b"3" + self._of_name(value)
+        size = _of_number(len(value))
         if kind is frozenset:
-            return 4, len(value), sorted(map(self.key, value))
+            return b"".join((b"4", size, *sorted(map(self.key, value))))
         if kind is tuple:
-            return 5, len(value), _index_keys(len(value)), list(map(self.key, value))
-        return self._of_function(value)
+            return b"".join((b"5", size, _index_keys(len(value)), *map(self.key, value)))
+        results = dict(zip(map(self.key, value), map(self.key, value.values()), strict=True))
+        arguments = sorted(results)
+        return b"".join((b"5", size, *arguments, *map(results.__getitem__, arguments)))
 
-    def _of_function(self, value: Value) -> tuple[Any, ...]:
-        """Keys are remembered, since many values share a record, such as the entry of a log."""
-        if known := self._of_functions.get(value):
-            return known
-        if len(self._of_functions) > _MAX_REMEMBERED:
-            self._of_functions.clear()
-        pairs = sorted(zip(map(self.key, value), map(self.key, value.values()), strict=True))
-        known = 5, len(pairs), [key for key, _ in pairs], [result for _, result in pairs]
-        self._of_functions[value] = known
-        return known
+    def _of_name(self, name: str) -> bytes:
+        text = name.encode(errors="surrogatepass").replace(b"\0", b"\0\1")
+        return _of_number(self.rank(name)) + text + b"\0\0"
 
     def sorted(self, values: Iterable[Value]) -> list[Value]:
         """Some values, the least first."""

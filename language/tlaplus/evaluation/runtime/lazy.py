@@ -9,7 +9,6 @@ import math
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice, product
 from random import Random
-from typing import Any
 
 from ...core.order import ValueOrder
 from ...core.values import ModelValue, Value, is_untyped
@@ -197,7 +196,7 @@ class Enumerator:
 
     def __init__(self, order: ValueOrder) -> None:
         self.listed: dict[Value, tuple[Value, ...]] = {}
-        self._keys = _SortKeys(order)
+        self._order = order
         self._weight = 0
 
     def ordered(self, values: Value) -> Iterable[Value]:
@@ -210,7 +209,7 @@ class Enumerator:
             if self._weight > 10 * _MAX_REMEMBERED:
                 self._weight = 0
                 self.listed.clear()
-            listed = self.listed[values] = tuple(sorted(values, key=self._keys.__getitem__))
+            listed = self.listed[values] = tuple(self._order.sorted(values))
         return listed
 
     def _of_lazy(self, values: LazySet) -> Iterable[Value]:
@@ -247,14 +246,3 @@ def buildable(elements: Iterable[Value]) -> tuple[Value, ...]:
     if len(listed) > MAX_BUILT:
         raise TooLarge(f"cannot build a value of more than {MAX_BUILT:,} elements")
     return listed
-
-
-class _SortKeys(dict[Value, Any]):
-    def __init__(self, order: ValueOrder) -> None:
-        self._order = order
-
-    def __missing__(self, value: Value) -> Any:
-        if len(self) > _MAX_REMEMBERED:
-            self.clear()
-        key = self[value] = self._order.key(value)
-        return key
