@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import mmap
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Self, TypeVar
@@ -60,7 +61,9 @@ class BackgroundComparison:
         self._compare = compare
         self._seconds = seconds
         self._retracing: BackgroundTask[SecondOpinion] | None = None
-        self._background = self._begun(lambda one: one.searched(seconds)) if seconds else None
+        self._allowed = memoryview(mmap.mmap(-1, 8)).cast("d")  # shared with the other process
+        self._allowed[0] = seconds
+        self._background = self._begun(self._searched) if seconds else None
 
     def __enter__(self) -> Self:
         return self
@@ -72,6 +75,13 @@ class BackgroundComparison:
         """End the processes that still compare."""
         for task in filter(None, (self._background, self._retracing)):
             task.close()
+
+    def shorten(self, seconds: float) -> None:
+        """Give the search by levels and by random runs less time in all."""
+        self._allowed[0] = seconds
+
+    def _searched(self, comparison: CrossCheck) -> SecondOpinion:
+        return comparison.searched(lambda: self._allowed[0])
 
     def _begun(self, work: Callable[[CrossCheck], SecondOpinion]) -> BackgroundTask[SecondOpinion]:
         def compared() -> SecondOpinion:
@@ -109,7 +119,7 @@ class BackgroundComparison:
         The depth of the levels is not known yet, so all runs are taken, with twice the time.
         """
         runs = [run for run in result.search.shortest_runs if run]
-        is_large = (result.distinct_states or 0) > _MANY_STATES * self._seconds
+        is_large = (result.distinct_states or 0) > _MANY_STATES * self._allowed[0]
         if runs and is_large and self._background and self._background.is_running:
             seconds = 2 * max(self._seconds, 1)
             self._retracing = self._begun(lambda comparison: comparison.retraced(runs, seconds))

@@ -38,3 +38,8 @@ def budget(given: float | None = None) -> float:
         return confirm_seconds(os.environ.get("QUORATE_CONFIRM") or "1")
     except UsageError as error:
         raise UsageError(f"QUORATE_CONFIRM: {error}") from None
+
+
+def is_default(given: float | None) -> bool:
+    """True if neither the caller nor the environment has set the time."""
+    return given is None and not os.environ.get("QUORATE_CONFIRM")

@@ -69,9 +69,13 @@ class CrossCheck(ABC):
     def _has_failed(self) -> bool:
         return self._failed
 
-    def searched(self, seconds: float) -> SecondOpinion:
-        """Compare level by level for some processor time. When it runs short, take random runs."""
-        return self._opinion(partial(self._search, time.thread_time(), seconds))
+    def searched(self, seconds: float | Callable[[], float]) -> SecondOpinion:
+        """Compare level by level for some processor time. When it runs short, take random runs.
+
+        A function gives a time that may be shortened meanwhile.
+        """
+        allowed = seconds if callable(seconds) else lambda: seconds
+        return self._opinion(partial(self._search, time.thread_time(), allowed))
 
     def continued(self, trace: Trace, seconds: float) -> SecondOpinion:
         """Compare along the run of a trace, and then level by level from its end."""
@@ -79,7 +83,7 @@ class CrossCheck(ABC):
 
         def work() -> None:
             after = self._follow(trace, end)
-            self._search(time.thread_time(), seconds, after)
+            self._search(time.thread_time(), lambda: seconds, after)
 
         return replace(self._opinion(work), whole=False)
 
@@ -118,7 +122,9 @@ class CrossCheck(ABC):
 
         return replace(self._opinion(work), shortest_runs=len(done))
 
-    def _search(self, begun: float, seconds: float, given: list[StatePair] | None = None) -> None:
+    def _search(
+        self, begun: float, seconds: Callable[[], float], given: list[StatePair] | None = None
+    ) -> None:
         level = starts = self._starts() if given is None else given
         while not self._has_failed():
             if not level:
@@ -126,12 +132,16 @@ class CrossCheck(ABC):
                 return
             following: list[StatePair] = []
             for visit in level:
-                if time.thread_time() - begun > _BY_LEVELS * seconds:
-                    self._wander(starts, lambda: time.thread_time() - begun < seconds)
+                if time.thread_time() - begun > _BY_LEVELS * seconds():
+                    self._wander_for(starts, lambda: (1 - _BY_LEVELS) * seconds())
                     return
                 following += self._expand(visit, new=True)
             level = following
             self._depth += 1
+
+    def _wander_for(self, starts: list[StatePair], seconds: Callable[[], float]) -> None:
+        begun = time.thread_time()
+        self._wander(starts, lambda: time.thread_time() - begun < seconds())
 
     def _wander(self, starts: list[StatePair], goes_on: Callable[[], bool]) -> None:
         """Take random runs. Each action that is enabled is as likely as any other."""
