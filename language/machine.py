@@ -6,8 +6,17 @@ quicker, and shows only those that a result needs.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Container, Hashable, Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import (
+    Callable,
+    Collection,
+    Container,
+    Hashable,
+    Iterable,
+    Iterator,
+    Mapping,
+    Sequence,
+)
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
@@ -114,6 +123,23 @@ class SearchFigures(NamedTuple):
     """The number of random runs, if it takes those."""
 
 
+class Printer:
+    """Hands the lines that a spec prints to `write`."""
+
+    def __init__(self, write: Callable[[str], object] | None = None) -> None:
+        self.write = write or (lambda _: None)
+
+    @contextmanager
+    def redirected(self, write: Callable[[str], object] | None) -> Iterator[None]:
+        """Hand the lines of a block to another function, or drop them."""
+        earlier = self.write
+        self.write = write or (lambda _: None)
+        try:
+            yield
+        finally:
+            self.write = earlier
+
+
 class SearchHooks(NamedTuple):
     """The wishes of a spec that watches its search. `expanded` may raise LimitReached.
 
@@ -122,6 +148,7 @@ class SearchHooks(NamedTuple):
 
     expanded: Callable[[SearchFigures], None] | None = None
     counts_states: bool = False
+    printer: Printer = Printer()
 
 
 class SearchRule(NamedTuple):

@@ -56,8 +56,11 @@ class Translator(Protocol):
     def remembered(self) -> TranslatedInstance | None:
         """The translation with which the same search has ended before."""
 
-    def translated(self, states: Collection[MachineState]) -> TranslatedInstance:
-        """A translation for these states and those that seem to follow. Raises SpecErrors."""
+    def translated(self, states: Collection[MachineState] | None) -> TranslatedInstance:
+        """A translation for these states and those that seem to follow. Raises SpecErrors.
+
+        None says that the machine needs long even for its first state.
+        """
 
     def for_solvers(self) -> TranslatedInstance:
         """A translation for which nothing runs that `has_wide_choice`. Raises SpecErrors."""
@@ -210,6 +213,11 @@ class TranslatedInstance(Instance, ABC):
     @abstractmethod
     def remember(self, *, has_ended: bool) -> None:
         """Keep the translation and, if the search `has_ended`, its hints for an edited spec."""
+
+    @property
+    @abstractmethod
+    def has_slow_start(self) -> bool:
+        """True if the machine should not be asked to list any initial states."""
 
     @property
     def has_wide_choice(self) -> bool:

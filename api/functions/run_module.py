@@ -84,7 +84,7 @@ def run_module(
     `graph` the result has all states and steps. `random_runs` take the place of the search, and
     `on_run` gets each that passes. `on_print` gets the lines of `Print` and `PrintT`.
 
-    The evaluator makes the search if it goes on, keeps the graph, is random, or has lines to print.
+    The evaluator alone makes a search that goes on or keeps the graph, and runs for `on_run`.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_seconds(time_limit=time_limit)

@@ -48,7 +48,7 @@ _SAFETY = PropertyKind.ALWAYS.value, PropertyKind.STEP.value, _DEADLOCK
 
 
 def within_specification(
-    result: CheckResult, instance: Instance, seconds: float | None, *, may_search: bool = True
+    result: CheckResult, instance: Instance, seconds: float | None
 ) -> CheckResult:
     """The result without passes that rest on excluded states, and with a doubt if all are."""
     outline = instance.ir
@@ -60,7 +60,7 @@ def within_specification(
         return result
     excluding = [name for name, formula in assumed.items() if not ltl.is_liveness(formula)]
     if result.verdict is Verdict.HOLDS and not any(result.claims.fair_runs.values()):
-        exists = _Behaviours(semantics, semantics.machine, seconds).exists() if may_search else None
+        exists = _Behaviours(semantics, semantics.machine, seconds).exists()
         if not exists:
             names = ", ".join(assumed)
             is_unknown = exists is None

@@ -135,6 +135,10 @@ class Apply:
     span: SourceSpan | None = field(default=None, compare=False)
 
 
+EFFECT = "effect"
+"""The label of a `CHECK` that is true, and that compiled code reports: the spec prints there."""
+
+
 @dataclass(frozen=True)
 class Binder:
     """`name` runs over the elements of `source` where `condition` holds: those of a set and the

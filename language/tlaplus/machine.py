@@ -100,6 +100,7 @@ class ModuleMachine:
         self.hooks = SearchHooks(
             expanded=self._ending.expanded if is_watching else None,
             counts_states=counts_states(specification.module),
+            printer=evaluator.printer,
         )
         self._has_draws = bool(specification.evaluator_need and draws_in(specification.module))
         self._chance = Random(specification.module.seed)

@@ -211,9 +211,9 @@ def exact_value(value: Any) -> Value:
 def trap_of(error: EvaluationError) -> Trap:
     """The outcome of a step or a claim that has no value.
 
-    Raises SpecErrors for an input that cannot be read: that is a constant, and no fault of a run.
+    Raises SpecErrors for an input that cannot be read or an unsupported operator: no run is wrong.
     """
-    if error.is_input:
+    if error.is_input or error.is_unsupported:
         raise SpecErrors([error.diagnostic()]) from None
     kind = TrapKind.ASSERT if error.is_assertion else TrapKind.NARROW
     place = SourceLine(error.span.file, error.span.line)

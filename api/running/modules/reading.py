@@ -11,13 +11,11 @@ from quorate.checkers.specs.cpython.uniform_runs import RandomRuns
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.language.base.kinds import SourceSpan
 from quorate.language.tlaplus.core.specification import ConfiguredModule
-from quorate.language.tlaplus.core.terms import Builtin, Definition, Literal
+from quorate.language.tlaplus.core.terms import Definition
 from quorate.language.tlaplus.core.values import FALSE, TRUE, Value
 from quorate.language.tlaplus.evaluation.errors import EvaluationError
 from quorate.language.tlaplus.evaluation.evaluator import Evaluator
-from quorate.language.tlaplus.evaluation.generation.facts import PRINTS
 from quorate.language.tlaplus.formulas.possible import with_possible_inside
-from quorate.language.tlaplus.formulas.primitives import primitives_in
 from quorate.language.tlaplus.instance import ModuleSource
 from quorate.language.tlaplus.modules.finding import ModuleFile, ModuleFinder
 from quorate.language.tlaplus.modules.levels import require_levels
@@ -93,10 +91,7 @@ def _files_of(finder: ModuleFinder) -> ParseReport:
 
 @dataclass(frozen=True)
 class AmendedSource(ModuleSource):
-    """A module with formulas beyond its configuration, as texts by their names.
-
-    If it `fails_to_print`, each `Print` and `PrintT` of the search is a false assertion.
-    """
+    """A module with formulas beyond its configuration, as texts by their names."""
 
     invariants: Mapping[str, str] = field(default_factory=dict)
     postconditions: Mapping[str, str] = field(default_factory=dict)
@@ -104,7 +99,6 @@ class AmendedSource(ModuleSource):
     deadlock: bool | None = None
     random_runs: RandomRuns | None = None
     output: Callable[[str], object] | None = None
-    fails_to_print: bool = False
 
     @cached_property
     def _configured(self) -> ConfiguredModule:
@@ -123,16 +117,12 @@ class AmendedSource(ModuleSource):
             yield "traces", -1 if runs.count is None else runs.count
 
     def _amended(self, module: ConfiguredModule) -> ConfiguredModule:
-        module = replace(
+        return replace(
             module,
             invariants=(*module.invariants, *_defined(self.invariants, module)),
             postconditions=(*module.postconditions, *_defined(self.postconditions, module)),
             output=self.output,
         )
-        for use in prints_in(module) if self.fails_to_print else ():
-            arguments = Literal(FALSE, use.span), Literal("it prints", use.span)
-            use.arguments = (Builtin("Assert", arguments, use.span), *use.arguments[1:])
-        return module
 
     def failures(self, errors: SpecErrors) -> tuple[ModuleFailure, ...]:
         """The errors that have kept it from giving an instance."""
@@ -166,11 +156,6 @@ class AmendedSource(ModuleSource):
                 except EvaluationError:
                     return assumption.span
         return None
-
-
-def prints_in(module: ConfiguredModule) -> list[Builtin]:
-    """The uses of `Print` and `PrintT` that a search may reach."""
-    return [use for use, _ in primitives_in(module.formulas) if use.name in PRINTS]
 
 
 def _defined(texts: Mapping[str, str], module: ConfiguredModule) -> Iterator[Definition]:

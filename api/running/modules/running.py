@@ -26,7 +26,6 @@ from quorate.checkers.specs.second_opinion.plain_search import search_under_cpyt
 from quorate.checkers.specs.translated.cache import NoTranslations
 from quorate.checkers.specs.translated.simulation import CompiledSimulation
 from quorate.checkers.specs.unchecked import about_search, verdict_at_end, with_hidden_witnesses
-from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.machine import SearchFigures
 from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.tlaplus.semantics import ModuleSemantics
@@ -42,7 +41,6 @@ from ..coroutines import decided_with_coroutines
 from ..engines import EXPLORE, CheckLimits
 from ..results import omissions_of
 from .describing import WITNESSES, Describer
-from .reading import AmendedSource, prints_in
 from .report import FailureKind, ModuleFailure, ModuleReport, ModuleRun
 
 _NO_DEPTH = 2**31 - 1
@@ -105,44 +103,17 @@ class ModuleRunner:
         return result.omitting(*(replace(omission, since="0.4") for omission in added))
 
     def _within_specification(self, result: CheckResult) -> CheckResult:
-        """See `within_specification`. A further search would print again."""
-        module = self._instance.specification.module
+        """See `within_specification`. A further search must not print again."""
         left = CheckLimits(time_limit=self._options.time_limit).within(self._deadline)
-        may_search = not (module.output and prints_in(module))
-        return within_specification(result, self._instance, left.time_limit, may_search=may_search)
+        with self._machine.hooks.printer.redirected(None):
+            return within_specification(result, self._instance, left.time_limit)
 
     def _usual_result(self) -> CheckResult | None:
         """The result of the usual search, which may be compiled, if that gives what is asked."""
         options = self._options
-        specification = self._instance.specification
-        if not self._machine.has_behaviour:
-            return self._searched(self._model)
-        if options.random_runs or options.keep_going or options.graph:
+        is_special = options.random_runs or options.keep_going or options.graph
+        if is_special and self._machine.has_behaviour:
             return None
-        if not (specification.module.output and prints_in(specification.module)):
-            return self._searched(self._model)
-        result = None if specification.evaluator_need else self._without_output()
-        if result is None:
-            notify("note: the spec prints, so the evaluator searches it, and not compiled code")
-        return result
-
-    def _without_output(self) -> CheckResult | None:
-        """The result of a search that has reached no `Print`. Compiled code cannot print."""
-        source = self._model.source
-        assert isinstance(source, AmendedSource)
-        silent = replace(source, output=None, fails_to_print=True)
-        model = replace(self._model, source=silent)
-        try:
-            unchecked = model.runnable({}, ()).specification.unchecked
-            if len(unchecked) > len(self._instance.specification.unchecked):
-                return None  # A constant part of a formula prints.
-            result = self._searched(model)
-        except SpecErrors:
-            return None
-        return None if any(violation.trap() for violation in result.violations) else result
-
-    def _searched(self, model: ModuleModel) -> CheckResult:
-        options = self._options
         limits = CheckLimits(
             workers=options.workers or 1,
             all_cores=options.workers is None,
@@ -150,9 +121,9 @@ class ModuleRunner:
             time_limit=options.time_limit,
             proposals_up_to=0,
         )
-        instance = model.runnable({}, ())
+        instance = self._model.runnable({}, ())
         _, result = decided_with_coroutines(
-            EXPLORE, model, instance, self._settings, limits, quiet=False
+            EXPLORE, self._model, instance, self._settings, limits, quiet=False
         )
         return result
 

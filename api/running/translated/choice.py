@@ -9,9 +9,11 @@ from functools import partial
 
 from quorate.checkers.result import SWARM, CheckResult, SecondOpinion
 from quorate.checkers.specs.translated.cache import NoTranslations, TranslationFiles
+from quorate.checkers.specs.translated.printing import MergedLines
 from quorate.language.base.diagnostics import Code, CompilerObstacle, Diagnostic, SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.machine import MachineState
+from quorate.language.outline import SpecOutline
 from quorate.language.translated import TranslatableInstance, TranslatedInstance
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
@@ -57,6 +59,9 @@ class OutlineCheck:
             automata=self.engine == EXPLORE,
             symmetry=self.engine == EXPLORE and bool(self.settings.symmetry),
         )
+        assert isinstance(self.instance.ir, SpecOutline)
+        self._printer = self.instance.ir.semantics.machine.hooks.printer
+        self._lines = MergedLines(self._printer.write)
         self._opinion: SecondOpinion | None = None
         self._obstacle: CompilerObstacle | None = None
         self._needs_code = list(self.limits.given("cluster", *OF_STORES))
@@ -69,7 +74,14 @@ class OutlineCheck:
         if self.engine == EXPLORE and not is_wanted:
             with progress_meter(quiet=self.quiet) as meter:
                 on_loss = partial(self._note_loss, meter)
-                race = Race(self._translator, self._compiled, on_loss, self.limits, meter)
+                race = Race(
+                    self._translator,
+                    self._compiled,
+                    self._lines.of_compiled,
+                    on_loss,
+                    self.limits,
+                    meter,
+                )
                 return self._explained(race.result(partial(self._plain, meter)))
         deadline = Deadline(self.limits.time_limit)
         outcome = self._compiled(())
@@ -82,18 +94,20 @@ class OutlineCheck:
 
     def _compiled(
         self,
-        states: Collection[MachineState],
+        states: Collection[MachineState] | None,
         on_translated: Callable[[], None] = lambda: None,
         on_searched: Callable[[Outcome], None] = lambda _: None,
+        on_line: Callable[[str], None] | None = None,
     ) -> Outcome:
         """Translate for some states, and run the engine."""
         from .fork import failure_text
 
         try:
-            with doing("translating the spec"):
-                compiled = self._translator.remembered() or self._translated(states)
-            on_translated()
-            return self._searched(compiled, on_searched)
+            with self._printer.redirected(None):
+                with doing("translating the spec"):
+                    compiled = self._translator.remembered() or self._translated(states)
+                on_translated()
+                return self._searched(compiled, on_searched, on_line or self._lines.of_compiled)
         except SpecErrors as errors:
             return _obstacle_of(errors.diagnostics[0])
         except (UsageError, OSError):
@@ -103,7 +117,7 @@ class OutlineCheck:
                 raise
             return _obstacle_of(Diagnostic(Code.SUBSET, failure_text(failure), None))
 
-    def _translated(self, states: Collection[MachineState]) -> TranslatedInstance:
+    def _translated(self, states: Collection[MachineState] | None) -> TranslatedInstance:
         if self.engine in SOLVERS:
             return self._translator.for_solvers()
         if states and usable_cores() > _BUSY_CORES:
@@ -115,7 +129,10 @@ class OutlineCheck:
         return self._translator.translated(states)
 
     def _searched(
-        self, compiled: TranslatedInstance, on_searched: Callable[[Outcome], None]
+        self,
+        compiled: TranslatedInstance,
+        on_searched: Callable[[Outcome], None],
+        on_line: Callable[[str], None],
     ) -> Outcome:
         from .search import CompiledSearch  # A small search needs none of its imports.
 
@@ -128,6 +145,7 @@ class OutlineCheck:
             limits=self.limits,
             quiet=self.quiet,
             on_searched=on_searched,
+            on_line=on_line,
         )
         return search.outcome()
 
@@ -149,7 +167,8 @@ class OutlineCheck:
 
     def _plain(self, meter: ProgressMeter, watch: Watch | None = None) -> CheckResult:
         limits = in_place_of(self.engine, self.limits)
-        return plain_answer(self.model, self.instance, self.settings, limits, meter, watch)
+        with self._printer.redirected(self._lines.of_plain):
+            return plain_answer(self.model, self.instance, self.settings, limits, meter, watch)
 
     def _explained(self, result: CheckResult) -> CheckResult:
         """A result of the plain engine with the reason why it has decided."""

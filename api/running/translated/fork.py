@@ -33,7 +33,8 @@ if TYPE_CHECKING:
 
 R = TypeVar("R")
 Send = Callable[[str, object], None]
-Work = Callable[[Callable[[], None], Callable[[R], None]], R]
+Write = Callable[[str], None]
+Work = Callable[[Callable[[], None], Callable[[R], None], Write], R]
 
 _SILENCE = 1.0  # seconds without figures, after which a search is taken to be compiling again
 
@@ -45,13 +46,14 @@ class CompilerFork(Generic[R]):
     """Starts `work` in a fork.
 
     The work calls its first argument once it needs more than one core. It gives the second one a
-    `provisional` outcome, which stands if there is no time for the rest.
+    `provisional` outcome, which stands if there is no time for the rest. The lines that it gives
+    the third reach `on_line`.
 
     1. `figures` are the furthest that its searches have reported, and `states` the last count.
     2. Once it `has_ended`, there is an `outcome`, or else `failure` says why not.
     """
 
-    def __init__(self, work: Work[R], meter: ProgressMeter) -> None:
+    def __init__(self, work: Work[R], meter: ProgressMeter, on_line: Write) -> None:
         self.figures: SearchProgress | None = None
         self.states = 0
         self.wants_cores = False
@@ -60,6 +62,7 @@ class CompilerFork(Generic[R]):
         self.outcome: R | None = None
         self.failure = ""
         self._meter = meter
+        self._on_line = on_line
         self._silence = Deadline(0)
         self._work = work
         self._process = 0
@@ -107,6 +110,8 @@ class CompilerFork(Generic[R]):
                 self.wants_cores = True
             case "finding":
                 self._meter.tell(value)
+            case "line":
+                self._on_line(value)
             case "note":
                 notify(value)
             case "provisional":
@@ -171,7 +176,8 @@ def _serve(work: Work[Any], pipe: Connection[Any, Any], *, postpones: bool) -> N
         _detach(send)
         builds = builds_finished_last() if postpones else contextlib.nullcontext()
         with observed_by(_Relay(send)), builds:
-            send("outcome", work(partial(send, "cores", None), partial(send, "provisional")))
+            on_cores = partial(send, "cores", None)
+            send("outcome", work(on_cores, partial(send, "provisional"), partial(send, "line")))
     except BaseException as error:  # noqa: BLE001 - the evaluator goes on in any case
         send("failure", failure_text(error))
     finally:

@@ -45,7 +45,7 @@ Watch = Callable[[CPythonStateSearch], None]
 
 _LOOK_EVERY = 0.01  # seconds
 _WAIT = 0.05  # seconds
-_COST_WITH_SPARE_CORE = 0.7  # seconds: no compiled check ends sooner
+_COST_WITH_SPARE_CORE = 0.5  # seconds: no compiled check ends sooner
 _CROWDED = 0.8  # seconds after a translation, in which its second opinion takes a further core
 _PATIENCE = 2.0  # seconds for slow compiled code to be replaced by faster code
 _LAST_WORD = 1.0  # seconds for compiled code to answer after the time limit
@@ -57,6 +57,10 @@ class _CompiledCodeAnswers(Exception):
     """Ends the search of the plain engine."""
 
 
+class _SlowStart(Exception):
+    """Ends a search that has had no initial state for long, so that a fork can begin."""
+
+
 @dataclass
 class Race:
     """One check. `compiled` runs in a fork, with some states and the arguments of a fork's `Work`.
@@ -65,9 +69,8 @@ class Race:
     """
 
     translator: Translator
-    compiled: Callable[
-        [Collection[MachineState], Callable[[], None], Callable[[Outcome], None]], Outcome
-    ]
+    compiled: Callable[..., Outcome]
+    on_line: Callable[[str], None]
     on_loss: Callable[[Outcome], None]
     limits: CheckLimits
     meter: ProgressMeter
@@ -90,7 +93,11 @@ class Race:
         """Run the plain engine under a watch, and give the better result."""
         try:
             with interrupting_after(self.limits.time_limit, self._watch_within_call):
-                own = plain(self._watch)
+                try:
+                    own = plain(self._watch)
+                except _SlowStart:
+                    self._start(None)
+                    own = plain(self._watch)
             return self._after(own)
         except _CompiledCodeAnswers:
             assert self._answer is not None
@@ -112,21 +119,26 @@ class Race:
         if self._fork is not None:
             self._attend(search)
         elif self._pilot.is_long(search) or (search.expanded and self.translator.was_compiled()):
-            self._start(search)
+            self._start(sample_of(search))
             self._attend(search)
         self._next_look = Deadline(_LOOK_EVERY)
 
     def _watch_within_call(self) -> None:
         """One evaluation may take longer than the whole compiled check. No fork begins in it."""
-        if self._fork is not None and self._search is not None:
-            self._watch(self._search)
+        search = self._search
+        if search is None or self._is_over:
+            return
+        if self._fork is not None:
+            self._watch(search)
+        elif not search.generated and self._pilot.is_long(search):
+            raise _SlowStart
 
-    def _start(self, search: CPythonStateSearch) -> None:
+    def _start(self, states: Collection[MachineState] | None) -> None:
         from .fork import CompilerFork  # A small search needs none of its imports.
 
         self._is_over = False
         self._shares_core = not has_spare_core()
-        self._fork = CompilerFork(partial(self.compiled, sample_of(search)), self.meter)
+        self._fork = CompilerFork(partial(self.compiled, states), self.meter, self.on_line)
         self._fork.start()
 
     def _attend(self, search: CPythonStateSearch) -> None:
@@ -214,7 +226,7 @@ class Race:
             own = self._last_word(own)
         elif is_too_deep or _lacks_memory(own):
             if self._fork is None and self._search is not None:
-                self._start(self._search)
+                self._start(sample_of(self._search))
             self._search = None
             gc.collect()  # The search refers to itself, and compiled code needs its memory.
             own = self._last_word(self._wait(own, self._deadline))

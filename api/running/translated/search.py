@@ -11,10 +11,12 @@ from functools import partial
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import PYTHON, SWARM, CheckResult, SecondOpinion, Verdict
 from quorate.checkers.specs.explorer import explore
+from quorate.checkers.specs.explorer.jit.effects import heard_by
 from quorate.checkers.specs.second_opinion.background import TOO_LATE, BackgroundComparison
-from quorate.checkers.specs.second_opinion.budgets import budget
+from quorate.checkers.specs.second_opinion.budgets import budget, is_default
 from quorate.checkers.specs.translated import results
 from quorate.checkers.specs.translated.comparison import TranslationCrossCheck
+from quorate.checkers.specs.translated.printing import StatePrinter
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.language.base.kinds import PropertyKind
 from quorate.language.instance import Instance
@@ -28,6 +30,7 @@ from ...catalog.settings import CheckSettings
 from ...observer import current_observer, doing
 from ..engines import EXPLORE, SOLVERS, CheckLimits, answer
 
+_AFTER_SHORT_SEARCH = 0.3  # seconds of the default opinion, which would be most of a quick check
 _START_SECONDS = 60.0  # for a solver to judge the initial states, where no time limit is given
 
 
@@ -67,6 +70,7 @@ class CompiledSearch:
     """The check of an `original` instance, through its translation.
 
     `on_searched` gets the result as it stands if the time limit cuts off the second opinion.
+    `on_line` gets what the spec prints.
     """
 
     engine: str
@@ -77,6 +81,7 @@ class CompiledSearch:
     limits: CheckLimits
     quiet: bool
     on_searched: Callable[[CheckResult], None]
+    on_line: Callable[[str], None] = lambda _: None
 
     def __post_init__(self) -> None:
         self._deadline = Deadline(self.limits.time_limit)
@@ -97,7 +102,8 @@ class CompiledSearch:
             if is_for_solver_alone:
                 return self._of_solver_alone()
             with closing(_CurrentComparison(compiled, self._seconds)) as comparison:
-                found = self._search()
+                with heard_by(StatePrinter(compiled, self.on_line)):
+                    found = self._search()
                 result = self._completed(results.confirmed(found, self.original, compiled))
                 compiled.remember(has_ended=not found.cut_short)
                 if found.interrupted:
@@ -141,6 +147,8 @@ class CompiledSearch:
         self.on_searched(replace(result, compilation=compilation) if self._seconds else result)
         if not self.quiet:
             current_observer().idle()
+        if self.engine == EXPLORE and is_default(self.limits.confirm):
+            comparison.shorten(_AFTER_SHORT_SEARCH)
         with doing(f"asking {self.compiled.interpreter} for a second opinion"):
             opinion = comparison.opinion(found)
         opinion = replace(opinion, interpreter=self.compiled.interpreter)

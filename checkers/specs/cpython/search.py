@@ -189,6 +189,8 @@ class CPythonStateSearch:
 
     def _start(self) -> None:
         cuts: list[PrunedStep] = []
+        if self.watch is not None:
+            self.watch(self)
         for state in self.machine.initial_states(cuts):
             self.generated += 1
             if self.generated % _MANY_STARTS == 0 or self._next_check.is_over:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Collection, Hashable, Sequence
+from contextlib import suppress
 from functools import cache, partial
 from itertools import islice
 from typing import Any
@@ -16,6 +17,7 @@ from quorate.language.translated import MANY_STARTS, TranslatedInstance, machine
 from quorate.language.values.core import State
 from quorate.language.values.domains import values_of
 from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.support.limits import LimitReached, allow_interruption, interrupting_after
 from quorate.traces.formatting import step_text
 
 from ...result import SecondOpinion
@@ -27,6 +29,8 @@ from ..second_opinion.sampling import (
     StatePair,
     difference_between,
 )
+
+allow_interruption(__file__)
 
 
 class _InitialStates:
@@ -111,16 +115,25 @@ class TranslationCrossCheck(CrossCheck):
     # Steps
 
     def _starts(self) -> list[StatePair]:
-        own = _InitialStates(self._instance, None if self._seconds == math.inf else MANY_STARTS)
+        is_slow = self._instance.has_slow_start and self._seconds < math.inf
+        most = None if self._seconds == math.inf else MANY_STARTS
+        own = _InitialStates(self._instance, 0 if is_slow else most)
+        found: list[StatePair] = []
+        with suppress(LimitReached), interrupting_after(self._seconds if is_slow else None):
+            if self._compare_starts(own, found):
+                return found
+        self._has_gaps = True
+        self._lacks_starts = True
+        self._failed |= own.has_error
+        return found
+
+    def _compare_starts(self, own: _InitialStates, found: list[StatePair]) -> bool:
+        """Add those that a search follows to a list. True if there was time for all."""
         end = time.thread_time() + self._seconds
         theirs: list[MachineState] = []
-        found: list[StatePair] = []
         for state in self._evaluator.each_initial_state():
             if isinstance(state, Trap) or time.thread_time() > end:
-                self._has_gaps = True
-                self._lacks_starts = True
-                self._failed |= own.has_error
-                return found
+                return False
             numbers = self._compiled.numbered(state)
             visit = StatePair(self._decoded(numbers), numbers)
             theirs.append(visit.snapshot)
@@ -135,7 +148,7 @@ class TranslationCrossCheck(CrossCheck):
         if own.has_error:
             raise SemanticsMismatch(f"at the start, the step fails only {self._side}")
         self._require_same(listed, theirs, "at the start")
-        return found
+        return True
 
     def _fails_at_start(self, state: MachineState) -> bool:
         """Among many initial states, only compiled code has judged what claims say of the start."""

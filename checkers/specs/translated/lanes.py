@@ -6,15 +6,17 @@ import itertools
 import sys
 from array import array
 from collections import deque
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
+from quorate.language.ir.nodes import EFFECT
 from quorate.language.machine import Alternative, MachineState
 from quorate.language.translated import TranslatedInstance
 
 from ..cpython.uniform_runs import Beginning, UniformRuns
 from ..explorer.jit.codegen import FAST
+from ..explorer.jit.effects import heard_by
 from ..explorer.jit.native import NativeCompileError, NativeSpec, compile_quickly
 from ..explorer.jit_tiers import next_build
 from ..explorer.kernels.swarm import fields as f
@@ -80,6 +82,8 @@ class Lanes:
     def __init__(
         self, runs: UniformRuns, compiled: TranslatedInstance, starts: Sequence[MachineState]
     ) -> None:
+        self.is_at_effect = False
+        """True if the last beginning ends at a step that prints."""
         self._runs = runs
         self._compiled = compiled
         self._alternatives = {_number(it): it for it in runs.alternatives}
@@ -101,30 +105,32 @@ class Lanes:
 
         It also gets some others, ever more rarely, as a second opinion.
         """
-        pool = ThreadPoolExecutor(workers)
-        try:
-            waiting = deque((lane, pool.submit(lane.walk, _TURNS)) for lane in self._lanes)
-            turn = 0
-            while waiting:
-                turn += 1
-                lane, walking = waiting.popleft()
-                answer = self._awaited(walking)
-                lane.add_counts(self._runs, self._actions)
-                if answer in (f.HIT, f.STEP_TRAPS):
-                    first = self._alternatives[lane[f.ALTERNATIVE]]
-                    yield self._beginning(lane)._replace(first=first)
-                elif turn.bit_count() == 1 and lane[f.STEPS_LEFT]:
-                    yield self._beginning(lane)
-                if lane.has_runs:
-                    lane.use(self._best_code())
-                    lane.look_for_all_but(self._runs.witnesses)
-                    waiting.append((lane, pool.submit(lane.walk, _TURNS)))
-        finally:
-            for lane in self._lanes:
-                lane.stop()
-            pool.shutdown()
-            if self._build is not None:
-                self._build.give_up()
+        with heard_by(lambda _: True), ThreadPoolExecutor(workers) as pool:
+            try:
+                yield from self._in_turn(pool)
+            finally:
+                for lane in self._lanes:
+                    lane.stop()
+                if self._build is not None:
+                    self._build.give_up()
+
+    def _in_turn(self, pool: ThreadPoolExecutor) -> Iterator[Beginning]:
+        waiting = deque((lane, pool.submit(lane.walk, _TURNS)) for lane in self._lanes)
+        turn = 0
+        while waiting:
+            turn += 1
+            lane, walking = waiting.popleft()
+            answer = self._awaited(walking)
+            lane.add_counts(self._runs, self._actions)
+            if answer in (f.HIT, f.STEP_TRAPS):
+                first = self._alternatives[lane[f.ALTERNATIVE]]
+                yield self._beginning(lane)._replace(first=first)
+            elif turn.bit_count() == 1 and lane[f.STEPS_LEFT]:
+                yield self._beginning(lane)
+            if lane.has_runs:
+                lane.use(self._best_code())
+                lane.look_for_all_but(self._runs.witnesses)
+                waiting.append((lane, pool.submit(lane.walk, _TURNS)))
 
     def _awaited(self, walking: Future[int]) -> int:
         """The kernel's answer. Raises LimitReached."""
@@ -134,6 +140,8 @@ class Lanes:
         return walking.result()
 
     def _beginning(self, lane: _Lane) -> Beginning:
+        trap = lane[f.TRAP]
+        self.is_at_effect = bool(trap) and self._native.traps[trap - 1].subject == EFFECT
         run = lane.give_up_run()
         start, *states = (self._compiled.decoded(self._native.unpack(words)) for _, words in run)
         taken = (self._alternatives[number] for number, _ in run[1:])

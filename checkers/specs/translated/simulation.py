@@ -90,7 +90,10 @@ class CompiledSimulation:
             before = runs.generated
             with closing(lanes.beginnings(self._workers)) as handed:
                 for beginning in handed:
+                    count = len(self._seen)
                     yield beginning
+                    if lanes.is_at_effect:  # No other types would spare that run.
+                        del self._seen[count:]
                     if runs.has_strayed:
                         return "the translation differs from the evaluator"
                     if len(self._seen) > max(patience, (runs.generated - before) / _SPEEDUP):

@@ -24,7 +24,8 @@ _SOURCES = "tlaplus/**/*.py", "ir/*.py", "ltl/*.py", "values/*.py", "base/kinds.
 def translation_key(specification: Specification) -> str:
     """A digest of a specification with its positions in files, and of our own code."""
     module = specification.module
-    parts = {**vars(specification), "module": (module.name, module.variables, module.order.names)}
+    own = module.name, module.variables, module.order.names, module.assumptions, module.effects
+    parts = {**vars(specification), "module": own}
     parts["symmetry"] = frozenset(map(Function, specification.symmetry))
     text = "\0".join((_own_digest(), *_words(tuple(parts.values()))))
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()

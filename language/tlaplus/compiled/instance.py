@@ -41,6 +41,7 @@ _SWITCHES = {
     "generous": "is_generous",
     "for a solver": "is_for_solver",
     "lazy": "is_lazy",
+    "slow start": "has_slow_start",
 }
 _WARNING = "warning "
 
@@ -59,8 +60,12 @@ class TranslationInputs:
         """The source of further states."""
         return RandomRuns(self.specification, self.semantics.evaluator)
 
-    def first_instance(self, states: Collection[State], earlier: bytes | None) -> CompiledModule:
+    def first_instance(
+        self, states: Collection[State] | None, earlier: bytes | None
+    ) -> CompiledModule:
         """The translation for a pilot's states, and the hints from before an edit."""
+        if states is None:
+            return self.translated(Hints(is_roomy=True, has_slow_start=True))
         extremes = ExtremeStates(states)
         if states and earlier and (same := self._as_before(earlier, extremes.states)):
             return same
@@ -208,6 +213,11 @@ class CompiledModule(TranslatedInstance):
         if self.translations:
             sizes = replace(self, hints=replace(self.hints, warnings=frozenset())).capacities
             self.inputs.keep(self, json.dumps(sizes).encode() if has_ended else None)
+
+    @property
+    def has_slow_start(self) -> bool:
+        """See `TranslatedInstance`."""
+        return self.hints.has_slow_start
 
     @property
     def capacities(self) -> Mapping[Key, int]:

@@ -70,7 +70,7 @@ class ModuleTranslator:
         inputs = self._inputs(_with_claims(self._specification, claims))
         return inputs.instance_of(translation, hints)
 
-    def translated(self, states: Collection[State]) -> TranslatedInstance:
+    def translated(self, states: Collection[State] | None) -> TranslatedInstance:
         """See `Translator`."""
         return self._at_most(lambda inputs: inputs.first_instance(states, self._hints))
 

@@ -10,6 +10,7 @@ from ...base.diagnostics import Diagnostic
 from ...base.kinds import PropertyKind, SourceSpan
 from ...ltl.formulas import Formula
 from ...roles.table import SpecRoles
+from ..library.index import EFFECTS, PRINTS
 from .order import ValueOrder
 from .terms import Builtin, Call, Definition, Name, Term, Variable
 from .values import ModelValue, Value
@@ -68,6 +69,11 @@ class ConfiguredModule:
     """Those that get another definition, each with the name of that."""
     output: Callable[[str], object] | None = None
     """Takes the lines of `Print` and `PrintT`, which are silent without it."""
+
+    @property
+    def effects(self) -> frozenset[str]:
+        """The primitives that no shortcut may skip. Silent printing is none of them."""
+        return EFFECTS if self.output else EFFECTS - PRINTS
 
     @property
     def formulas(self) -> tuple[Term, ...]:

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from enum import IntEnum
 from typing import NamedTuple
 
-from ..library.index import FRESH
+from ..library.index import EFFECTS, FRESH
 from . import terms
 from .terms import Binder, Definition, Name, Term
 
@@ -38,7 +38,7 @@ class Uses(NamedTuple):
     names: frozenset[Name] = frozenset()
     variables: frozenset[int] = frozenset()
     exposed: frozenset[Name] = frozenset()
-    has_assertion: bool = False
+    effects: frozenset[str] = frozenset()
 
     def joined(self, other: Uses) -> Uses:
         """The uses of two terms together."""
@@ -47,7 +47,7 @@ class Uses(NamedTuple):
             self.names | other.names,
             self.variables | other.variables,
             self.exposed | other.exposed,
-            self.has_assertion or other.has_assertion,
+            self.effects | other.effects,
         )
 
     def without(self, names: Iterable[Name]) -> Uses:
@@ -109,8 +109,8 @@ class UseTable:
                 return self._of_call(term)
             case terms.Call():
                 return uses.joined(self.of_definition(term.definition))
-            case terms.Builtin("Assert"):
-                return uses._replace(has_assertion=True)
+            case terms.Builtin(name) if name in EFFECTS:
+                return uses._replace(effects=uses.effects | {name})
             case terms.Builtin("ENABLED"):
                 return uses._replace(level=Level.STATE, exposed=frozenset())
             case terms.Builtin(name) if name in _LEVELS:

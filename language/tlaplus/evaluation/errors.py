@@ -10,6 +10,8 @@ from ...base.diagnostics import Code, Diagnostic
 from ...base.kinds import SourceSpan
 from ..core.values import Value
 
+LEAVE_OUT = "leave the formula out of the configuration, or replace its definition there with `<-`"
+
 
 class CallSite(NamedTuple):
     """A use of the definition `name`."""
@@ -24,7 +26,7 @@ class EvaluationError(Exception):
 
     `arguments` are those of the step that failed, if they are known. With `is_limit`, the
     expression may have a value, but one that is too large or too deep for us. With `is_input`,
-    a file or the environment is at fault, and not the spec.
+    a file or the environment is at fault, and not the spec. With `is_unsupported`, we are.
     """
 
     message: str
@@ -34,6 +36,7 @@ class EvaluationError(Exception):
     arguments: tuple[Value, ...] = ()
     is_limit: bool = False
     is_input: bool = False
+    is_unsupported: bool = False
 
     def __str__(self) -> str:
         return self.message
@@ -43,6 +46,8 @@ class EvaluationError(Exception):
 
     def diagnostic(self) -> Diagnostic:
         """The failure as an error of the spec."""
+        if self.is_unsupported:
+            return Diagnostic(Code.SUBSET, self.message, self.span, LEAVE_OUT)
         code = Code.SIZE if self.is_limit else Code.FAILURE
         calls = [f"{name} ({Path(span.file).name}:{span.line})" for name, span in self.calls]
         chain = f"reached through {', '.join(dict.fromkeys(calls))}" if calls else ""

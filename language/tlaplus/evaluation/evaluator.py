@@ -57,6 +57,7 @@ class Evaluator:
         self._program.has_unknowns = has_unknowns
         self.inputs = self._program.inputs
         self.registers = self._program.registers
+        self.printer = self._program.printer
         self.warnings = self._program.warnings
         self._values: dict[Value, Value] = {}
 

@@ -9,7 +9,7 @@ from typing import Any
 from ...base.kinds import SourceSpan
 from .errors import CallSite, EvaluationError
 from .generation.program import Program
-from .runtime.failures import FailedAssertion, Failure, TooLarge, UnreadableInput
+from .runtime.failures import FailedAssertion, Failure, TooLarge, UnreadableInput, Unsupported
 
 
 def explained(error: Exception, program: Program, start: SourceSpan) -> Exception:
@@ -37,9 +37,13 @@ def explained(error: Exception, program: Program, start: SourceSpan) -> Exceptio
     message = error.message(program.order)
     span = stack[-1][1].span if stack else start
     entries = [call for call in own_calls if call.definition.library]
+    name = error.values[0] if isinstance(error, Unsupported) else ""
     if span.file in library and entries:
         span = entries[-1].span
-        message = f"{entries[-1].definition.name} fails: {message}"
+        name = entries[-1].definition.name
+    if name:
+        verb = "is not supported" if isinstance(error, Unsupported) else "fails"
+        message = f"{name} {verb}: {message}"
     labels = (_evaluated(line.label, frame) for frame, line in stack if line.label)
     return EvaluationError(
         message,
@@ -48,6 +52,7 @@ def explained(error: Exception, program: Program, start: SourceSpan) -> Exceptio
         is_assertion=isinstance(error, FailedAssertion),
         arguments=next(labels, ()),
         is_limit=isinstance(error, TooLarge),
+        is_unsupported=isinstance(error, Unsupported),
         is_input=isinstance(error, UnreadableInput),
     )
 

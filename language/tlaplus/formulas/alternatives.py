@@ -26,7 +26,8 @@ def alternatives_of(specification: Specification, evaluator: Evaluator) -> Itera
     """The parts of each action, under its name. Each of their `cases` is an alternative."""
     splitter = _Splitter(evaluator)
     for action in specification.actions:
-        counting, body = None, action.body
+        counting = None
+        body = action.body
         if specification.module.level is not None:
             assert isinstance(body, Builtin)
             counting, body = body.arguments

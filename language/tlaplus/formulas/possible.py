@@ -9,8 +9,7 @@ from ...base.diagnostics import Code, Diagnostic
 from ..core.specification import ConfiguredModule
 from ..core.terms import Builtin, Case, Definition, Literal, Term
 from ..core.uses import Level, UseTable
-from ..evaluation.generation.facts import PRINTS
-from ..library.index import ALL_NAMED_REGISTERS, RANDOM
+from ..library.index import ALL_NAMED_REGISTERS, PRINTS, RANDOM
 from .primitives import primitives_in
 from .rewriting import AND, applied, call_of, joined
 

@@ -6,12 +6,11 @@ from collections.abc import Container, Iterable, Iterator
 
 from ...base.diagnostics import Code, DiagnosticSink
 from ..core.terms import Builtin, Call, Definition, Literal, Term, subterms
+from ..evaluation.errors import LEAVE_OUT
 from ..library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS, NAMED_REGISTER, REFUSED
 
 FIGURES = frozenset({"stats", "diameter", "distinct", "duration", "generated", "queue"})
 """The arguments of `TLCGet` that ask about the search."""
-
-_ADVICE = "leave the formula out of the configuration, or replace its definition there with `<-`"
 
 
 def primitives_in(roots: Iterable[Term]) -> Iterator[tuple[Builtin, Call | None]]:
@@ -54,16 +53,19 @@ def refusal_of(use: Builtin, figures: Container[str] = ()) -> str:
 def _advice_for(use: Builtin) -> str:
     match figure_of(use):
         case "diameter" | "distinct":
-            return f"{_ADVICE}; --max-depth, --max-states and --time-limit end a search"
+            return f'{LEAVE_OUT}; a CONSTRAINT can bound TLCGet("level")'
         case "spec":
             return "it only asks how TLC was started, so remove the test or the ASSUME around it"
-    return _ADVICE
+    return LEAVE_OUT
 
 
-def refuse_effects(roots: Iterable[Term], sink: DiagnosticSink) -> None:
-    """Report each operator that has no value in a step or a claim, at the author's line."""
+def refuse_effects(roots: Iterable[Term], sink: DiagnosticSink, later: Container[str] = ()) -> None:
+    """Report each operator that has no value in a step or a claim, at the author's line.
+
+    The evaluator refuses the `later` ones, if it reaches them.
+    """
     for use, entry in primitives_in(roots):
-        if refusal_of(use, FIGURES):
+        if use.name not in later and refusal_of(use, FIGURES):
             refuse(use, entry, sink)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import TypeGuard
 
 from ...base.diagnostics import Code, DiagnosticSink
+from ..core.specification import ConfiguredModule
 from ..core.structure import parts_of
 from ..core.terms import (
     Binder,
@@ -76,9 +77,21 @@ def _feeds_back(part: object) -> TypeGuard[Term]:
     return False
 
 
-def refuse_deciding_reads(roots: Iterable[Term], sink: DiagnosticSink) -> None:
-    """Report each read on which the value of a formula may depend, except one of the clock."""
-    for read in _deciding_reads(roots):
+def is_constant_read(use: Builtin, module: ConfiguredModule) -> bool:
+    """True for the read of a register that nothing writes during a search."""
+    periodic = [module.periodic.body] if module.periodic else []
+    written = _keys([*module.formulas, *periodic], "TLCSet")
+    return _is_read(use) and (not written or _are_apart(written, _keys([use], "TLCGet")))
+
+
+def refuse_deciding_reads(module: ConfiguredModule, sink: DiagnosticSink) -> None:
+    """Report each read on which the value of a formula may depend, unless it is a constant.
+
+    So is the clock, and a register that only an `ASSUME` writes.
+    """
+    for read in _deciding_reads(module.formulas):
+        if is_constant_read(read, module):
+            continue
         if _is_read(read):
             sink.error(Code.SUBSET, _MISPLACED, read.span, _ADVICE)
         elif figure_of(read) != "duration":

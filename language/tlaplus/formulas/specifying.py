@@ -27,6 +27,7 @@ from ..core.values import FALSE, TRUE, Value
 from ..core.warnings import of_claims
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
+from ..library.index import REFUSED
 from ..syntax.errors import deep_stack
 from .actions import actions_of
 from .atoms import FormulaReader, UnsupportedFormula
@@ -36,6 +37,7 @@ from .permutations import group_of
 from .primitives import refuse_effects
 from .registers import refuse_deciding_reads
 from .rewriting import AND, applied, call_of, joined
+from .starts import StartRewriter
 from .temporal import Conjunct, Form, conjuncts_of
 from .tlc import with_tlc_statements
 
@@ -100,7 +102,7 @@ class _Reader:
         named = zip(self._fairness, names, strict=True)
         found = Specification(
             replace(module, warnings=tuple(dict.fromkeys(self._warnings))),
-            init,
+            StartRewriter(self._evaluator, self._uses).rewritten(init),
             actions_of(relation, self._uses),
             claims=claims,
             fairness=tuple(replace(fairness, name=name) for fairness, name in named),
@@ -143,8 +145,8 @@ class _Reader:
                     advice = "list formulas such as []P and [][A]_v under PROPERTY"
                     advice = advice if keyword == "INVARIANT" else ""
                     sink.error(Code.DECLARATION, message, definition.span, advice)
-        refuse_effects(roots, sink)
-        refuse_deciding_reads(module.formulas, sink)
+        refuse_effects(roots, sink, later=REFUSED)
+        refuse_deciding_reads(module, sink)
         sink.raise_if_any()
         return roots
 

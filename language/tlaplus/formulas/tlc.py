@@ -25,8 +25,14 @@ from .inputs import read_inputs
 from .naming import unique
 from .possible import with_possible_counts
 from .primitives import FIGURES, figure_of, primitives_in, refusal_of
-from .registers import counts_evaluations, deciding_clock, reads_registers, sets_registers
-from .rewriting import AND, applied, call_of
+from .registers import (
+    counts_evaluations,
+    deciding_clock,
+    is_constant_read,
+    reads_registers,
+    sets_registers,
+)
+from .rewriting import AND, Copier, applied, call_of, unfolded
 
 _NEEDS_SEARCH = "only a complete search without a violation, state by state, evaluates it"
 _STOPPED_CLOCK = 'TLCGet("duration") decides a formula here, so it is always 0'
@@ -180,7 +186,7 @@ def _needs(specification: Specification, evaluator: Evaluator) -> Iterator[Evalu
     """The reasons why compiled code cannot take the evaluator's place."""
     uses = UseTable()
     for use, _ in primitives_in(specification.module.formulas):
-        if use.name in ("TLCGet", "TLCSet"):
+        if use.name in ("TLCGet", "TLCSet") and not is_constant_read(use, specification.module):
             yield EvaluatorNeed("registers depend on the order of the search", use.span)
         elif use.name in RANDOM and (uses.of(use).level or uses.of(use).names):
             yield EvaluatorNeed(f"{use.name} is not drawn once and for all", use.span)
@@ -191,15 +197,37 @@ def _needs(specification: Specification, evaluator: Evaluator) -> Iterator[Evalu
             yield EvaluatorNeed(f"{part.source} may need the longest run along a log", part.span)
 
 
+class _BeforeFirstLevel(Copier):
+    """Copies an initial predicate with 0 for the level, as TLC has it there."""
+
+    def __init__(self, level: Variable) -> None:
+        super().__init__({})
+        self._level = level
+        self._uses = UseTable()
+
+    def term(self, term: Term) -> Term:
+        if term is self._level:
+            return Literal(0, term.span)
+        if isinstance(term, Call) and self._reads_level(term.definition):
+            return self.term(unfolded(term))
+        return super().term(term)
+
+    def _reads_level(self, definition: Definition) -> bool:
+        if definition.is_local or definition.is_recursive:
+            return False
+        return self._level.index in self._uses.of_definition(definition).variables
+
+
 def _with_level(specification: Specification, level: Variable) -> Specification:
     """Count the steps in a variable. A view hides it, so each state keeps its first level."""
     assert specification.init is not None
+    start = _BeforeFirstLevel(level).term(specification.init)
     one = Literal(1, level.span)
     counting = applied("=", applied("'", level), applied("+", level, one))
     others = tuple(variable for variable in specification.module.variables if variable is not level)
     return replace(
         specification,
-        init=Builtin(AND, (specification.init, applied("=", level, one)), specification.init.span),
+        init=Builtin(AND, (start, applied("=", level, one)), start.span),
         actions=tuple(
             replace(action, body=applied(AND, counting, action.body))
             for action in specification.actions

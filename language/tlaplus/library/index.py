@@ -59,6 +59,10 @@ REFUSED: Mapping[str, str] = {
 }
 """The primitives that cannot be evaluated, each with the reason."""
 
+PRINTS = frozenset({"Print", "PrintT"})
+EFFECTS = frozenset({"Assert", "TLCSet", *PRINTS, *REFUSED})
+"""The primitives that do more than give a value, so that no shortcut may skip them."""
+
 
 @cache
 def module_paths() -> Mapping[str, Path]:

@@ -58,11 +58,23 @@ class TlcUses:
                 # TLC gives the name of an option that is not set.
                 return Literal("true" if option == _COMPOSITION else option, term.span)
             case Builtin("TLCGet", (Literal("level"),)):
-                self._level = self._level or Definition('TLCGet("level")', (), term, term.span)
-                return Call(self._level, (), term.span)
+                return self._level_at(term.span)
             case Builtin(name) if name in RANDOM:
                 self._draws[term] = len(self._draws)
         return term
+
+    def _level_at(self, span: SourceSpan) -> Call:
+        read = Builtin("TLCGet", (Literal("level", span),), span)
+        self._level = self._level or Definition('TLCGet("level")', (), read, span)
+        return Call(self._level, (), span)
+
+    def _bound_by_level(self, constraints: Iterable[Definition]) -> None:
+        """When a constraint judges a state, the diameter is at least the level before that."""
+        for part in parts_of(tuple(constraints)):
+            match part:
+                case Builtin("TLCGet", (Literal("diameter"),)):
+                    part.name = "-"
+                    part.arguments = self._level_at(part.span), Literal(1, part.span)
 
     def configure(self, seed: int, check_deadlock: bool | None, more: Mapping[str, Value]) -> None:
         """Complete `TLCGet("config")`, before any term is evaluated."""
@@ -73,6 +85,8 @@ class TlcUses:
 
     def with_level(self, module: ConfiguredModule) -> ConfiguredModule:
         """The module with a further variable for the level, if a checked formula reads that."""
+        if self._configuration["mode"] == "bfs":
+            self._bound_by_level(module.constraints)
         level = self._level
         if level is None or not module.variables or level not in parts_of(module.formulas):
             return module

@@ -13,6 +13,7 @@ from ..core.uses import Level, UseTable
 from ..core.values import Value, function_of
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
+from ..library.index import PRINTS
 from .building.context import Context
 from .building.symbolic import Known, Symbolic
 from .inference.shapes import MOST_ELEMENTS, count, values_in
@@ -32,6 +33,7 @@ class Constants:
         self.strictness = Strictness()
         self.variables = evaluator.module.variables
         self._evaluator = evaluator
+        self._effects = evaluator.module.effects
         self._spaces: dict[Term, bool] = {}
         self._values: dict[Hashable, Value | None] = {}
 
@@ -39,9 +41,17 @@ class Constants:
         """The value of a term, if it is constant."""
         if term not in self._values:
             uses = self.uses.of(term)
-            is_constant = uses.level is Level.CONSTANT and not uses.names
+            is_constant = uses.level is Level.CONSTANT and not (uses.names or self.prints(term))
             self._values[term] = self._evaluated(term) if is_constant else None
         return self._values[term]
+
+    def has_effect(self, term: Term) -> bool:
+        """True if no shortcut may skip a term."""
+        return not self.uses.of(term).effects.isdisjoint(self._effects)
+
+    def prints(self, term: Term) -> bool:
+        """True if a term may print a line that somebody reads."""
+        return not self.uses.of(term).effects.isdisjoint(self._effects & PRINTS)
 
     def _evaluated(self, term: Term) -> Value | None:
         match term:

@@ -15,6 +15,7 @@ from ..core import terms
 from ..core.terms import Binder, Bound, Term
 from ..core.uses import Level
 from ..core.warnings import missing_key
+from ..library.index import REFUSED
 from .building import loops
 from .building.builder import YES, NotTranslatable, TooLarge, Undefined
 from .building.context import Context, identity
@@ -229,7 +230,12 @@ class ExpressionTranslator(ABC):
         uses = self.constants.uses.of_definition(definition)
         if not definition.is_recursive or uses.level > Level.CONSTANT or uses.names:
             return None
-        if definition in self._levels_left or any(name.arity for name in definition.parameters):
+        is_entered = definition in self._levels_left
+        if (
+            is_entered
+            or self.constants.prints(term)
+            or any(it.arity for it in definition.parameters)
+        ):
             return None
 
         def look_up() -> Symbolic | None:
@@ -296,12 +302,14 @@ class ExpressionTranslator(ABC):
             case "Assert", (condition, _):
                 code.check(truth(condition))
             case "PrintT", (output,):
-                self._check_output(output, environment)
+                self._print(term, output, environment)
         return YES
 
-    def _check_output(self, term: Term, environment: Environment) -> None:
-        """Look for errors in what is printed. It never keeps a module from being compiled."""
-        for part in components(term, environment):
+    def _print(self, term: Term, output: Term, environment: Environment) -> None:
+        """Report the effect, and look for errors in what is printed, as far as that is compiled."""
+        if self.constants.prints(term):
+            self.code.report_effect()
+        for part in components(output, environment):
             with suppress(NotTranslatable):
                 block, _ = self.code.nested(partial(self.value, part.term, part.environment))
                 loops.emit_loop(self.code, loops.checks_in(block.statements))
@@ -312,12 +320,14 @@ class ExpressionTranslator(ABC):
         match term.name, term.arguments:
             case name, _ if name in _LOGIC or name in TESTS:
                 return code.boolean(self.truth(term, environment))
+            case name, _ if name in REFUSED:
+                raise Undefined
             case "'", (inner,):
                 return self.primed(inner, environment)
             case r"\cdot", _:
                 raise NotTranslatable("the composition of actions is not compiled as a test")
             case "Print", (output, result):
-                self._check_output(output, environment)
+                self._print(term, output, environment)
                 return value(result)
             case "apply", (function, argument) if rule := self._rule(function, environment):
                 return self._by_rule(rule, value(argument))

@@ -20,6 +20,7 @@ class Hints:
     If it `is_for_solver`, a choice is made without regard to the number of its values.
     Other code traps wherever the evaluator would add to the `warnings` that are known.
     If it `is_lazy`, the arguments of library operators are evaluated only where they are used.
+    If it `has_slow_start`, the evaluator has given no state in time.
     """
 
     states: Collection[State] = ()
@@ -29,4 +30,5 @@ class Hints:
     is_generous: bool = False
     is_for_solver: bool = False
     is_lazy: bool = False
+    has_slow_start: bool = False
     warnings: frozenset[SpecWarning] = frozenset()

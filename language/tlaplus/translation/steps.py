@@ -163,10 +163,9 @@ class StepTranslator(ExpressionTranslator):
                 self._guard(term, environment, rest)
 
     def _is_guard(self, term: Term, environment: Environment) -> bool:
-        """True if a term assigns nothing, and has no assertion that each of its cases must meet."""
-        uses = self.constants.uses
-        level = level_of(uses, Thunk(term, environment))
-        return not uses.of(term).has_assertion and level <= self.settled_level()
+        """True if a term assigns nothing, and has no effect that each of its cases must meet."""
+        level = level_of(self.constants.uses, Thunk(term, environment))
+        return not self.constants.has_effect(term) and level <= self.settled_level()
 
     def settled_level(self) -> Level:
         """See `ExpressionTranslator`."""
@@ -327,8 +326,10 @@ class StepTranslator(ExpressionTranslator):
     def _for_all(self, term: terms.Binding, environment: Environment, rest: Rest) -> None:
         r"""A test if it can be one, and otherwise a conjunction."""
         code = self.code
-        if self._asserts_in_alternative(term.body):
-            refusal = NotTranslatable(r"this `\A` over a varying set asserts in an alternative")
+        if self._has_effect_in_alternative(term.body):
+            refusal = NotTranslatable(
+                r"this `\A` over a varying set has an effect in an alternative"
+            )
         else:
             try:
                 code.require(code.enclosed(partial(self.truth, term, environment)))
@@ -345,13 +346,13 @@ class StepTranslator(ExpressionTranslator):
         scopes = [self.bound(term.bounds, environment, row) for row in rows]
         self._in_turn([Thunk(term.body, scope) for scope in scopes], rest)
 
-    def _asserts_in_alternative(self, term: Term) -> bool:
-        """True if a test could miss an assertion, since it stops at the first true alternative."""
+    def _has_effect_in_alternative(self, term: Term) -> bool:
+        """True if a test could miss an effect, since it stops at the first true alternative."""
         seen: set[Term] = set()
         waiting = [term]
         while waiting:
             part = waiting.pop()
-            if part in seen or not self.constants.uses.of(part).has_assertion:
+            if part in seen or not self.constants.has_effect(part):
                 continue
             seen.add(part)
             match part:

@@ -341,7 +341,15 @@ class _Translator:
                 code, lambda: translator.truth(term, _case_environment(code, cases))
             )
 
-        return self._unit(term, Frame.CLAIM, write)
+        predicate = self._unit(term, Frame.CLAIM, write)
+        return self._reading_all(predicate) if self._constants.prints(term) else predicate
+
+    def _reading_all(self, predicate: Expr) -> Expr:
+        """The same condition, whose value in another state no search will take in its place."""
+        variables = map(self._variable, range(len(self._names)))
+        reads = (nodes.Var(variable.type, variable.name) for variable in variables)
+        tests = (nodes.Apply(BOOL, nodes.Op.EQ, (read, read)) for read in reads)
+        return nodes.Apply(BOOL, nodes.Op.AND, (predicate, *tests))
 
     def predicate_over(
         self, known: Sequence[Shape], term: Term, values: Mapping[terms.Name, Value]

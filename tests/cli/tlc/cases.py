@@ -50,6 +50,11 @@ Falls == x' < x
 Climbs == x' > x
 Early == TLCGet("level") < 3
 Talks == PrintT(<<"at", x>>)
+Narrow == TLCGet("diameter") < 2
+Stamped == x = TLCGet("level") /\ f = [p \in P |-> [n |-> <<>>]]
+ASSUME TLCSet(7, 2)
+Registered == x < TLCGet(7)
+Untimed == P = {} => JavaTime > x
 ====
 """
 OTHER = """---- MODULE Other ----
@@ -177,6 +182,16 @@ CASES = {
     "view": Case(f"{FAIR} PROPERTY Reaches VIEW Shown", 0, PASSED),
     "refinement under a constraint": Case(f"{FAIR} PROPERTY Fair CONSTRAINT Small", 0, PASSED),
     "constraint": Case(f"{FAIR} PROPERTY Reaches CONSTRAINT Small", 0, PASSED),
+    "bound on the diameter": Case(f"{SPEC} CONSTRAINT Narrow", 0, PASSED, members="a"),
+    "level at the start": Case(
+        "INIT Stamped NEXT Next INVARIANT Zero",
+        12,
+        "Error: Invariant Zero is violated by the initial state:",
+    ),
+    "register of an assumption": Case(
+        f"{SPEC} INVARIANT Registered", 12, "Error: Invariant Registered is violated."
+    ),
+    "refused operator, switched off": Case(f"{SPEC} INVARIANT Untimed", 0, PASSED),
     "runs deadlock": Case("INIT Init NEXT Up", 11, "Error: Deadlock reached.", "-simulate", False),
     "runs constraint": Case(
         f"{SPEC} CONSTRAINT Small", 11, "Error: Deadlock reached.", "-simulate num=1", True, "a"

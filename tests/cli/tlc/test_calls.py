@@ -320,13 +320,13 @@ def test_compiled_code_gives_the_same_trace(quorate, monkeypatch):
 
 
 @pytest.mark.parametrize(("limit", "prints"), [(5, False), (1, True)])
-def test_a_spec_is_compiled_unless_it_does_print(limit, prints, quorate, monkeypatch):
+def test_a_spec_that_prints_is_compiled(limit, prints, quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     words = Case(f"{SPEC} INVARIANT Quiet", 0, "", "-coverage 1").write()
     Path("M.tla").write_text(Path("M.tla").read_text().replace("x > 5", f"x > {limit}"))
     ran = quorate("tlc", *words)
     is_compiled = "upper bound" in ran.out
-    assert (ran.status, ran.out.count('"never"'), is_compiled) == (0, 3 * prints, not prints)
+    assert (ran.status, ran.out.count('"never"'), is_compiled) == (0, 3 * prints, True)
 
 
 def test_the_function_does_not_pass_what_it_has_gone_past(tmp_path):

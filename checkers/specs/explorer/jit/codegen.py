@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import functools
 import hashlib
 import itertools
@@ -9,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import llvmlite
 import llvmlite.binding as llvm
@@ -101,19 +103,27 @@ class LinkedCode:
 
 
 def linked(
-    code: bytes | tuple[bytes, ...], names: Sequence[str], library: str
+    code: bytes | tuple[bytes, ...],
+    names: Sequence[str],
+    library: str,
+    imports: Mapping[str, Any] | None = None,
 ) -> LinkedCode | None:
-    """Object code in memory; None where it is none, or lacks one of the named functions."""
+    """Object code in memory; None where it is none, or lacks one of the named functions.
+
+    It can call the `imports`, which are functions of `ctypes`.
+    """
     number = next(_libraries)
     try:
         jit = _jit(number // _LIBRARIES_A_JIT)
         builder = llvm.JITLibraryBuilder().add_current_process()
         for image in code if isinstance(code, tuple) else [code]:
             builder.add_object_img(image)
+        for name, function in (imports or {}).items():
+            builder.import_symbol(name, ctypes.cast(function, ctypes.c_void_p).value)
         for name in names:
             builder.export_symbol(name)
         made = builder.link(jit, f"{library}_{number}")
-        return LinkedCode({name: made[name] for name in names}, (jit, made))
+        return LinkedCode({name: made[name] for name in names}, (jit, made, imports))
     except (RuntimeError, KeyError):
         return None
 

@@ -52,7 +52,7 @@ from ..lowering import marks
 from ..lowering.context import TrapTable
 from ..lowering.equivariance import NOTHING_COMPARED, ComparedUnits
 from ..lowering.functions import SpecFunctionEmitter, excuses, state_properties, step_properties
-from ..lowering.llvm_builder import LlvmModule
+from ..lowering.llvm_builder import EFFECT_SYMBOL, LlvmModule
 from ..lowering.statements import conditionals
 from ..states.codec import StateCodec
 from ..states.layout import StateLayout
@@ -68,6 +68,7 @@ from .codegen import (
     object_code,
     start_object_code,
 )
+from .effects import callback_for
 from .fingerprint import fingerprint
 
 MOST_PROPERTIES = 64
@@ -363,7 +364,7 @@ class _CompilationInput:
         """The code of a level that the cache has, if it is sound."""
         key = self.key(level)
         entry = _load(self.folder / f"{key}.obj")
-        code = None if entry is None else linked(entry.code, entry.names, f"spec_{key}")
+        code = None if entry is None else self._in_memory(entry, key)
         if entry is None or code is None:
             return None
         return self._native(level, entry, code, from_cache=True)
@@ -393,11 +394,19 @@ class _CompilationInput:
         """Code made just now: ready to be called, and kept for next time."""
         entry = _CachedObjectCode(self.text.names, self.text.traps, objects, len(self.text.text))
         key = self.key(level)
-        code = linked(entry.code, entry.names, f"spec_{key}")
+        code = self._in_memory(entry, key)
         assert code is not None, "object code made just now cannot be loaded"
         if kept:
             _save(self.folder / f"{key}.obj", entry)
         return self._native(level, entry, code, from_cache=False)
+
+    def _in_memory(self, entry: _CachedObjectCode, key: str) -> LinkedCode | None:
+        imports = {EFFECT_SYMBOL: callback_for(self._codec)}
+        return linked(entry.code, entry.names, f"spec_{key}", imports)
+
+    @functools.cached_property
+    def _codec(self) -> StateCodec:
+        return StateCodec(self.ir.variables, self.layout, self.universe)
 
     def _native(
         self, level: int, entry: _CachedObjectCode, code: LinkedCode, *, from_cache: bool
@@ -406,7 +415,7 @@ class _CompilationInput:
             spec=self.ir,
             words=self.layout.words,
             bits=self.layout.bits,
-            codec=StateCodec(self.ir.variables, self.layout, self.universe),
+            codec=self._codec,
             predicate_names=tuple(item.name for item in state_properties(self.ir)),
             step_names=tuple(item.name for item in step_properties(self.ir)),
             excuse_names=tuple(item.name for item in excuses(self.ir)),

@@ -8,6 +8,7 @@ from typing import assert_never
 
 from quorate.language.evaluation.traps import may_overflow
 from quorate.language.ir.nodes import (
+    EFFECT,
     Apply,
     Bind,
     Binder,
@@ -64,7 +65,7 @@ from .access import (
 )
 from .coercion import coerce
 from .context import LoweringContext, adapted, local_slot, most_elements, result_layout, set_local
-from .llvm_builder import Bit, Word
+from .llvm_builder import EFFECT_SYMBOL, Bit, Word
 from .order import equal, from_ordinal, ordinal
 from .restriction import is_variant, nonempty, packed_literal, restricted, variants
 from .rewriting import conjunction, conjuncts
@@ -237,6 +238,11 @@ def _predicate(cx: LoweringContext, expr: Apply) -> Bit | None:
     """Operators that give a bool, None for others."""
     fn = cx.fn
     match expr.op:
+        case Op.CHECK if expr.label == EFFECT:
+            state = "null" if fn.name == "initial" else "%state"
+            goes_on = fn.compare("eq", fn.call(EFFECT_SYMBOL, f"ptr {state}"), 0)
+            fn.unless(goes_on, cx.refuse(TrapKind(expr.name), expr))
+            return True
         case Op.CHECK:
             holds = condition(cx, expr.args[0])
             fn.unless(holds, cx.refuse(TrapKind(expr.name), expr))

@@ -9,6 +9,7 @@ from ...core import terms
 from ...core.terms import Binder, Name, Term
 from ...core.values import Boolean, ModelValue
 from ...core.warnings import missing_key
+from ...library.index import REFUSED
 from ..runtime.lazy import MAX_ENUMERATED, Lazy
 from .calls import CallWriter
 from .facts import LOOPS, is_recursive_function
@@ -411,6 +412,9 @@ class ExpressionWriter(CallWriter):
                 return Operand(result)
         if term.name in self.program.primitives:
             return self._primitive(term, scope)
+        if term.name in REFUSED:
+            self.line(f"raise Unsupported({REFUSED[term.name]!r}, {term.name!r})", term)
+            return Operand("FALSE")
         return self._refused(f"{term.name} cannot be evaluated in a state or a step", term)
 
     def _primitive(self, term: terms.Builtin, scope: Scope) -> Operand:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from ...core import terms
 from ...core.terms import Binder, Definition, Name, Term
-from ...library.index import FRESH
+from ...library.index import EFFECTS, FRESH, PRINTS
 
 Symbol = Name | Definition
 """A name, or a definition whose value a scope can hold."""
@@ -17,7 +17,6 @@ LARGE = 1000
 
 LOOPS = frozenset({"ENABLED", "FoldLeft", "SelectSeq", "UNION"})
 REGISTERS = frozenset({"TLCGet", "TLCSet", FRESH})
-PRINTS = frozenset({"Print", "PrintT"})
 _SHORT_CIRCUITS = frozenset({"/\\", "\\/", "=>"})
 _SUBSCRIPTED = frozenset({"UNCHANGED", "[]_", "<<>>_"})
 _PRIMING = _SUBSCRIPTED | {"'", r"\cdot"}
@@ -105,10 +104,10 @@ def _lists_variables(term: Term) -> bool:
 
 
 class FactTable:
-    """Remembers the facts about terms. The `printing` primitives write their arguments."""
+    """Remembers the facts about terms. The `effects` are those of a `ConfiguredModule`."""
 
-    def __init__(self, printing: frozenset[str] = frozenset()) -> None:
-        self.printing = printing
+    def __init__(self, effects: frozenset[str] = EFFECTS - PRINTS) -> None:
+        self._effects = effects
         self._known: dict[Term | Definition, Facts] = {}
         self._guesses: dict[Definition, Facts] = {}
         self._entered: set[Definition] = set()
@@ -193,13 +192,11 @@ class FactTable:
         if term.name in _PRIMING or term.name == "ENABLED":
             has_prime = term.name in _PRIMING
             return facts._replace(strict=frozenset(), shifted=facts.free, has_prime=has_prime)
-        if term.name == "Assert":
-            return facts._replace(has_effect=True)
+        if term.name in self._effects:
+            has_output = facts.has_output or term.name in PRINTS
+            facts = facts._replace(has_effect=True, has_output=has_output)
         if term.name in REGISTERS:
-            is_written = facts.has_effect or term.name == "TLCSet"
-            return facts._replace(has_register=True, has_effect=is_written)
-        if term.name in self.printing:
-            return facts._replace(has_output=True, has_effect=True)
+            return facts._replace(has_register=True)
         if term.name in _INFINITE:
             return facts._replace(has_infinite_set=True)
         return facts

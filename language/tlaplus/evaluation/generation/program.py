@@ -8,20 +8,22 @@ from itertools import product
 from typing import Any, NamedTuple
 
 from quorate.language.base.kinds import SourceSpan
+from quorate.language.machine import Printer
 
 from ...core import terms
 from ...core.specification import ConfiguredModule
 from ...core.terms import Term
 from ...core.values import FALSE, TRUE, Function, ModelValue, Value, function_of, type_letter_of
 from ...core.warnings import SpecWarning
+from ...library.index import PRINTS
 from ..runtime import comparing, functions, lazy, sets, steps
-from ..runtime.failures import Failure
+from ..runtime.failures import Failure, Unsupported
 from ..runtime.inputs import Inputs
 from ..runtime.memos import MemoPool
 from ..runtime.output import printing_primitives
 from ..runtime.primitives import outer_primitives, primitives, truth
 from ..runtime.registers import Registers
-from .facts import PRINTS, REGISTERS, FactTable
+from .facts import REGISTERS, FactTable
 from .scopes import Captured, Phase
 
 
@@ -68,6 +70,7 @@ _RUNTIME = {
     "LazySet": lazy.LazySet,
     "SCALARS": comparing.SCALARS,
     "TRUE": TRUE,
+    "Unsupported": Unsupported,
     "argument_of_step": steps.argument_of_step,
     "buildable": lazy.buildable,
     "components": functions.components,
@@ -106,14 +109,16 @@ class Program:
         self.order = module.order
         self.memos = memos
         self.has_unknowns = False
-        self.facts = FactTable(PRINTS if module.output else frozenset())
+        self._prints = module.effects & PRINTS
+        self.facts = FactTable(module.effects)
         self.inputs = Inputs(module.folder)
         self.registers = Registers()
         self.warnings: set[SpecWarning] = set()
         self.primitives = primitives(module.order, enumerator.ordered)
         self.primitives |= outer_primitives(self.inputs, self.registers)
+        self.printer = Printer(module.output)
         if module.output is not None:
-            self.primitives |= printing_primitives(module.output, module.order)
+            self.primitives |= printing_primitives(self.printer, module.order)
         self.blank = (None,) * len(module.variables)
         self.lines: dict[str, list[Line]] = {}
         self.uses: dict[terms.Definition, terms.Call] = {}
@@ -171,7 +176,7 @@ class Program:
 
     def _fold(self, term: Term) -> Value:
         match term:
-            case terms.Builtin(name) if name in self.facts.printing | REGISTERS:
+            case terms.Builtin(name) if name in self._prints | REGISTERS:
                 return None
             case terms.Call(definition, ()) if not definition.is_recursive:
                 return self.folded(definition.body)

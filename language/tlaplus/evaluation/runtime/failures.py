@@ -34,6 +34,10 @@ class UnreadableInput(Failure):
     """A file or a variable of the environment is missing, or has the wrong form."""
 
 
+class Unsupported(Failure):
+    """An operator is reached that has no value here."""
+
+
 def expected(kind: str, value: Value) -> Failure:
     """The failure for a value of the wrong kind."""
     template = f"expected {kind}, but the value is {{}}"

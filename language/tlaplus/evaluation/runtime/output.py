@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+
+from quorate.language.machine import Printer
 
 from ...core.order import ValueOrder
 from ...core.printing import shown
@@ -14,7 +15,7 @@ from .lazy import Lazy, size_of, whole
 from .primitives import Primitive
 
 
-def printing_primitives(output: Callable[[str], object], order: ValueOrder) -> dict[str, Primitive]:
+def printing_primitives(printer: Printer, order: ValueOrder) -> dict[str, Primitive]:
     """The two primitives. Unlike the silent ones, they build a value, and so meet its errors."""
 
     def text(value: Value) -> str:
@@ -27,11 +28,11 @@ def printing_primitives(output: Callable[[str], object], order: ValueOrder) -> d
             return "(a value that is too large to print)"
 
     def print_both(value: Value, result: Value) -> Value:
-        output(f"{text(value)}  {text(result)}")
+        printer.write(f"{text(value)}  {text(result)}")
         return result
 
     def print_one(value: Value) -> bool:
-        output(text(value))
+        printer.write(text(value))
         return True
 
     return {

@@ -211,6 +211,10 @@ class Builder:
         """An expression that is true, or else traps."""
         return self.apply(BOOL, Op.CHECK, test, name=TrapKind.LIMIT.value)
 
+    def report_effect(self) -> None:
+        """Have the evaluator do what the spec does here beyond computing."""
+        self.kept(Apply(BOOL, Op.CHECK, (YES,), TrapKind.LIMIT.value, nodes.EFFECT))
+
     def require(self, test: Expr) -> None:
         """Go on only if a condition holds. Raises Unreachable if it never does."""
         test = self.decided(test)

@@ -327,3 +327,20 @@ def test_the_time_limit_ends_compiled_code_with_slow_steps(tmp_path):
     result = checked("slow.py:Slow", time_limit=0.05, confirm="none")
     assert result.stopped_by == "the limit of 0.05 seconds was reached"
     assert result.distinct_states < 1000
+
+
+def test_compiled_code_finds_initial_states_for_which_the_evaluator_needs_long(
+    tmp_path, monkeypatch
+):
+    def first_states(*_):
+        while True:
+            pass
+
+    first_states.__code__ = first_states.__code__.replace(co_filename=evaluator.__file__)
+    path = queue(tmp_path)
+    expected = checked(path, engine="python")
+    monkeypatch.setattr(evaluator.Evaluator, "_first_states", first_states)
+    monkeypatch.setattr(Pilot, "is_long", lambda _, search: search.deadline.elapsed > 0.1)
+    result = checked(path, confirm=0.2)
+    assert (result.engine, result.levels) == ("explore", expected.levels)
+    assert result.second_opinion.lacks_starts

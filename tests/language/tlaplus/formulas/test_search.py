@@ -116,8 +116,6 @@ def test_keys_are_equal_exactly_within_an_orbit():
         (r"ASSUME TRUE /\ 1 > 2", "", "the assumption is false"),
         ('I == TLCSet("pause", x)', BOUNDED + "INVARIANT I", "TLCSet is not supported"),
         ('I == TLCGet("distinct") < 3', BOUNDED + "I", "TLCGet is not supported"),
-        ("I == x = JavaTime", "INIT I NEXT Next", "JavaTime is not supported"),
-        ('I == IOExec(<<"true">>).exitValue = 0', BOUNDED + "I", "IOExec is not supported"),
         ("I == []Low", BOUNDED + "INVARIANT I", "I is a temporal formula"),
         ("I == {1}", BOUNDED + "SYMMETRY I", "not a set of permutations"),
         ("I == [][Next]_x", "SPECIFICATION I", "no initial predicate"),
@@ -128,6 +126,26 @@ def test_a_refusal_has_its_line(read, text, cfg, message):
     with pytest.raises(SpecErrors, match=message) as raised:
         read(COUNTER + text, cfg)
     assert [found.span.line for found in raised.value.diagnostics] == [7]
+
+
+@pytest.mark.parametrize(
+    ("text", "cfg", "message"),
+    [
+        ("I == x = JavaTime", "INIT I NEXT Next", "JavaTime is not supported"),
+        ('I == IOExec(<<"true">>).exitValue = 0', BOUNDED + "I", "IOExec is not supported"),
+        (r"I == x < 2 \/ JavaTime > 0", BOUNDED + "INVARIANT I", "JavaTime is not supported"),
+        (r"I == (TRUE \/ IOExec(<<x>>) = 0) /\ Next", "INIT Init NEXT I", "IOExec is not"),
+    ],
+)
+def test_an_operator_is_refused_at_its_line_when_it_is_reached(search, text, cfg, message):
+    with pytest.raises(SpecErrors, match=message) as raised:
+        search(COUNTER + text, cfg)
+    assert [found.span.line for found in raised.value.diagnostics] == [7]
+
+
+def test_an_operator_that_is_never_reached_is_not_refused(search):
+    result = search(COUNTER + "I == x < 0 => JavaTime > 0", BOUNDED + "INVARIANT I")
+    assert result.verdict.value == "holds"
 
 
 def test_an_alias_is_named_and_its_effects_are_not_refused(search):

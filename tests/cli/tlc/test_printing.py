@@ -1,0 +1,67 @@
+"""A compiled search prints the lines that the evaluator's search prints."""
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from quorate import api
+from quorate.checkers.specs.translated.pilot import Pilot
+
+GRID = r"""---- MODULE M ----
+EXTENDS Naturals, TLC
+VARIABLES x, y
+Init == x = 0 /\ y = 0
+Right == x' = (x + 1) % 9 /\ y' = y
+Up == y' = (y + 1) % 9 /\ x' = x
+Next == Right \/ Up
+Greeting == Init /\ PrintT("starting")
+Corner == Next /\ (x + y > 13 => PrintT(<<x, y>>))
+Skipped == Next /\ (x > 0 \/ (y = 8 /\ PrintT("skipped")) \/ TRUE)
+Failing == Next \/ (x = 7 /\ Print(y, FALSE) /\ UNCHANGED <<x, y>>)
+Column == x = 8 => PrintT("last")
+RECURSIVE Count(_)
+Count(n) == IF n = 0 THEN PrintT("done") ELSE Count(n - 1)
+Counting == x + y = 16 => Count(x)
+Wraps == [][(x = 8 /\ x' = 0) => PrintT(<<"wraps", y>>)]_x
+====
+"""
+CONFIGURATIONS = [
+    "INIT Greeting NEXT Next",
+    "INIT Init NEXT Corner",
+    "INIT Init NEXT Skipped",
+    "INIT Init NEXT Failing",
+    "INIT Init NEXT Next INVARIANT Column",
+    "INIT Init NEXT Next INVARIANT Counting",
+    "INIT Init NEXT Next PROPERTY Wraps",
+]
+
+
+def searched(cfg, **options):
+    """The lines, and True if compiled code has answered."""
+    Path("M.tla").write_text(GRID)
+    Path("M.cfg").write_text(cfg)
+    lines = []
+    report = api.run_module("M.tla", on_print=lines.append, **options).evidence
+    assert (report.distinct, report.failures) == (81, ())
+    return Counter(lines), report.coverage[-1].found is None
+
+
+@pytest.mark.parametrize("cfg", CONFIGURATIONS)
+def test_compiled_code_prints_each_line_as_often(cfg, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    expected, _ = searched(cfg, graph=True)
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    monkeypatch.setenv("QUORATE_CONFIRM", "all")
+    assert expected
+    assert searched(cfg) == (expected, True)
+
+
+@pytest.mark.parametrize("cfg", [CONFIGURATIONS[0], CONFIGURATIONS[4]])
+def test_two_searches_in_a_race_print_no_line_twice(cfg, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    expected, _ = searched(cfg, graph=True)
+    monkeypatch.setattr(Pilot, "is_long", lambda _, search: search.expanded > 45)
+    monkeypatch.setattr("quorate.api.running.translated.race._LOOK_EVERY", 0)
+    monkeypatch.setattr("quorate.api.running.translated.race.Race._yields", lambda *_: True)
+    assert searched(cfg) == (expected, True)
