@@ -50,14 +50,13 @@ _TRIED = 8
 class CiLimits:
     """Limits for judging; None means no limit. Cases that exceed one are inconclusive.
 
-    `total` is in seconds, for everything; `seconds`, `max_states` and `max_depth` are for the
-    search of each instance.
+    `total` is in seconds, for everything; `seconds` and `max_states` are for the search of each
+    instance.
     """
 
     total: float | None = None
     seconds: float | None = None
     max_states: int | None = None
-    max_depth: int | None = None
 
 
 def judge_all(
@@ -238,7 +237,6 @@ class _JobScheduler:
         )
         self._limits = CheckLimits(
             max_states=budget.max_states,
-            max_depth=budget.max_depth,
             time_limit=budget.seconds,
             memory_bytes=self._pool.memory or int(machine_memory() * _SHARE / workers),
         )

@@ -59,7 +59,6 @@ def judge_cases(
     configuration: CiConfiguration,
     *,
     cache: bool = True,
-    quiet: bool = False,
     cluster: ProcessPool | None = None,
 ) -> list[JobResult]:
     """Judge the cases and return them in order. An interrupt leaves the rest inconclusive.
@@ -75,7 +74,7 @@ def judge_cases(
         seconds=configuration.time_limit or None,
         max_states=configuration.max_states,
     )
-    found = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    found = _judged(cases, configuration, budget, cache=cache, cluster=cluster)
     return with_doubts_closed(found)
 
 
@@ -112,7 +111,6 @@ def judge_implementations(
     configuration: CiConfiguration,
     *,
     cache: bool = True,
-    quiet: bool = False,
     part: CiShard = CiShard(),
     began: float | None = None,
     cluster: ProcessPool | None = None,
@@ -154,12 +152,12 @@ def judge_implementations(
     if any(result.reason == INTERRUPTED for result in judged):
         return [case.unanswered(INTERRUPTED) for case in cases]
     clock = Deadline(total)
-    results = _judged(cases, configuration, budget, cache=cache, quiet=quiet, cluster=cluster)
+    results = _judged(cases, configuration, budget, cache=cache, cluster=cluster)
     campaigns = [case for case in cases if case.trace is None]
     saved = list(saved_cases(campaigns, [*judged, *results], folder, earlier))
     if saved and not any(result.reason == INTERRUPTED for result in results):
         budget = replace(budget, total=None if total is None else max(0.0, clock.remaining))
-        tried = _judged(saved, configuration, budget, cache=False, quiet=quiet, cluster=cluster)
+        tried = _judged(saved, configuration, budget, cache=False, cluster=cluster)
         results += saved_results(saved, tried, is_late=clock.is_over)
     return _without_repeats(results)
 
@@ -189,7 +187,6 @@ def _judged(
     budget: CiLimits,
     *,
     cache: bool,
-    quiet: bool,
     cluster: ProcessPool | None,
 ) -> list[JobResult]:
     found: dict[tuple[str, ...], JobResult] = {}
@@ -201,7 +198,7 @@ def _judged(
             said = status
             progress.say(status)
 
-    with progress_meter(quiet=quiet) as progress:
+    with progress_meter() as progress:
         try:
             tell()
             for result in judge_all(

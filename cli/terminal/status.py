@@ -35,14 +35,12 @@ P = ParamSpec("P")
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO, errno.EROFS)
 
 
-def tell(
-    text: str = "", *, fg: str | None = None, bold: bool | None = None, nl: bool = True
-) -> None:
-    """Print part of the result on stdout, in colour on a terminal."""
+def tell(text: str = "", *, bold: bool | None = None, nl: bool = True) -> None:
+    """Print part of the result on stdout, styled on a terminal."""
     import typer
 
     erase()
-    typer.secho(plain(text), fg=fg, bold=bold, nl=nl)
+    typer.secho(plain(text), bold=bold, nl=nl)
     if sys.stdout.isatty():
         seen()
 

@@ -273,9 +273,9 @@ def _indented(body: terms.Term, columns: int) -> list[str]:
     return behind("    ", lines(body, columns - 4))
 
 
-def _fenced(term: terms.Term, least: int, columns: int, *, last: bool = False) -> list[str]:
+def _fenced(term: terms.Term, least: int, columns: int) -> list[str]:
     """The block of an operand, in brackets where it needs some."""
-    if _level(term) >= least or (last and _level(term) == _OPEN):
+    if _level(term) >= least:
         return lines(term, columns)
     return behind("(", lines(term, columns - 2), ")")
 

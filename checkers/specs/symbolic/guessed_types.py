@@ -20,14 +20,13 @@ def for_solvers(
     original: TranslatableInstance,
     properties: Sequence[str] | None,
     *,
-    symmetry: bool = False,
     like: TranslatedInstance | None = None,
 ) -> TranslatedInstance:
     """A translation that no earlier search has influenced, with the types of `like` if given.
 
-    With `symmetry` it trusts that of the spec, so nothing is proved of it. Raises SpecErrors.
+    Raises SpecErrors.
     """
-    translator = original.translator(properties, NoTranslations(), symmetry=symmetry)
+    translator = original.translator(properties, NoTranslations())
     return translator.for_solvers() if like is None else translator.restored(like.capacities)
 
 

@@ -51,10 +51,9 @@ class LogicTransitionSystem:
             least = lifted.least.get(kind.parameter, kind.low - kind.above)
             self.logic.certain(kind.parameter, max(kind.low, least + kind.above))
 
-    def world(self, name: str = "") -> LogicState:
+    def world(self) -> LogicState:
         """A state of which nothing is known."""
-        prefix = f"{name}." if name else ""
-        made = {v.name: self._any(v, prefix, v.span) for v in self.lifted.ir.variables}
+        made = {v.name: self._any(v, "", v.span) for v in self.lifted.ir.variables}
         variables = {name: value for name, (value, _) in made.items()}
         return LogicState(variables, tuple(fits for _, fits in made.values()))
 
