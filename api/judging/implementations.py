@@ -113,6 +113,21 @@ class ConformanceJob:
         """Display name: model, instance and implementation."""
         return f"{self.manifest.name}/{self.entry.name}: {self.code.name}"
 
+    def request(self, limits: CheckLimits) -> conform.ConformRequest:
+        """The options of the campaign that adapters and free nodes have in common."""
+        return conform.ConformRequest(
+            self.code.name,
+            code_time=limits.time_limit or 0,
+            workers=None,
+            cores=self.cores,
+            seed=self.seed,
+            stages=self.stages,
+            fail_fast=self.fail_fast,
+            quick=self.quick,
+            soak=self.soak,
+            meter=self.meter,
+        )
+
     def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
         """The result for a case that could not be run."""
         return _judged(self, problem=problem, place=place)
@@ -214,19 +229,7 @@ def _of_nodes(
         if case.trace is not None:
             seconds = limits.time_limit or conform.SECONDS
             return judge.replay(case.trace, _said(case.entry, case.code), seconds, trace_dir)
-        asked = conform.ConformRequest(
-            case.code.name,
-            code_time=limits.time_limit or 0,
-            workers=None,
-            cores=case.cores,
-            seed=case.seed,
-            stages=case.stages,
-            fail_fast=case.fail_fast,
-            quick=case.quick,
-            soak=case.soak,
-            meter=case.meter,
-        )
-        return judge.campaign(asked, trace_dir)
+        return judge.campaign(case.request(limits), trace_dir)
 
 
 # -- earlier runs ---------------------------------------------------------------------------------
@@ -336,21 +339,12 @@ def _driven(
         if unset := [name for name in needed if name not in case.code.parameters]:
             reason = f"no instance gives a value to {', '.join(unset)}"
             return _judged(case, is_untested=True, reason=reason)
-    asked = conform.ConformRequest(
-        case.code.name,
-        workers=None,
+    asked = replace(
+        case.request(limits),
         max_states=limits.max_states,
-        code_time=limits.time_limit or 0,
-        seed=case.seed,
-        stages=case.stages,
         listed=True,
         cache=cache,
-        cores=case.cores,
         strict=case.strict,
-        fail_fast=case.fail_fast,
-        quick=case.quick,
-        soak=case.soak,
-        meter=case.meter,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
     listed_as = case.entry.name

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.harness.nodes.events import NodeSystem
@@ -20,21 +20,19 @@ from ..running.nodes.replays import replayed
 from ..running.replay_verdict import corrected
 
 
+@dataclass(frozen=True)
 class NodeJudge:
     """Fills in a `blank` result for an implementation. Its methods raise UsageError."""
 
-    def __init__(
-        self, blank: JobResult, model: Model, code: ImplementationEntry, system: NodeSystem
-    ) -> None:
-        self._blank = blank
-        self._model = model
-        self._code = code
-        self._system = system
+    blank: JobResult
+    model: Model
+    code: ImplementationEntry
+    system: NodeSystem
 
     def campaign(self, asked: ConformRequest, trace_dir: Path) -> JobResult:
         """Run the campaign."""
-        code = self._code
-        plan = planned(self._model, code.name, self._system)
+        code = self.code
+        plan = planned(self.model, code.name, self.system)
         report = campaign.run(plan, asked, trace_dir, quiet=True)
         is_known = code.expected == "diverges"
         found = self._result(report.summary, is_known=is_known)
@@ -47,27 +45,27 @@ class NodeJudge:
         self, trace: Path | ItfDocument, said: str | None, seconds: float, trace_dir: Path
     ) -> JobResult:
         """Steer along an instance's counterexample, whose outcome the manifest may have `said`."""
-        code = self._code
+        code = self.code
         document = read_document(trace) if isinstance(trace, Path) else trace
         correct = replayed(
             document,
-            self._model,
+            self.model,
             corrected(code.name),
-            self._system,
+            self.system,
             seconds=seconds,
             folder=trace_dir,
         )
         test = replace(correct.report.summary, omissions=correct.omissions)
         if isinstance(trace, Path):
-            command = replay_command(trace, self._model.name, code.name)
+            command = replay_command(trace, self.model.name, code.name)
             test = replace(test, inputs=replace(test.inputs, command=f"{command} --fixed"))
-        mistake = code.mistakes.get(self._blank.instance)
+        mistake = code.mistakes.get(self.blank.instance)
         found = self._result(test, is_known=bool(mistake) or code.expected == "diverges")
         surprises = list(found.surprises)
         if mistake and test.verdict is NodeVerdict.PASSED:
             surprises.append(f"{code.name} does not fail, but its manifest lists: {mistake}")
         if said is not None:
-            flawed = replayed(document, self._model, code.name, self._system, seconds=seconds)
+            flawed = replayed(document, self.model, code.name, self.system, seconds=seconds)
             if flawed.outcome.value != said:
                 surprises.append(f"expected {said} with the flaw, got {flawed.reading.text}")
         return replace(
@@ -78,10 +76,10 @@ class NodeJudge:
         )
 
     def _result(self, test: NodeSummary, *, is_known: bool) -> JobResult:
-        found = replace(self._blank, evidence=test, verdict=test.verdict, reason=test.reason)
+        found = replace(self.blank, evidence=test, verdict=test.verdict, reason=test.reason)
         if not test.failures:
             return found
-        name = self._code.name
+        name = self.code.name
         first = test.failures[0]
         return replace(
             found,

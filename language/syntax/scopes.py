@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from types import UnionType
@@ -40,10 +41,7 @@ def assigned_names(function: ast.FunctionDef) -> dict[str, int]:
 
 def assigned_in(nodes: Sequence[ast.stmt]) -> dict[str, int]:
     """The names that some statements store to, with their counts."""
-    counts: dict[str, int] = {}
-    for name in (name for node in nodes for name in _all_stored(node)):
-        counts[name] = counts.get(name, 0) + 1
-    return counts
+    return dict(Counter(name for node in nodes for name in _all_stored(node)))
 
 
 @lru_cache(maxsize=4096)

@@ -13,6 +13,7 @@ from ...declare.members import AnnotationError
 from ...ir import types
 from ...ir.nodes import Apply, Const, Expr, Key, Op, Path
 from ...ir.unions import INFINITY, is_mixed
+from ...ir.walk import bare
 from ...schema import union_annotations
 from ...syntax.scopes import assigned_in, attributes_changed, attributes_in, is_none, key_of
 from ...values.tuples import is_record_class
@@ -181,8 +182,7 @@ def narrow_to(body: Builder, expr: Expr, target: types.Type, node: ast.expr) -> 
 def note_stored(body: Builder, target: ast.expr, kind: types.Type, value: Expr) -> None:
     """Narrow a name or path after a store: to not None, or to one record of a union."""
     key = key_of(target)
-    while isinstance(value, Apply) and value.op is Op.COERCE:
-        value = value.args[0]
+    value = bare(value)
     if key is None or isinstance(value.type, types.OptionType):
         return
     plain = without_none(kind)

@@ -16,6 +16,7 @@ from ...syntax import idioms, scopes
 from ...syntax.idioms import is_only_tested
 from ...syntax.nodes import CallInTry
 from ...syntax.scopes import assigned_in, assigned_names, tested_in
+from ...syntax.templates import root_of
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.aliases import may_be_live, note_element
 from ..analysis.callees import helper_of
@@ -369,9 +370,7 @@ def _meet_receiver(body: Builder, function: ast.expr) -> None:
     """Make the methods known that a call such as `STEPS[i].run()` may mean."""
     if inspect.isfunction(getattr(body.meaning(function), "value", None)):
         return  # An object that only holds the function need not be a record.
-    root = function
-    while isinstance(root, ast.Attribute | ast.Subscript):
-        root = root.value
+    root = root_of(function)
     owner = None if root is function else body.meaning(root)
     if isinstance(owner, LoadTimeConstant) and constants.note_objects(body, owner.value, root):
         body.peek(getattr(function, "value", root))  # for its errors

@@ -11,6 +11,7 @@ from ...evaluation.traps import ARGUMENTS
 from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, SourceSpan
 from ...ir.types import BOOL, IntType, OptionType, RecordType, SeqType, Type, is_tuple
 from ...ir.unions import is_mixed, is_tagged
+from ...ir.walk import bare
 from ...syntax.scopes import assigned_names
 from ...syntax.templates import located
 from ..analysis import ordering
@@ -102,8 +103,7 @@ def of_sequence(body: Builder, sequence: Expr, target: Type, label: str) -> Expr
 
 def class_of(value: Expr) -> str:
     """The class of a sequence, if its type shows it."""
-    while isinstance(value, Apply) and value.op is Op.COERCE:
-        value = value.args[0]
+    value = bare(value)
     kind = without_none(value.type)
     if isinstance(value, Apply) and value.op is Op.CONCAT:
         return getattr(kind, "spelled", "") or class_of(value.args[0])
