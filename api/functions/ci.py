@@ -103,7 +103,6 @@ def ci(
     arguments.require_whole(0, arguments.LARGEST_SEED, seed=seed)
     require_one_of(cluster, workers_given=workers is not None)
     configuration, file = _configuration(config)
-    folder = file.parent if file else Path()
     selected = arguments.stages_of(stages)
     names = None if selected is None else tuple(stage.value for stage in selected)
     configuration = overridden(
@@ -117,8 +116,8 @@ def ci(
         soak=soak or None,
     )
     shard = CiShard.named(part)
-    return judge_project(
-        configuration, folder, cache=cache, part=shard, cluster=cluster, since=since, file=file
+    return _judge_project(
+        configuration, file, cache=cache, part=shard, cluster=cluster, since=since
     )
 
 
@@ -141,20 +140,20 @@ def _configuration(
     return read_configuration(file)[0], file
 
 
-def judge_project(
+def _judge_project(
     configuration: CiConfiguration,
-    folder: Path,
+    file: Path | None,
     *,
     cache: bool,
     part: CiShard,
     cluster: str | None,
-    since: str | None = None,
-    file: Path | None = None,
+    since: str | None,
 ) -> Result[Sequence[JobResult]]:
     """Judge the specs, and then the code. Raises UsageError before anything is judged.
 
     The first part also reviews the change `since` a revision. `file` has the configuration.
     """
+    folder = file.parent if file else Path()
     revision = None if since is None else GitRevision.named(since)
     known = list(manifests_of(configuration, folder))
     began = time.perf_counter()

@@ -86,10 +86,10 @@ def import_trace(
         arguments.names_of("flaws", flaws),
     )
     with doing("importing"):
-        return convert(path, layer, settings, target)
+        return _convert(path, layer, settings, target)
 
 
-def convert(
+def _convert(
     path: Path, model: Model, settings: CheckSettings, out: Path | None
 ) -> Result[ImportReport]:
     """Import a trace for a model whose options are settled. Raises UsageError."""

@@ -110,26 +110,9 @@ def infer(
     )
     sizes = {"variables": variables, "literals": literals}
     given: dict[str, Any] = {name: size for name, size in sizes.items() if size is not None}
-    return infer_in(
-        model,
-        settings,
-        template=ClauseTemplate(**given) if given else None,
-        time_limit=time_limit,
-        out=arguments.optional_path("out", out),
-        trace_dir=arguments.optional_path("trace_dir", trace_dir),
-    )
-
-
-def infer_in(
-    model: Model,
-    settings: CheckSettings,
-    *,
-    template: ClauseTemplate | None,
-    time_limit: float | None,
-    out: Path | None,
-    trace_dir: Path | None,
-) -> Result[InferenceReport]:
-    """Infer invariants and save them. Raises UsageError, SpecErrors before anything is written."""
+    template = ClauseTemplate(**given) if given else None
+    out = arguments.optional_path("out", out)
+    trace_dir = arguments.optional_path("trace_dir", trace_dir)
     if out is not None:
         _require_out(out, model)
     require_trace_dir(trace_dir)

@@ -102,36 +102,8 @@ def report(
     file = arguments.optional_path("out", out)
     if file is not None:
         require_file(file, f"--out {file}")
-    result = report_on(
-        models,
-        configuration,
-        folder,
-        cache=cache,
-        since=since,
-        effort=ReportLimits(trials=trials, slow=configuration.slow),
-        set_=arguments.assignments_of(parameters),
-        config_file=config_file,
-    )
-    if file is None or write_or_note(file, result.page(), "--out"):
-        return result
-    return without_page(result)
 
-
-def report_on(
-    models: Sequence[str],
-    configuration: CiConfiguration,
-    folder: Path,
-    *,
-    cache: bool,
-    since: str | None,
-    effort: ReportLimits | None,
-    set_: Sequence[str],
-    config_file: Path | None = None,
-) -> ReportResult:
-    """Judge `models`, or else the configured manifests, whose paths are relative to `folder`.
-
-    Raises UsageError, SpecErrors before anything is judged.
-    """
+    set_ = arguments.assignments_of(parameters)
     named = _named(models, set_)
     manifests = named or _configured(configuration, folder)
     unlisted = [manifest.name for manifest in manifests if is_implied(manifest)]
@@ -141,6 +113,7 @@ def report_on(
         raise UsageError(f"--since compares instances, but {unlisted[0]} has no {MANIFEST}")
     revision = None if since is None else GitRevision.named(since)
     at_start = [commit_with(manifest.path) for manifest in manifests]
+    effort = ReportLimits(trials=trials, slow=configuration.slow)
     protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
     protocols = tuple(map(with_commit, protocols, manifests, at_start))
     made = time.strftime("%Y-%m-%d %H:%M")
@@ -157,7 +130,10 @@ def report_on(
     jobs = [job for protocol in protocols for job in protocol.judged]
     note_jobs(jobs)
     traces = tuple(kept_traces(trace for job in jobs for trace in job.counterexamples.values()))
-    return replace(ReportResult.of(_verdict(contents)), _traces=traces)
+    result = replace(ReportResult.of(_verdict(contents)), _traces=traces)
+    if file is None or write_or_note(file, result.page(), "--out"):
+        return result
+    return without_page(result)
 
 
 def problem_texts(contents: ReportContents) -> list[str]:

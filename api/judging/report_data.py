@@ -27,7 +27,6 @@ from quorate.reports.contents import (
     ModelAssumption,
     ProtocolReport,
     ReportedInstance,
-    SpecGlossary,
     UnreachedFlaw,
 )
 from quorate.reports.counterexample import CounterexampleView, counterexample, run_of_nodes
@@ -172,11 +171,6 @@ def _review(model: Model, cases: Iterable[ReportedInstance], seconds: float) -> 
     from quorate.checkers.specs.review.engine import review
 
     return review(subject_of(model, instances=names), time_limit=seconds)
-
-
-def glossary_of(model: Model, instance: Instance) -> SpecGlossary:
-    """The author's words on a model."""
-    return model.glossary(instance)
 
 
 def without_more(manifest: Manifest, judged: Sequence[JobResult], problem: str) -> ProtocolReport:

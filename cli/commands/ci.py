@@ -8,16 +8,13 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
-from pathlib import Path
 from typing import IO, Annotated
 
 from rich.text import Text
 
-from quorate.api.catalog.configuration import CiConfiguration
 from quorate.api.catalog.named_code import replay_command
 from quorate.api.functions import ci as function
-from quorate.api.functions.ci import JudgedProject, judge_project, sorted_findings
-from quorate.api.judging.project import CiShard
+from quorate.api.functions.ci import JudgedProject, sorted_findings
 from quorate.api.results import Result
 from quorate.api.running.pitfalls import PITFALLS
 from quorate.api.running.replay import load
@@ -143,31 +140,6 @@ def command(
         soak=soak,
         since=since,
     )
-    return _show(result, writers)
-
-
-def ci(
-    configuration: CiConfiguration,
-    folder: Path,
-    asked: CiOutputTargets,
-    *,
-    cache: bool = True,
-    part: CiShard = CiShard(),
-    cluster: str | None = None,
-) -> Result[Sequence[JobResult]]:
-    """Run the command on a configuration that has been read. Raises UsageError."""
-    writers = _CiOutputWriters(asked)
-    result = judge_project(configuration, folder, cache=cache, part=part, cluster=cluster)
-    return _show(result, writers)
-
-
-def _review_of(result: Result[Sequence[JobResult]]) -> ChangeReview | None:
-    return result.review if isinstance(result, JudgedProject) else None
-
-
-def _show(
-    result: Result[Sequence[JobResult]], writers: _CiOutputWriters
-) -> Result[Sequence[JobResult]]:
     review = _review_of(result)
     if not writers.on_stdout:
         with tolerating_closed_output(), without_commands(sys.stdout):
@@ -176,6 +148,10 @@ def _show(
     _tell_github(result.evidence, review, sys.stderr if writers.on_stdout else sys.stdout)
     writers.write(result)
     return result
+
+
+def _review_of(result: Result[Sequence[JobResult]]) -> ChangeReview | None:
+    return result.review if isinstance(result, JudgedProject) else None
 
 
 def _details(

@@ -75,7 +75,9 @@ def _unanswered(
 
 
 def _on_interrupt(model: str, against: str | None, cover: str | None, **options: Any) -> None:
-    interrupted(model, ConformRequest(against or "", cover), options["json"])
+    """Write the JSON object of a run that was interrupted before it drove anything."""
+    document = _without_result(model, ConformRequest(against or "", cover), "interrupted")
+    JsonOutput(options["json"]).write(document, [INTERRUPTION])
 
 
 @guarded(interrupted=_on_interrupt, doing="running the code")
@@ -132,11 +134,6 @@ def _details(report: ConformanceReport | NodeReport) -> Iterator[ScreenSection]:
     if isinstance(report, ConformanceReport):
         return conformance_details(report)
     return node_details(report.summary)
-
-
-def interrupted(model: str, asked: ConformRequest, json: str | None) -> None:
-    """Write the JSON object of a run that was interrupted before it drove anything."""
-    JsonOutput(json).write(_without_result(model, asked, "interrupted"), [INTERRUPTION])
 
 
 def _without_result(model: str, asked: ConformRequest, reason: str) -> dict[str, Any]:

@@ -7,13 +7,10 @@ from pathlib import Path
 from typing import Annotated
 
 from quorate import api
-from quorate.api.catalog.model import Model
 from quorate.api.catalog.named_code import replay_command
-from quorate.api.catalog.settings import CheckSettings
-from quorate.api.functions.import_trace import ImportReport, convert
+from quorate.api.functions.import_trace import ImportReport
 from quorate.support.results import CommandResult
 from quorate.traces import itf
-from quorate.traces.trace import Trace
 
 from ..terminal import options
 from ..terminal.outputs import OutputTarget
@@ -34,42 +31,14 @@ def command(
     cfg: options.CfgOption = None,
 ) -> CommandResult[ImportReport]:
     """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
-    output = _output(out)
+    output = OutputTarget(None if out is None else str(out), "--out")
     result = api.import_trace(trace, model, set_, instance=instance, flaws=flaw, out=out, cfg=cfg)
-    _show(result, output)
-    return result
-
-
-def import_trace(
-    path: Path, model: Model, settings: CheckSettings, out: Path | None
-) -> CommandResult[Trace]:
-    """Match a foreign trace to a run of the instance and save it as a Quorate trace.
-
-    Raises UsageError naming the first state or step that does not match.
-    """
-    output = _output(out)
-    result = convert(path, model, settings, out)
-    _show(result, output)
-    return CommandResult(
-        status=result.status,
-        outcome=result.outcome,
-        reason=result.reason,
-        evidence=result.evidence.trace,
-        covered=result.covered,
-        omissions=result.omissions,
-    )
-
-
-def _output(out: Path | None) -> OutputTarget:
-    return OutputTarget(None if out is None else str(out), "--out")
-
-
-def _show(result: CommandResult[ImportReport], output: OutputTarget) -> None:
     report = result.evidence
     if report.path is not None:
         again = to_copy("replay:", replay_command(report.path, report.model.name))
         present(result, lambda _: [*report.remarks, again])
-        return
+        return result
     output.write_text(itf.render_json(report.encoded()))
     if result.omissions:
         present(result, lambda _: (), sys.stderr)
+    return result

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 from quorate import api
-from quorate.api.catalog.model import Model
-from quorate.api.catalog.settings import CheckSettings
-from quorate.api.functions.infer import LARGEST_CLAUSE, InferenceReport, infer_in
+from quorate.api.functions.infer import LARGEST_CLAUSE, InferenceReport
 from quorate.api.results import Result
 from quorate.checkers.result import Verdict
 
@@ -19,9 +17,6 @@ from ..terminal.detail import is_quiet
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import ScreenSection, show, to_copy
 from ..terminal.status import guarded, tell, tolerating_closed_output
-
-if TYPE_CHECKING:
-    from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
 
 
 @guarded(doing="looking for invariants")
@@ -62,28 +57,6 @@ def command(
         out=out,
         trace_dir=trace_dir,
     )
-    return _show(result, output)
-
-
-def infer(
-    model: Model,
-    settings: CheckSettings,
-    *,
-    template: ClauseTemplate | None,
-    time_limit: float | None,
-    out: Path | None,
-    trace_dir: Path | None,
-    json: str | None,
-) -> Result[InferenceReport]:
-    """Run the command on a model that is loaded already."""
-    output = JsonOutput(json)
-    result = infer_in(
-        model, settings, template=template, time_limit=time_limit, out=out, trace_dir=trace_dir
-    )
-    return _show(result, output)
-
-
-def _show(result: Result[InferenceReport], output: JsonOutput) -> Result[InferenceReport]:
     show(result, output, _details)
     report = result.evidence
     if (

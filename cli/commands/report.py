@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -13,12 +13,10 @@ import typer
 from rich.text import Text
 
 from quorate import api
-from quorate.api.catalog.configuration import CiConfiguration
 from quorate.api.functions.report import (
     DEFAULT_OUT,
     ReportResult,
     problem_texts,
-    report_on,
     without_page,
 )
 from quorate.api.judging.report_data import ReportLimits
@@ -79,33 +77,9 @@ def command(
         since=since,
         trials=trials,
     )
-    return _show(result, output, out)
-
-
-def report(
-    models: Sequence[str],
-    configuration: CiConfiguration,
-    folder: Path,
-    out: Path,
-    *,
-    cache: bool = True,
-    since: str | None = None,
-    effort: ReportLimits | None = None,
-    set_: Sequence[str] = (),
-) -> ReportResult:
-    """Run the command with a configuration that is loaded already."""
-    output = OutputTarget(str(out), "--out")
-    result = report_on(
-        models, configuration, folder, cache=cache, since=since, effort=effort, set_=set_
-    )
-    return _show(result, output, out)
-
-
-def _show(result: ReportResult, output: OutputTarget, out: Path) -> ReportResult:
-    """Write the page, which may go to stdout, and print the problems."""
     command = shlex.join(["quorate", *sys.argv[1:]])
     result = replace(result, evidence=replace(result.evidence, command=command))
-    written = output.write_text(result.page())
+    written = output.write_text(result.page())  # It may go to stdout.
     told = problem_texts(result.evidence)
     details: list[ScreenSection] = list(told[1:])
     contents = result.evidence
