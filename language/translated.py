@@ -14,6 +14,8 @@ from functools import cached_property, partial
 from itertools import islice
 from typing import Any, Protocol, TypeVar
 
+from quorate.support.omissions import Omission
+
 from .evaluation.evaluator import ClaimAtom, IREvaluator
 from .instance import Instance
 from .ir.capacity import Capacity, Key, OutOfCapacity
@@ -183,6 +185,10 @@ class TranslatedInstance(Instance, ABC):
 
         Its wide choices are first tried with some `numbers`, which a solver has chosen.
         """
+
+    @abstractmethod
+    def unsought_warnings(self) -> list[Omission]:
+        """The warnings of the machine for which a solver does not look."""
 
     @abstractmethod
     def proof_terms(self) -> ProofTerms:

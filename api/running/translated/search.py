@@ -201,6 +201,7 @@ class CompiledSearch:
                 why = "this engine cannot judge it, since a choice has too many values to list"
             result = results.left_open(result, left, why)
             result = result.omitting(*OmissionKind.UNJUDGED_PROPERTY.each(left))
+            result = result.omitting(*self.compiled.unsought_warnings())
             return results.completed(result, machine, asked)
         is_reduced = bool(self.settings.symmetry) and not result.search.symmetry_obstacles
         if reduction := machine.reduction(symmetry=is_reduced):

@@ -8,6 +8,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import islice
+from pathlib import Path
+
+from quorate.support.omissions import Omission, OmissionKind
 
 from ...base.diagnostics import Code, Diagnostic, SpecErrors
 from ...base.kinds import PropertyKind, SourceSpan
@@ -177,6 +180,13 @@ class CompiledModule(TranslatedInstance):
     ) -> Label | None:
         """See `TranslatedInstance`."""
         return self.inputs.semantics.step_finder.between(state, after, action, numbers)
+
+    def unsought_warnings(self) -> list[Omission]:
+        """See `TranslatedInstance`."""
+        left = self.translation.unwatched - self.inputs.semantics.evaluator.warnings
+        places = dict.fromkeys(f"{Path(file).name}:{line}" for file, line, _ in sorted(left))
+        text = f"TLC's warnings about EXCEPT and UNCHANGED at {', '.join(places)}"
+        return [OmissionKind.OUT_OF_SCOPE.of(text)] if places else []
 
     def proof_terms(self) -> ProofTerms:
         """See `TranslatedInstance`."""

@@ -24,6 +24,7 @@ from ..core import terms
 from ..core.specification import Atom, Cases, Claim, Fairness, Specification
 from ..core.terms import Term
 from ..core.values import TRUE, State, Value, function_of
+from ..core.warnings import SpecWarning
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..syntax.errors import deep_stack
@@ -64,6 +65,7 @@ class Translation:
 
     ir: SpecIR
     shapes: tuple[Shape, ...]
+    unwatched: frozenset[SpecWarning] = frozenset()
 
     @cached_property
     def universe(self) -> Universe:
@@ -132,6 +134,7 @@ class _Translator:
         self._hints = hints
         self._constants = Constants(evaluator)
         self._guesses: dict[Term, tuple[int, ...]] = {}
+        self._unwatched: dict[Term, set[SpecWarning]] = {}
         self._unjoined: set[Term] = set()
         self._sorts = _symmetric_sets(specification)
         self._values = ValueShapes(self._sorts)
@@ -192,7 +195,8 @@ class _Translator:
             trusts_symmetry=bool(self._sorts),
             assumed=self._assumed(),
         )
-        return Translation(ir, tuple(self._shapes[: len(self._module.variables)]))
+        own = tuple(self._shapes[: len(self._module.variables)])
+        return Translation(ir, own, frozenset().union(*self._unwatched.values()))
 
     def _settled_bodies(self) -> list[_Body]:
         """The code of the start and of each action."""
@@ -228,6 +232,7 @@ class _Translator:
     def _unit(self, term: Term, frame: Frame, write: Callable[[StepTranslator, _Body], T]) -> T:
         """Translate one action or claim, with less recursion if it is too large otherwise."""
         code = Converter(self._values, self._module.order, self._hints)
+        self._unwatched[term] = code.unwatched
         body = _Body()
         read = partial(self._read, code, body)
         guesses = self._guesses.get(term, _DEEPEST_GUESSES)

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 import pytest
 
+from quorate import api
 from quorate.tests.cli.tlc.test_against_tlc import tlc, warnings_in, with_tlc
 
 MODULE = r"""---- MODULE M ----
@@ -168,3 +169,15 @@ def test_a_warning_of_compiled_code_outlasts_a_checkpoint(quorate, monkeypatch, 
     assert late_doubts(quorate, 240, "--checkpoint", "saved", "--max-depth", "280")
     monkeypatch.setenv("QUORATE_CACHE", str(tmp_path / "empty"))
     assert late_doubts(quorate, 240, "--resume", "saved")
+
+
+@pytest.mark.parametrize(("key", "is_named"), [("IF x = 9999 THEN 3 ELSE 1", True), ("1", False)])
+def test_a_solver_names_the_lines_at_which_it_has_not_looked(key, is_named, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("M.tla").write_text(
+        "---- MODULE M ----\nEXTENDS Naturals\nVARIABLES x, f\nInit == x = 0 /\\ f = <<0, 0>>\n"
+        f"Next == x' = (x + 1) % 10000 /\\ f' = [f EXCEPT ![{key}] = 1]\nLow == f[2] = 0\n===="
+    )
+    Path("M.cfg").write_text("INIT Init NEXT Next INVARIANT Low CHECK_DEADLOCK FALSE")
+    omissions = api.check("M.tla", engine="bmc", max_depth=2).omissions
+    assert any("UNCHANGED at M.tla:5" in str(omission) for omission in omissions) == is_named

@@ -43,7 +43,8 @@ def spelled(value):
 
 
 def compared(left, right):
-    (own, parts), (other, others) = spelled(left), spelled(right)
+    own, parts = spelled(left)
+    other, others = spelled(right)
     if own != other:
         return -1 if own < other else 1
     return next(filter(None, map(compared, parts, others)), 0)

@@ -44,6 +44,8 @@ class Context(Builder, ABC):
         self.shapes = shapes
         self.order = order
         self.hints = hints
+        self.unwatched: set[SpecWarning] = set()
+        """The warnings that may be due, and for which code for a solver has no trap."""
         self._early_checks: dict[Symbolic, Stmt] = {}
 
     @abstractmethod
@@ -97,8 +99,12 @@ class Context(Builder, ABC):
 
     def warn_unless(self, test: Expr, warning: SpecWarning | None) -> Expr:
         """A condition, whose failure is a trap until the evaluator has given its warning."""
-        if warning and not (self.hints.is_for_solver or warning in self.hints.warnings):
+        if warning is None or warning in self.hints.warnings:
+            return test
+        if not self.hints.is_for_solver:
             self.check(test)
+        elif self.decided(test) is not YES:
+            self.unwatched.add(warning)
         return test
 
     # Errors in lazy values
