@@ -64,7 +64,7 @@ def summarised(
     if failure.kind is FailureKind.CLAIM:
         read = tester.monitor.read_by(failure.name, list(states_of(tester, failure.history)))
         meta = replace(meta, property=failure.name, property_kind="step" if read[1:] else "always")
-        if culprit := tester.monitor.culprit(failure.name, read):
+        if culprit := tester.monitor.semantics.culprit(failure.name, read):
             read = [{x: state[x] for x in state if x in culprit.variables} for state in read]
     saved = SavedFailure(failure.name, failure.schedule, failure.repeats)
     encoded = encode_failure(drawn(failure, read, meta), saved)
@@ -135,7 +135,8 @@ def _headline(failure: NodeFailure, tester: NodeTester) -> str:
 def _details(
     failure: NodeFailure, plan: ClusterPlan, tester: NodeTester, culprit: str
 ) -> Iterator[str]:
-    if failure.kind is FailureKind.CLAIM and (text := tester.monitor.text_of(failure.name)):
+    claims = tester.monitor.semantics.claims
+    if failure.kind is FailureKind.CLAIM and (text := claims[failure.name].text):
         yield text
     if culprit:
         yield culprit

@@ -170,7 +170,7 @@ def _missed_step(loaded: LoadedTrace, against: str, runs: _SteeredRuns) -> int |
     if runs.result.failures or not shows_mistake(loaded.trace.meta):
         return None
     tester = runs.tester
-    shown = tester.monitor.ever_reported
+    shown = frozenset(tester.monitor.cluster.ever_reported)
     with running_user_code():
         correct = correct_design(loaded, against) or loaded.design(frozenset())
         step = with_capacity(

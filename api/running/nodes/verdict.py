@@ -113,7 +113,7 @@ def reported(
         failures=failures,
         omissions=(*current_observer().doubts, *omissions),
         sizes=sizes,
-        claim_texts={claim: tester.monitor.text_of(claim) for claim in judged},
+        claim_texts={claim: tester.monitor.semantics.claims[claim].text for claim in judged},
     )
     unsaved = next((problem for _, problem in described if problem), "")
     return NodeReport(plan.named, tester.instance, result, summary, unsaved)

@@ -129,7 +129,7 @@ class NodeSearch:
         """
         tester = self._tester
         tester.has_streams = self._has_streams
-        tester.monitor.compacted.clear()
+        tester.monitor.cluster.ever_compacted.clear()
         new = NodeSearch(tester, seed, self._deadline)
         new.found |= self.found
         new._seen += self._seen
@@ -198,7 +198,7 @@ class NodeSearch:
         """
         monitor = self._tester.monitor
         claim = guide.best.claim
-        monitor.wanted.add(claim)
+        monitor.tracker.wanted.add(claim)
         if not guide.best.is_reproduced:
             monitor.muted.discard(claim)
         attempt = guide.next_attempt(self._random)
@@ -211,9 +211,10 @@ class NodeSearch:
             if goes_on and not (tail or failure or run.severed):
                 self._go_on(run, self._random.choice(_ROUND_LENGTHS[:-1]))
             failure = failure or self._conclude(run, settles=False)
-            is_reproduced = claim in monitor.reached_now or bool(failure and failure.name == claim)
+            is_reached = claim in monitor.tracker.reached_now
+            is_reproduced = is_reached or bool(failure and failure.name == claim)
         self.add(failure and replace(failure, steered_by=guide.best.name))
-        monitor.wanted.discard(claim)
+        monitor.tracker.wanted.discard(claim)
         monitor.muted |= self.found
         guide.note(attempt, progress, is_reproduced=is_reproduced)
         self._compare_if_early(run)
@@ -236,7 +237,7 @@ class NodeSearch:
 
     @contextmanager
     def _running(self, seed: int) -> Iterator[NodeRun]:
-        monitor = self._tester.monitor
+        compacted = self._tester.monitor.cluster.ever_compacted
         result = self.result
         self._deadline.check()
         with self._tester.running(seed) as run:
@@ -250,7 +251,7 @@ class NodeSearch:
                 failed = (0 < x.event.failing_write <= x.reaction.writes for x in run.history)
                 result.happened.update(FAILED_WRITES for has_failed in failed if has_failed)
         result.never_compacted = tuple(
-            name for name in result.never_compacted if name not in monitor.compacted
+            name for name in result.never_compacted if name not in compacted
         )
         self._has_streams = self._tester.has_streams
 
@@ -346,7 +347,7 @@ class NodeSearch:
         tester = self._tester
         result = self.result
         result.coverage = tester.monitor.coverage()
-        result.has_changed = tester.monitor.has_seen_change
+        result.has_changed = bool(tester.monitor.cluster.ever_changed)
         result.unretrieved = tester.system.unretrieved()
         result.omissions = tuple(tester.system.file_omissions(power_loss=tester.options.power_loss))
         result.never_permitted = tester.workload.forbidden

@@ -13,6 +13,7 @@ from dataclasses import replace
 from functools import cached_property
 
 from quorate.harness.nodes.events import RecordedEvent
+from quorate.language.observable.reported.protocol import Gap
 from quorate.support.errors import UsageError
 
 from .monitor import ClaimMonitor
@@ -50,8 +51,8 @@ class HalfDoneStates:
         if not self._seen and not any(recorded.reaction.is_busy for recorded in self.events):
             return claims[0]
         self._catch_up()
-        for claim in self._monitor.unjudged_now.intersection(claims) - self._broken:
-            monitor.doubt(claim, _UNCONFIRMED)
+        for claim in self._monitor.tracker.unjudged_now.intersection(claims) - self._broken:
+            monitor.tracker.note(claim, Gap(error=_UNCONFIRMED))
         return next((claim for claim in claims if claim in self._broken), None)
 
     def permits(self, action: str, arguments: Mapping[str, object]) -> bool:

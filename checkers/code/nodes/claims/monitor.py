@@ -15,7 +15,6 @@ from quorate.language.observable.reported.history import (
     Occurrence,
     cause_of,
 )
-from quorate.language.observable.reported.protocol import Culprit, Gap
 from quorate.language.semantics import SAFETY
 from quorate.support.suggestions import unknown
 from quorate.traces.partial_states import IGNORE, AnyOf, Named
@@ -36,7 +35,10 @@ _PATIENCE = 100
 
 
 class ClaimMonitor:
-    """The judge of a whole campaign. It sees only recorded data. Raises UsageError."""
+    """The judge of a whole campaign. It sees only recorded data. Raises UsageError.
+
+    `cluster` has what the hosts report, `semantics` the claims, and `tracker` their results.
+    """
 
     def __init__(self, instance: Instance, layout: ClusterLayout, options: NodeOptions) -> None:
         style = ReportStyle(
@@ -50,7 +52,7 @@ class ClaimMonitor:
             recovers=options.recovers,
             derives=options.derives,
         )
-        self._semantics = semantics = reported_semantics(instance, style)
+        self.semantics = semantics = reported_semantics(instance, style)
         known = [
             *semantics.claims,
             *semantics.goals,
@@ -68,9 +70,9 @@ class ClaimMonitor:
             for name, scenario in semantics.scenarios.items()
             if name not in options.skip and semantics.applies(name)
         }
-        self._tracker = ClaimTracker(semantics, options.skip)
-        self._history = self._tracker.history
-        self._cluster = ClusterShares(
+        self.tracker = ClaimTracker(semantics, options.skip)
+        self._history = self.tracker.history
+        self.cluster = ClusterShares(
             semantics, layout.hosts, self._history.derivable, options.reports
         )
         self._lagging = [name for name, claim in semantics.claims.items() if claim.lags]
@@ -87,23 +89,21 @@ class ClaimMonitor:
         self._has_waited_for_work = False
         self.muted: set[str] = set()
         """The claims not to evaluate."""
-        self.wanted: set[str] = set()
-        """The witnesses to look for in each run, even if an earlier run has reached them."""
         self.begin()
 
     def _steps_of(self, host: str, kind: Kind) -> Iterator[Occurrence]:
         """The crash or restart of a host: once as a kind, and as each action that it stands for."""
         yield Occurrence(kind)
-        for action, own in self._semantics.actions.items():
+        for action, own in self.semantics.actions.items():
             if own is kind and host in self._layout.hosts_taking(action):
                 parameter = self._layout.host_parameter(action)
                 yield Occurrence(None, action, {parameter: host} if parameter else {})
 
     def begin(self) -> None:
         """Start a run, in which all hosts are down."""
-        self._tracker.begin()
-        self._cluster.begin()
-        self._timeline = Timeline(self._cluster, self._history)
+        self.tracker.begin()
+        self.cluster.begin()
+        self._timeline = Timeline(self.cluster, self._history)
         self._crashed: set[str] = set()
         self._touched: set[str] = set()
         self._busy: set[str] = set()
@@ -114,54 +114,30 @@ class ClaimMonitor:
     @property
     def state(self) -> Named:
         """The reported and derived variables. Parts that no node has reported are `Unknown`."""
-        if not self._cluster.silent:
+        if not self.cluster.silent:
             return self._timeline.now.values
-        reported = (share.values for share in self._cluster.shares.values())
+        reported = (share.values for share in self.cluster.shares.values())
         known = self._history.derivable.union(*reported)
         return {name: value for name, value in self._timeline.now.values.items() if name in known}
 
     def share(self, host: str) -> Named:
         """The values that a host has reported. It is the same object while they stay the same."""
-        return self._cluster.shares[host].values
+        return self.cluster.shares[host].values
 
     def unsaved(self, host: str) -> frozenset[str]:
         """The variables that a host has reported with another value on its disk."""
-        return frozenset(self._cluster.shares[host].durable)
-
-    @property
-    def ever_reported(self) -> frozenset[str]:
-        """The variables that some node has reported in some run."""
-        return frozenset(self._cluster.ever_reported)
-
-    @property
-    def has_seen_change(self) -> bool:
-        """True if some node has changed a variable in some run."""
-        return bool(self._cluster.ever_changed)
+        return frozenset(self.cluster.shares[host].durable)
 
     @property
     def has_goals(self) -> bool:
         """True if the spec has a rule of progress that is not skipped."""
         return bool(self._goals)
 
-    @property
-    def reached_now(self) -> set[str]:
-        """The witnesses that this run has reached, among the `wanted` and the new ones."""
-        return self._tracker.reached_now
-
-    @property
-    def unjudged_now(self) -> set[str]:
-        """The claims that some state of this run has left without a result."""
-        return self._tracker.unjudged_now
-
-    def doubt(self, claim: str, reason: str) -> None:
-        """Have the coverage name a claim as not always judged."""
-        self._tracker.note(claim, Gap(error=reason))
-
     def see(self, recorded: RecordedEvent) -> str | None:
         """A claim that is broken after an event. Raises UsageError for a wrong report."""
         event = recorded.event
         host = event.node
-        cluster = self._cluster
+        cluster = self.cluster
         occurrences = self._occurrences(event)
         restarted = ""
         is_step = host not in cluster.silent
@@ -173,7 +149,7 @@ class ClaimMonitor:
             is_cut = event.kind is not EventKind.CRASH or recorded.reaction.is_busy
             if durable:
                 self._timeline.crash(host, is_cut=is_cut)
-                self._tracker.forget_results()
+                self.tracker.forget_results()
             cluster.crash(host, is_cut=is_cut)
             if host not in self._crashed:
                 self._crashed.add(host)
@@ -186,7 +162,7 @@ class ClaimMonitor:
             cluster.report(host, recorded.reaction.state)
             if not is_step:
                 self._timeline.backdate(host, is_untouched=host not in self._touched)
-                self._tracker.forget_results()
+                self.tracker.forget_results()
             if host in self._crashed:
                 self._crashed.remove(host)
                 restarted = host
@@ -213,9 +189,8 @@ class ClaimMonitor:
     def _advance(self, occurrences: Sequence[Occurrence], restarted: str, *, is_step: bool) -> None:
         before = self._timeline.now
         self._timeline.advance(occurrences, restarted)
-        tracker = self._tracker
+        tracker = self.tracker
         tracker.muted = self.muted
-        tracker.wanted = self.wanted
         tracker.judge(before if is_step else None, self._timeline.now)
         self._false_since = {
             name: self._false_since.get(name, self._timeouts)
@@ -223,7 +198,7 @@ class ClaimMonitor:
             if name in tracker.false
         }
         false = tracker.false.difference(self._lagging, self.muted)
-        self.broken = [name for name in self._semantics.claims if name in false] if false else []
+        self.broken = [name for name in self.semantics.claims if name in false] if false else []
 
     def faults_end(self, majorities: Sequence[Majority] = ()) -> None:
         """Measure progress from the present state. Of `majorities`, if given, one will do."""
@@ -232,7 +207,7 @@ class ClaimMonitor:
         self._unmet = list(self._goals)
         self._asked: ObservedState | None = None
         self._timeouts = 0
-        self._false_since = {name: -1 for name in self._lagging if name in self._tracker.false}
+        self._false_since = {name: -1 for name in self._lagging if name in self.tracker.false}
 
     def unsettled(self) -> str:
         """A sentence on the progress that is missing since `faults_end`; empty if none is."""
@@ -242,9 +217,9 @@ class ClaimMonitor:
         if not self._unmet:
             return ""
         goal = self._unmet[0]
-        demand = self._semantics.goals[goal].rstrip(".")
+        demand = self.semantics.goals[goal].rstrip(".")
         text = f"{goal} is still false" + (f' ("{demand}")' if demand else "")
-        silent = ", ".join(sorted(self._cluster.silent))
+        silent = ", ".join(sorted(self.cluster.silent))
         return f"{text}, and no state has come from {silent}" if silent else text
 
     def _is_met(self, goal: str) -> bool:
@@ -254,10 +229,10 @@ class ClaimMonitor:
 
     def _holds(self, goal: str, peers: Mapping[str, str]) -> bool:
         """True also for a goal that cannot be judged, which the coverage names."""
-        states = [self._cluster.mirrored(x.values, peers) for x in (self._calm, self._timeline.now)]
-        holds, read, gap = self._semantics.truth(goal, states)
+        states = [self.cluster.mirrored(x.values, peers) for x in (self._calm, self._timeline.now)]
+        holds, read, gap = self.semantics.truth(goal, states)
         if gap:
-            self._tracker.note(goal, cause_of(gap, self._timeline.now))
+            self.tracker.note(goal, cause_of(gap, self._timeline.now))
             return True
         if not holds or not read.isdisjoint(self._timeline.now.observation.awaited):
             return False
@@ -278,36 +253,23 @@ class ClaimMonitor:
 
     def permits(self, action: str, arguments: Mapping[str, object]) -> bool:
         """True unless a condition of the spec forbids a request in the present state."""
-        return self._semantics.permits(action, self._timeline.now.values, arguments)
+        return self.semantics.permits(action, self._timeline.now.values, arguments)
 
     def may_permit_wrongly(self, action: str) -> bool:
         """True if a request has a condition, and the latest report of a busy node was skipped."""
-        return bool(self._busy) and action in self._semantics.conditions
-
-    @property
-    def compacted(self) -> set[str]:
-        """The sequences of which some report has left out a prefix, in any run."""
-        return self._cluster.ever_compacted
-
-    def text_of(self, claim: str) -> str:
-        """The sentence that explains a claim; empty if it has none."""
-        return self._semantics.claims[claim].text
+        return bool(self._busy) and action in self.semantics.conditions
 
     def read_by(self, claim: str, states: Sequence[Named]) -> list[Named]:
         """The variables that a claim reads at the end of this run: of one state, or of two."""
-        count = 2 if self._semantics.claims[claim].kind.of_steps else 1
-        _, read, _ = self._semantics.truth(claim, states[-count:])
+        count = 2 if self.semantics.claims[claim].kind.of_steps else 1
+        _, read, _ = self.semantics.truth(claim, states[-count:])
         return [{name: state[name] for name in state if name in read} for state in states[-count:]]
-
-    def culprit(self, claim: str, states: Sequence[Named]) -> Culprit | None:
-        """The part of a claim that is false in the states that it has read."""
-        return self._semantics.culprit(claim, states)
 
     def coverage(self) -> ClaimCoverage:
         """The part of the spec that the runs so far have judged."""
-        tracker = self._tracker
+        tracker = self.tracker
         reads = tracker.reads()
-        safety = [name for name in reads if self._semantics.claims[name].kind in SAFETY]
+        safety = [name for name in reads if self.semantics.claims[name].kind in SAFETY]
         unreached = [name for name in reads if name not in safety and name not in tracker.reached]
         lacking = {}
         undefined = {}
@@ -320,10 +282,10 @@ class ClaimMonitor:
             ):
                 undefined[name] = reason
         claimed = {variable for name in safety for variable in reads[name]}
-        constant = self._cluster.ever_reported - self._cluster.ever_changed
-        claims = self._semantics.claims
+        constant = self.cluster.ever_reported - self.cluster.ever_changed
+        claims = self.semantics.claims
         evaluated = [name for name in safety if name not in lacking and name not in undefined]
-        vacuous = [n for n in evaluated if reads[n].isdisjoint(self._cluster.ever_reported)]
+        vacuous = [n for n in evaluated if reads[n].isdisjoint(self.cluster.ever_reported)]
         optional = [name for name in reads if claims[name].is_for_nodes_only]
         return ClaimCoverage(
             judged=tuple(name for name in evaluated if name not in vacuous),
@@ -334,14 +296,14 @@ class ClaimMonitor:
             stricter=tuple(name for name in safety if claims[name].is_stricter),
             lacking={name: lacking[name] for name in lacking if name not in optional},
             optional={name: lacking[name] for name in lacking if name in optional},
-            compacted_unseen=frozenset(self._cluster.ever_compacted_unseen),
+            compacted_unseen=frozenset(self.cluster.ever_compacted_unseen),
             undefined=undefined,
             skipped=self._skipped,
-            of_the_design=tuple(self._semantics.design_claims),
+            of_the_design=tuple(self.semantics.design_claims),
             reached=tuple(name for name in reads if name in tracker.reached),
             unreached=tuple(n for n in unreached if n not in lacking and n not in undefined),
             constant=tuple(sorted(constant & claimed)),
-            ambiguous=tuple(self._semantics.guesses()),
+            ambiguous=tuple(self.semantics.guesses()),
             has_waited_for_work=self._has_waited_for_work,
             has_progress_rule=self.has_goals,
             is_progress_judged=bool(

@@ -102,7 +102,7 @@ def test_keys_that_a_function_cannot_gain_are_a_doubt(cluster_of, init, step):
     assert not cluster.report(1, v={0: 0, 1: 0, 2: 0, 7: 1})
     assert "`v` may only lack the keys" in cluster.coverage().undefined["Claim"]
     assert cluster.report(1, v={0: 1, 1: 0, 2: 0})
-    assert cluster.culprit("Claim", [cluster.state]).text.endswith("v[n][0] = 0")
+    assert cluster.semantics.culprit("Claim", [cluster.state]).text.endswith("v[n][0] = 0")
 
 
 def test_functions_gain_the_same_keys_in_a_claim_without_the_bound(cluster_of):

@@ -54,7 +54,7 @@ def test_a_conjunct_is_judged_beside_one_that_nobody_reports(started):
     assert coverage.lacking == {"TypeOK": ("messages",), "Sent": ("messages",)}
     assert (coverage.judged, coverage.judged_in_part) == ((), ("TypeOK",))
     assert cluster.report(1, term=3) == ["TypeOK"]
-    text, variables = cluster.culprit("TypeOK", [cluster.state])
+    text, variables = cluster.semantics.culprit("TypeOK", [cluster.state])
     assert text.endswith(r": term \in [Server -> 0..MaxTerm]")
     assert variables & {*cluster.state} == {"term"}
 

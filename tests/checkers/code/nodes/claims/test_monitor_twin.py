@@ -16,15 +16,15 @@ class ForgetfulMonitor(ClaimMonitor):
     """Keeps no decoded value and no result, and takes no object for unchanged."""
 
     def see(self, recorded):
-        for whole in self._semantics._decoders.values():
+        for whole in self.semantics._decoders.values():
             for decoder in whole.context.decoders:
                 decoder.begin()
                 decoder.is_unchanged = lambda private, value: False
                 getattr(decoder, "_certain", {}).clear()
-        for share in self._cluster.shares.values():
+        for share in self.cluster.shares.values():
             share.reports = {}
         self._timeline.now.reads = {}
-        self._tracker.forget_results()
+        self.tracker.forget_results()
         return super().see(recorded)
 
 
@@ -33,7 +33,7 @@ def with_twin(tester):
     monitor = tester.monitor
     twin = ForgetfulMonitor(tester.instance, tester.layout, tester.options)
     twin.muted = monitor.muted
-    twin.wanted = monitor.wanted
+    twin.tracker.wanted = monitor.tracker.wanted
 
     def begin():
         ClaimMonitor.begin(monitor)
@@ -45,7 +45,7 @@ def with_twin(tester):
         assert twin.broken == monitor.broken
         assert twin.state == monitor.state
         assert twin._timeline.now.reads.items() <= monitor._timeline.now.reads.items()
-        assert twin.reached_now == monitor.reached_now
+        assert twin.tracker.reached_now == monitor.tracker.reached_now
         assert twin.is_lagging() == monitor.is_lagging()
         return first
 

@@ -359,9 +359,9 @@ def test_a_reached_witness_is_looked_for_again_only_if_wanted():
     cluster = raft()
     for wanted, is_seen in (set(), True), (set(), False), ({"suffix-overwritten"}, True):
         cluster.begin()
-        cluster.wanted = wanted
+        cluster.tracker.wanted = wanted
         cluster.all_report(**FOLLOWER).all_report(log=[A]).report(1, log=[C])
-        assert bool(cluster.reached_now) == is_seen
+        assert bool(cluster.tracker.reached_now) == is_seen
     assert cluster.coverage().reached == ("suffix-overwritten",)
 
 
