@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from random import Random
-from typing import Any, NamedTuple
+from typing import Any
 
 from quorate.harness.nodes.events import READ, ClientAnswer, EventKind, RecordedEvent, Request
 from quorate.harness.nodes.options import NodeOptions
@@ -26,13 +26,6 @@ _ADMINISTRATIVE_SHARES = (0.15, 0.4, 0.8)  # of the other requests; each run has
 _DRAWS = 12  # for a request that the spec permits
 
 
-class ClientEvents(NamedTuple):
-    """The `events` for the history checker, with the position of each in the cluster's history."""
-
-    events: list[dict[str, Any]]
-    positions: list[int]
-
-
 class Workload:
     """Makes the spec's requests. Those that are `impossible` have a parameter without values."""
 
@@ -46,20 +39,16 @@ class Workload:
         """Raises UsageError."""
         marked = [name for name, kind in semantics.actions.items() if kind is Kind.REQUEST]
         self._node_sets = semantics.node_sets
-        self._layout = layout
         self._options = options
         self._permits = permits
         self._permitted: set[str] = set()
         self._refused: set[str] = set()
-        self._domains = {}
-        for action in marked if options.requests is None else options.requests:
-            if action not in semantics.actions:
-                raise unknown("action in `requests`", action, list(semantics.actions))
-            self._domains[action] = dict(semantics.argument_values(action))
-        for option in ("once", "administrative"):
-            for action in getattr(options, option):
+        for option in ("requests", "once", "administrative"):
+            for action in getattr(options, option) or ():
                 if action not in semantics.actions:
                     raise unknown(f"action in `{option}`", action, list(semantics.actions))
+        requests = marked if options.requests is None else options.requests
+        self._domains = {action: dict(semantics.argument_values(action)) for action in requests}
         self.actions = [name for name, domains in self._domains.items() if all(domains.values())]
         self.impossible = tuple(name for name in self._domains if name not in self.actions)
         self._hosts = {action: layout.hosts_taking(action) for action in self.actions}
@@ -152,9 +141,12 @@ class Workload:
         number = run.next_request - 1 + max(taken.values(), default=1)
         return NodeStep(EventKind.REQUEST, host, request=Request(number, action, arguments))
 
-    def history(self, recorded: Iterable[RecordedEvent]) -> ClientEvents:
-        """The calls and their answers. Each call is a client of its own. Raises UsageError."""
-        clients = ClientEvents([], [])
+    def history(self, recorded: Iterable[RecordedEvent]) -> list[tuple[int, dict[str, Any]]]:
+        """The calls and their answers, each after its position among the recorded events.
+
+        Each call is a client of its own. Raises UsageError.
+        """
+        events = []
         calls: dict[int, dict[str, Any]] = {}
         answered: set[int] = set()
         left_out = self._administrative if self._has_reads else ()
@@ -166,8 +158,7 @@ class Workload:
             elif request is not None:
                 function, value = self._operation(event.node, request)
                 calls[request.id] = {"process": f"#{request.id}", "f": function, "value": value}
-                clients.events.append(calls[request.id] | {"type": "invoke"})
-                clients.positions.append(position)
+                events.append((position, calls[request.id] | {"type": "invoke"}))
             for answer in reaction.answers:
                 if answer.id not in calls:
                     raise UsageError(
@@ -175,9 +166,8 @@ class Workload:
                     )
                 if answer.id not in answered:  # The client has gone after its first answer.
                     answered.add(answer.id)
-                    clients.events.append(self._ending(calls[answer.id], answer))
-                    clients.positions.append(position)
-        return clients
+                    events.append((position, self._ending(calls[answer.id], answer)))
+        return events
 
     def _ending(self, call: dict[str, Any], answer: ClientAnswer) -> dict[str, Any]:
         if answer.is_refusal:

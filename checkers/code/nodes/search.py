@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -267,7 +267,7 @@ class NodeSearch:
     def _compare_if_early(self, run: NodeRun) -> None:
         if self.result.runs <= self._compared:
             steps = tuple(run.steps[:_COMPARED_STEPS])
-            self._compare(NodeSchedule(run.setup.seed, steps), run.history)
+            self.compare_two_runs(NodeSchedule(run.setup.seed, steps), run)
 
     def _go_on(self, run: NodeRun, steps: int) -> None:
         if run.options.is_timed:
@@ -325,11 +325,9 @@ class NodeSearch:
             self._tester.monitor.muted.add(failure.name)
             self.result.failures.append(replace(failure, found_in_run=self.result.runs))
 
-    def compare_two_runs(self, schedule: NodeSchedule) -> None:
-        """Note if the same steps give different runs."""
-        self._compare(schedule, self._history_of(schedule))
-
-    def _compare(self, schedule: NodeSchedule, history: Sequence[RecordedEvent]) -> None:
+    def compare_two_runs(self, schedule: NodeSchedule, earlier: NodeRun | None = None) -> None:
+        """Note if the same steps give different runs. One of the two may be an `earlier` run."""
+        history = self._history_of(schedule) if earlier is None else earlier.history
         pairs = zip(history, self._history_of(schedule), strict=False)
         if any(_behaviour(first) != _behaviour(second) for first, second in pairs):
             self.result.is_deterministic = False

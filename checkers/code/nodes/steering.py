@@ -180,8 +180,7 @@ class Steering:
 
         Where nothing is lost, a host's last messages stay unheard only if it crashes that early.
         """
-        world = self._tester.world
-        if waypoint.host not in world.crashing & world.returning:
+        if not self._tester.world.can_restart(waypoint.host):
             return None
         audience = list(waypoint.audience)
         if waypoint.ends_in_crash:
@@ -383,6 +382,5 @@ class Steering:
 
     def _may_start_later(self, node: str) -> bool:
         """True if a restart may postpone a node's first timer, so that another one acts first."""
-        world = self._tester.world
         is_untouched = not self._spans and self._run.nodes[node].clock == 0
-        return is_untouched and node in world.crashing & world.returning
+        return is_untouched and self._tester.world.can_restart(node)

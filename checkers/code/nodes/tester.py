@@ -222,8 +222,8 @@ class NodeTester:
         from ...result import Verdict
         from ..histories import check_history
 
-        clients = self.workload.history(run.history)
-        events = clients.events
+        placed = self.workload.history(run.history)
+        events = [event for _, event in placed]
         if not (answers := sum(event["type"] == "ok" for event in events)):
             return None
         seconds = deadline.within(_HISTORY_SECONDS).check()
@@ -232,7 +232,7 @@ class NodeTester:
         )
         if judged.verdict is Verdict.VIOLATED:
             text = "\n".join(judged.why or judged.lines())
-            shown_by = None if judged.wrong is None else clients.positions[judged.wrong] + 1
+            shown_by = None if judged.wrong is None else placed[judged.wrong][0] + 1
             return Violation(FailureKind.ANSWERS, LINEARIZABLE, text, shown_by)
         if judged:
             result.answers += answers
