@@ -119,6 +119,17 @@ def judge_history(
     history = source if isinstance(source, History) else History("history")
     undecided = HistoryResult(history, model.name, Verdict.INCONCLUSIVE, sequential)
 
+    def read(items: Iterator[Any]) -> None:
+        first = list(islice(items, 1))
+        if not first:
+            raise UsageError("the history has no events")
+        actions = None if model.name in (*MODELS, *TRANSACTIONS) else model.names
+        options: dict[str, Any] = {"order": order, "fields": fields, "actions": actions}
+        if isinstance(first[0], str | PathLike):
+            read_history([*first, *items], history, budget, drop_cut_line=drop_cut_line, **options)
+        else:
+            history.fill(enumerate(chain(first, items), 1), budget, **options)
+
     def judge(model: SequentialModel) -> HistoryResult:
         check = _LinearizabilityCheck(undecided, model, budget)
         search = partial(check.run, independent=independent)
@@ -130,7 +141,7 @@ def judge_history(
     with model.running(budget):
         try:
             if not isinstance(source, History):
-                _read(source, history, budget, model, order, fields, drop_cut_line=drop_cut_line)
+                read(iter([source] if isinstance(source, str | PathLike) else source))
         except LimitReached as stop:
             found = replace(undecided, reason=f"{stop} while reading")
         else:
@@ -141,37 +152,6 @@ def judge_history(
             with suppress(KeyboardInterrupt):
                 found = replace(found, hint=initial_hint(found, model, budget, judge))
     return replace(found, seconds=time.perf_counter() - began)
-
-
-def _read(
-    source: File | Iterable[Any],
-    history: History,
-    budget: HistoryBudget,
-    model: SequentialModel,
-    order: str | None,
-    fields: Fields | None,
-    *,
-    drop_cut_line: bool,
-) -> None:
-    items = iter([source] if isinstance(source, str | PathLike) else source)
-    first = list(islice(items, 1))
-    if not first:
-        raise UsageError("the history has no events")
-    actions = None if model.name in (*MODELS, *TRANSACTIONS) else model.names
-    if isinstance(first[0], str | PathLike):
-        read_history(
-            [*first, *items],
-            history,
-            budget,
-            order=order,
-            drop_cut_line=drop_cut_line,
-            fields=fields,
-            actions=actions,
-        )
-    else:
-        history.fill(
-            enumerate(chain(first, items), 1), budget, order, fields=fields, actions=actions
-        )
 
 
 class _LinearizabilityCheck:
@@ -318,19 +298,16 @@ class _LinearizabilityCheck:
             self._note(verdict=Verdict.HOLDS, right=len(self.found.history.lines))
             return
         self._note(verdict=Verdict.VIOLATED)
-        prefix = FailingPrefixSearch(judge, *first)
-        part = first[0]
         try:
             with self._budget.effort(_PREFIX_EFFORT + 3 * self._budget.steps):
-                while True:
+                while first is not None:
+                    part = first[0]
+                    prefix = FailingPrefixSearch(judge, *first)
                     prefix.narrow()
                     # Another object may have gone wrong earlier.
                     cut = (self._cut(one, prefix.wrong) for one in parts if one is not part)
                     parts = [one for one in cut if one]
-                    if (first := self._first_refuted(judge, parts)) is None:
-                        break
-                    prefix = FailingPrefixSearch(judge, *first)
-                    part = first[0]
+                    first = self._first_refuted(judge, parts)
             self._note(right=prefix.right)
         except LimitReached as stop:
             alone = len(parts) == 1 and parts[0] is part
