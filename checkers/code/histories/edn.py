@@ -55,6 +55,7 @@ def _atom(token: str) -> Any:
 
 
 def _map_of(holder: dict[str, list[Any]]) -> dict[Any, Any]:
+    """The map of the keys and values that alternate under the empty key. Raises ValueError."""
     items = holder[""]
     found = dict(zip(items[::2], items[1::2], strict=True))
     if 2 * len(found) < len(items):
@@ -133,10 +134,8 @@ def _collection(bracket: str, items: list[Any]) -> Any:
         return (frozenset if bracket == "#{" else tuple)(map(frozen, items))
     if len(items) % 2:
         raise ValueError("a map has a key without a value")
-    found = dict(zip(map(frozen, items[::2]), items[1::2], strict=True))
-    if 2 * len(found) < len(items):
-        raise ValueError("a map has a key twice")
-    return found
+    items[::2] = map(frozen, items[::2])
+    return _map_of({"": items})
 
 
 def _is_unfinished(token: str) -> bool:

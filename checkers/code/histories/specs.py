@@ -71,13 +71,7 @@ class SpecModel(SequentialModel):
         self.unlogged = tuple(unlogged)
         self._keyed = any("key" in one.parameters for one in self._rules.values())
         self._silent = {name for name, one in self._rules.items() if one.is_silent}
-        self._budget = HistoryBudget()
-        self._values = DeclaredReader()
-        self._answers: dict[int, tuple[Any, Any]] = {}
-        self._typed_answers: dict[tuple[str, Any], Any] = {}
-        self._calls: dict[Hashable, tuple[ActionRule, Any]] = {}
-        self._closures: dict[Any, list[Snapshot]] = {}
-        self._known: dict[Hashable, list[Outcome]] = {}
+        self._begin_history(HistoryBudget())
         self._returned: Any = None
         self._telling = {name: self._with_result(one) for name, one in self._rules.items()}
         program = self._machine.program
@@ -93,15 +87,18 @@ class SpecModel(SequentialModel):
 
     def running(self, budget: HistoryBudget) -> AbstractContextManager[object]:
         """Forget the last history. Within the context, the spec prints nothing."""
+        self._begin_history(budget)
+        return self._machine.entered()
+
+    def _begin_history(self, budget: HistoryBudget) -> None:
         self._budget = budget
         self.failure = ""
         self._values = DeclaredReader()
-        self._answers = {}
-        self._typed_answers = {}
-        self._calls = {}
-        self._closures = {}
-        self._known = {}
-        return self._machine.entered()
+        self._answers: dict[int, tuple[Any, Any]] = {}
+        self._typed_answers: dict[tuple[str, Any], Any] = {}
+        self._calls: dict[Hashable, tuple[ActionRule, Any]] = {}
+        self._closures: dict[Any, list[Snapshot]] = {}
+        self._known: dict[Hashable, list[Outcome]] = {}
 
     @contextmanager
     def admitting(self, operations: Sequence[Operation]) -> Iterator[None]:

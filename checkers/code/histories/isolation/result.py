@@ -19,11 +19,6 @@ from .anomalies import Anomaly, AnomalyCycle
 from .levels import IsolationLevel, reported_with
 
 _CYCLES = 4
-_VERDICTS = {
-    IsolationLevel.SERIALIZABLE: "serializable",
-    IsolationLevel.STRONG_SESSION_SERIALIZABLE: "strong session serializable",
-    IsolationLevel.STRICT_SERIALIZABLE: "strict serializable",
-}
 
 
 @dataclass(frozen=True)
@@ -45,8 +40,8 @@ class IsolationResult(HistoryResult):
         """`serializable`, `not serializable`, `satisfies read committed` and so on."""
         if self.model or self.verdict is Verdict.INCONCLUSIVE:
             return super().word
-        if self.level in _VERDICTS:
-            return _VERDICTS[self.level] if self else f"not {_VERDICTS[self.level]}"
+        if self.level >= IsolationLevel.SERIALIZABLE:
+            return str(self.level) if self else f"not {self.level}"
         return f"{'satisfies' if self else 'violates'} {self.level}"
 
     @property
