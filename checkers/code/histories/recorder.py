@@ -9,7 +9,7 @@ import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from os import PathLike
 from pathlib import Path
@@ -121,13 +121,11 @@ class Recorder:
         def recorded(*given: Any, **options: Any) -> Any:
             every = _positional(method, given, options)
             key, rest = (every[0], every[1:]) if keyed and every else (None, every)
-            block = self.call(f, rest[0] if len(rest) == 1 else rest or None, key=key, node=node)
-            made = block.__enter__()
-            try:
+            value = rest[0] if len(rest) == 1 else rest or None
+            with ExitStack() as failing:
+                made = failing.enter_context(self.call(f, value, key=key, node=node))
                 result = method(*given, **options)
-            except BaseException:
-                block.__exit__(*sys.exc_info())
-                raise
+                block = failing.pop_all()
             if all(hasattr(type(result), name) for name in ("add_done_callback", "result", "done")):
                 if result.done():
                     _settled(block, made, result)
@@ -136,8 +134,8 @@ class Recorder:
                 return result
             if inspect.isawaitable(result):
                 return _finished(block, made, result)
-            made.result = result
-            block.__exit__(None, None, None)
+            with block:
+                made.result = result
             return result
 
         async def when_awaited(*given: Any, **options: Any) -> Any:
@@ -163,23 +161,19 @@ def _data(value: Any) -> Any:
         return repr(value)
 
 
-def _settled(block: Any, made: PendingCall, future: Any) -> None:
+def _settled(block: ExitStack, made: PendingCall, future: Any) -> None:
     """End a call whose future is done. The exception stays in the future, for the caller."""
     try:
         made.result = future.result()
     except BaseException:  # noqa: BLE001
         block.__exit__(*sys.exc_info())
     else:
-        block.__exit__(None, None, None)
+        block.close()
 
 
-async def _finished(block: Any, made: PendingCall, answer: Awaitable[Any]) -> Any:
-    try:
+async def _finished(block: ExitStack, made: PendingCall, answer: Awaitable[Any]) -> Any:
+    with block:
         made.result = await answer
-    except BaseException:
-        block.__exit__(*sys.exc_info())
-        raise
-    block.__exit__(None, None, None)
     return made.result
 
 
