@@ -41,11 +41,6 @@ def collision(
     return second if ends_otherwise or control.course == first.course else None
 
 
-def with_fresh_values(found: ScheduledRun) -> ScheduledRun:
-    """A run whose repetitions draw new random values."""
-    return replace(found, schedule=replace(found.schedule, fresh_values=True))
-
-
 def _with_new_seed(schedule: Schedule) -> Schedule:
     """Only the search's part of the seed changes. A campaign chooses its case by the run's part."""
     search = 1 + secrets.randbits(30)

@@ -201,7 +201,7 @@ def run(
             is_cut_short = _to_the_end(loop, program)
         except Deadlocked:
             loop.stuck()
-    durations = tuple(_durations(loop))[:64]
+    durations = tuple(seconds for seconds in loop.durations if 0 < seconds < _HOUR)[:64]
     points = loop.threads.points
     shape = BaselineRunSize(scheduler.events, loop.timers, loop.turns, durations, points)
     has_drawn = "entropy" in vars(scheduler) or random.getstate() != chance
@@ -335,7 +335,3 @@ def _untried(loop: SimulatedLoop, *, has_returned: bool) -> Iterator[Omission]:
     if line := loop.threads.real_locks.skipped_at:
         text = f"threads are not switched at native calls while a real lock may be held ({line})"
         yield OmissionKind.THREAD_SWITCHES.of(text)
-
-
-def _durations(loop: SimulatedLoop) -> Iterator[float]:
-    return (duration for duration in loop.durations if 0 < duration < _HOUR)

@@ -48,7 +48,7 @@ from quorate.support.system import usable_cores
 
 from .alarm import BLOCKING, BLOCKS, SPINS
 from .alternation import AlternatingSearch, Trial
-from .collisions import FRESH_VALUES, collision, with_fresh_values
+from .collisions import FRESH_VALUES, collision
 from .options import require_options
 from .result import Interleaving, SavedSchedule
 from .running import Observation, Program, ScheduledRun, run
@@ -145,8 +145,8 @@ def interleave(
                 preemptions=preemptions,
                 preemptive=preemptive,
                 skipped=skipped,
+                share=share,
             )
-            search.allow(share)
             return search.concluded(saved)
 
     def stop() -> None:
@@ -177,6 +177,8 @@ class _ScheduleSearch:
     preemptions: int | None = None
     preemptive: bool = True
     skipped: int = 0
+    share: float | None = None
+    """The part of a budget to which the search, and the shrinking, are limited."""
     patience: float = math.inf
     isolated: bool = False
     """True if each run needs a new process."""
@@ -184,20 +186,14 @@ class _ScheduleSearch:
     def __post_init__(self) -> None:
         self.limit = min(self.time_limit, 120)
         self.tally = RunTally()
-        self.deadline = Deadline(self.time_limit)
+        self.deadline = Deadline(self.time_limit if self.share is None else self.share)
         self.first = ScheduledRun(self.plain)
         self.spin = math.inf
-        self.shrinking = max(TIME_LIMIT, self.time_limit)
+        self.shrinking = max(TIME_LIMIT, self.time_limit) if self.share is None else self.share
         self.is_alone = outside.current_record() is None
         """False within a campaign, which reports by itself where the code has reached outside."""
         self.usual: set[str] | None = None
         """The signatures of the exceptions that nobody retrieves even without delays."""
-
-    def allow(self, share: float | None) -> None:
-        """Limit the search, and the shrinking, to a share of a budget."""
-        if share is not None:
-            self.deadline = Deadline(share)
-            self.shrinking = share
 
     # -- runs --------------------------------------------------------------------------------------
 
@@ -363,7 +359,6 @@ class _ScheduleSearch:
         except _Collided:
             again = replace(self, patience=math.inf, isolated=False)
             again.deadline = self.deadline
-            again.shrinking = self.shrinking
             return again.result()
         except KeyboardInterrupt:
             return self._ended()
@@ -421,7 +416,7 @@ class _ScheduleSearch:
             return failed
         if found.signature == failed.signature:
             raise _Collided
-        return with_fresh_values(failed)
+        return replace(failed, schedule=replace(failed.schedule, fresh_values=True))
 
     def _can_enumerate(self) -> bool:
         shape = self.first.shape
