@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from random import Random
 from shutil import chown
@@ -259,7 +260,9 @@ class TcpCluster(ProcessCluster):
     network: FaultProxyNetwork
 
     def __init__(self, target: StressTarget, logs: Path, stack: ExitStack, seed: int = 0) -> None:
-        self.network = FaultProxyNetwork(self._caller, self._sender, seed)
+        caller = partial(self._user, socket_between)
+        sender = partial(self._user, datagram_socket)
+        self.network = FaultProxyNetwork(caller, sender, seed)
         self._owners = SocketOwners(self._trees)
         stack.callback(self.network.close)
         super().__init__(target, logs, stack)
@@ -325,21 +328,15 @@ class TcpCluster(ProcessCluster):
     def _proxy(self, source: str | None, node: str, port: int) -> int:
         return self.network.port(source, node, port)
 
-    def _caller(self, port: int, proxy: int) -> str | None:
-        return self._user(lambda: socket_between(port, proxy))
-
-    def _sender(self, port: int) -> str | None:
-        return self._user(lambda: datagram_socket(port))
-
-    def _user(self, find_socket: Callable[[], int]) -> str | None:
+    def _user(self, find_socket: Callable[..., int], *ports: int) -> str | None:
         """The end of a link at a shared address. Its socket may close during the search."""
-        if not (inode := find_socket()):
+        if not (inode := find_socket(*ports)):
             return UNKNOWN
         if owner := self._owners.owner(inode):
             return owner
-        if find_socket():
+        if find_socket(*ports):
             self._owners.find_processes()
-        return self._owners.owner(inode) or (None if find_socket() else UNKNOWN)
+        return self._owners.owner(inode) or (None if find_socket(*ports) else UNKNOWN)
 
     def _serves(self, node: NodeProcess) -> bool:
         port = node.place.ports[node.group.ports[0]]
@@ -348,7 +345,7 @@ class TcpCluster(ProcessCluster):
             if not probe.connect_ex((HOST, port)):
                 return True
         inode = datagram_socket(port)
-        return bool(inode and node.tree and node.tree.holds(inode))
+        return bool(inode and node.tree and inode in node.tree.sockets())
 
     def _launch(self, node: NodeProcess, pipe: Stream | None = None) -> None:
         self.network.run(self.network.revive(node.place.name))

@@ -66,10 +66,6 @@ class ProcessTree(SupervisedProcess):
         """The inodes of the sockets that the processes have open."""
         return {inode for one in self.members() for inode in open_sockets(one)}
 
-    def holds(self, socket: int) -> bool:
-        """True if one of the processes has the socket with this inode open."""
-        return socket in self.sockets()
-
 
 def socket_between(port: int, remote: int) -> int:
     """The inode of the local TCP socket from one port to another; 0 if there is none."""
