@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-from collections.abc import Callable, Coroutine, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Hashable, Iterable, Sequence
+from dataclasses import replace
 from itertools import count
 from random import Random
 from time import monotonic
@@ -128,16 +129,8 @@ class CoreDriver:
 class HostedCore(Generic[C]):
     """A core that runs on this node. `NodeRuntime.host` creates one."""
 
-    def __init__(
-        self,
-        driver: CoreDriver,
-        kind: type[C],
-        name: str,
-        nodes: tuple[str, ...],
-        options: Mapping[str, object],
-        flaws: Iterable[str],
-    ) -> None:
-        self.name = name
+    def __init__(self, driver: CoreDriver, kind: type[C], setup: contract.NodeSetup) -> None:
+        self.name = setup.name
         """The node's name, or NODE/PART for a further core of the node."""
         self.on_effect: Callable[[Any], Coroutine[Any, Any, object] | None] = lambda _: None
         """Takes the protocol's own effects, in order and after the write. A coroutine that it
@@ -151,14 +144,12 @@ class HostedCore(Generic[C]):
         self.admits: Callable[[Any], bool] = lambda _: True
         """Says if the core is to get a message. If not, the message counts as lost."""
         self._driver = driver
-        self._part = name.partition("/")[2]
+        self._part = setup.name.partition("/")[2]
         self._calls: dict[Hashable, Done] = {}
         self._ids = count()
         self._now = int(monotonic() / driver.tick)
         self.journal = kind.interface.journal(LogPartition(driver.disk, self._part))
-        setup = contract.NodeSetup(
-            name, nodes, options, frozenset(flaws), self._now, secrets.randbits(63)
-        )
+        setup = replace(setup, now=self._now, nonce=secrets.randbits(63))
         self.core = kind.open(setup, self.journal.load())
 
     def handle(self, event: object) -> None:

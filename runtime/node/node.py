@@ -17,7 +17,7 @@ from urllib.parse import parse_qsl, unquote
 
 import msgspec
 
-from ..contract import LocalError, ProtocolError, Start
+from ..contract import LocalError, NodeSetup, ProtocolError, Start
 from ..contract.errors import UnknownOptionError
 from ..contract.identity import NO_IDENTITY
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
@@ -115,15 +115,14 @@ class NodeRuntime:
         A node's further cores each need a `part`, and are known to all cores as NODE/PART.
         """
         suffix = part and f"/{part}"
+        setup = NodeSetup(
+            self.name + suffix,
+            tuple((one + suffix for one in self.founders) if nodes is None else nodes),
+            self.options if options is None else options,
+            frozenset(self.config.flaws if flaws is None else flaws),
+        )
         try:
-            self.cores[part] = hosted = HostedCore(
-                self.driver,
-                kind,
-                self.name + suffix,
-                tuple((one + suffix for one in self.founders) if nodes is None else nodes),
-                self.options if options is None else options,
-                self.config.flaws if flaws is None else flaws,
-            )
+            self.cores[part] = hosted = HostedCore(self.driver, kind, setup)
         except UnknownOptionError as error:
             settings = ", ".join(vars(self.settings))
             raise ConfigError(f"{error}, and the settings {settings}") from None
