@@ -21,13 +21,24 @@ from quorate.language.ir.types import SeqType
 from quorate.language.ir.walk import find, parts_of, rewritten, state_read
 
 
-def stays_true(expr: Expr, position: str) -> bool:
+def stays_true(expr: Expr, position: str, below: frozenset[str] = frozenset()) -> bool:
     """True if an expression that holds at a position keeps holding while the sequences up to that
     position, and the other locals, are unchanged.
 
-    Not where this says no: it knows the forms that invariants of logs have.
+    Not where this says no: it knows the forms that invariants of logs have. `below` are other
+    locals that are at most the position.
     """
-    return _stays(expr, position, frozenset({position}))
+    match expr:
+        case Apply(_, Op.AND | Op.OR, args):
+            return all(stays_true(arg, position, below) for arg in args)
+        case Apply(_, Op.LE, (least, size)) if _grows(size):
+            return _is_reached(least, position)
+        case Comprehension(_, Fold.ALL, (binder,), body) if binder.condition is None:
+            match binder.source:
+                case Apply(_, Op.RANGE, (Const(), last)) if _is_reached(last, position):
+                    return stays_true(body, position, below | {binder.name})
+            return False
+    return _is_fixed(expr, below | {position})
 
 
 def outlasts(expr: Expr) -> bool:
@@ -96,21 +107,6 @@ def _now(expr: Expr) -> Expr:
     return rewritten(expr, Var, lambda variable: replace(variable, after=True))
 
 
-def _stays(expr: Expr, position: str, below: frozenset[str]) -> bool:
-    """`below`: locals that are at most the position."""
-    match expr:
-        case Apply(_, Op.AND | Op.OR, args):
-            return all(_stays(arg, position, below) for arg in args)
-        case Apply(_, Op.LE, (least, size)) if _grows(size):
-            return _is_reached(least, position)
-        case Comprehension(_, Fold.ALL, (binder,), body) if binder.condition is None:
-            match binder.source:
-                case Apply(_, Op.RANGE, (Const(), last)) if _is_reached(last, position):
-                    return _stays(body, position, below | {binder.name})
-            return False
-    return _is_fixed(expr, below)
-
-
 def _is_fixed(expr: Expr, below: frozenset[str]) -> bool:
     """True if the value depends only on elements up to the position."""
     match expr:
@@ -143,9 +139,7 @@ def _grows(expr: Expr) -> bool:
 def _is_reached(expr: Expr, position: str) -> bool:
     """True if the expression is at most the position plus one."""
     match expr:
-        case Local(_, name):
-            return name == position
-        case Apply(_, Op.ADD, (Local(_, name), Const(_, 1))):
+        case Local(_, name) | Apply(_, Op.ADD, (Local(_, name), Const(_, 1))):
             return name == position
     return False
 
