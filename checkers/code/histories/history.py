@@ -186,7 +186,7 @@ class History:
     def _name_transactions(self, actions: Collection[str], budget: HistoryBudget) -> None:
         """Call each list of micro-operations `txn`, unless it is the argument of an operation."""
         others = [one for one in self.operations if one.f != "txn"]
-        steps = [one for one in budget.each(others) if _is_transaction(one.value)]
+        steps = [one for one in budget.each(others) if are_steps(one.value, _STEPS)]
         are_all = len(steps) == len(others) and any(one.value for one in self.operations)
         for one in steps:
             is_argument = not are_all and (one.f in _TAKING_ANY_VALUE or not one.value)
@@ -410,9 +410,10 @@ def with_positions(
     return sorted(found, key=attrgetter("call"))
 
 
-def _is_transaction(value: Any) -> bool:
+def are_steps(value: Any, names: Collection[str]) -> bool:
+    """True for a list of micro-operations, each one of the `names` with a key and a value."""
     return type(value) is tuple and all(
-        type(step) is tuple and len(step) == 3 and step[0] in _STEPS for step in value
+        type(step) is tuple and len(step) == 3 and step[0] in names for step in value
     )
 
 
@@ -423,7 +424,7 @@ def _has_keywords(value: Any) -> bool:
 
 
 def _without_keywords(value: Any) -> Any:
-    return tuple((_STEPS[f], *rest) for f, *rest in value) if _is_transaction(value) else value
+    return tuple((_STEPS[f], *rest) for f, *rest in value) if are_steps(value, _STEPS) else value
 
 
 def before(

@@ -13,7 +13,7 @@ from quorate.support.memory import without_collector
 from quorate.support.omissions import Omission
 
 from . import queues, unique_writes
-from .history import NEVER, Operation
+from .history import NEVER, Operation, are_steps
 from .kernel import ADD, ANY, APPEND, IS, IS_NOT, KEEP, SET
 from .limits import HistoryBudget
 from .signatures import (
@@ -603,12 +603,6 @@ class LockModel(SequentialModel):
         ]
 
 
-def _are_steps(value: Any) -> bool:
-    return type(value) is tuple and all(
-        type(step) is tuple and len(step) == 3 and step[0] in STEP_NAMES for step in value
-    )
-
-
 _STEPS = "a list of [read, write or append, key, value]"
 _READ = Signature(NO_VALUE, ANY_VALUE)
 _WRITE = Signature(ANY_VALUE, DONE)
@@ -617,8 +611,8 @@ _SWAPPING = dict.fromkeys(SWAPS, Signature(PAIR, SUCCESS))
 _KEYED = {
     "delete": Signature(NO_VALUE, DONE_OR_FALSE),
     "txn": Signature(
-        Allowed(_STEPS, lambda one: _are_steps(one.value)),
-        Allowed(_STEPS, lambda one: _are_steps(one.result)),
+        Allowed(_STEPS, lambda one: are_steps(one.value, STEP_NAMES)),
+        Allowed(_STEPS, lambda one: are_steps(one.result, STEP_NAMES)),
     ),
 }
 MODELS: Mapping[str, SequentialModel] = {
