@@ -12,6 +12,7 @@ from .core import RaftCore
 from .effects import Effect
 from .events import ClientRequest, Event, RaftTimer
 from .messages import AppendEntries, Command, Message
+from .served_events import logged_state
 
 
 class RaftRecorder:
@@ -61,12 +62,4 @@ def _fields(to: str, message: Message) -> dict[str, Any]:
 def _state(core: RaftCore) -> dict[str, Any]:
     last = core.log[-1] if core.log else None
     data = last.payload.data if last and isinstance(last.payload, Command) else None
-    return {
-        "term": core.current_term,
-        "voted_for": core.voted_for,
-        "role": core.role,
-        "commit_index": core.commit_index,
-        "last_index": core.last_index,
-        "last": last and {"term": last.term, "data": data},
-        "match_index": core.match_index,
-    }
+    return {**logged_state(core), "last": last and {"term": last.term, "data": data}}

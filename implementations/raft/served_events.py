@@ -48,7 +48,7 @@ class RaftStepLogger:
         if core.history.base_index != self._base:
             lines.append({"event": "Compact", "index": core.history.base_index})
         if lines:
-            lines[-1]["state"] = self._state()
+            lines[-1]["state"] = logged_state(core)
         self._term = core.current_term
         self._role = core.role
         self._base = core.history.base_index
@@ -69,16 +69,17 @@ class RaftStepLogger:
         elif self._role in _ACTIVE and core.role not in _ACTIVE and type(event) is not Call:
             yield {"event": "Withdraw"}
 
-    def _state(self) -> Line:
-        core = self._core
-        return {
-            "term": core.current_term,
-            "voted_for": core.voted_for,
-            "role": core.role,
-            "commit_index": core.commit_index,
-            "last_index": core.last_index,
-            "match_index": core.match_index,
-        }
+
+def logged_state(core: RaftCore) -> Line:
+    """The variables of a server that a line shows."""
+    return {
+        "term": core.current_term,
+        "voted_for": core.voted_for,
+        "role": core.role,
+        "commit_index": core.commit_index,
+        "last_index": core.last_index,
+        "match_index": core.match_index,
+    }
 
 
 def _delivery(message: object, sent: list[Send[Any]]) -> Line | None:
