@@ -59,7 +59,8 @@ class LockService(MajorityService):
         node.require_same_founders()
         options = {"lease": 4000, "drift": 1000, "election_timeout": 500, **node.options}
         assert isinstance(node.settings, _LockSettings)
-        options["max_locks"] = node.settings.max_locks
+        self._limits = node.settings
+        options["max_locks"] = self._limits.max_locks
         self._replica = node.host(LoggingReplica, options=options)
         self._replica.describe = self._replica.timed(self._replica.core.describe)
         node.on_forgetful_peer = self._replica.core.raft.forget_progress
@@ -99,8 +100,7 @@ class LockService(MajorityService):
         """Open a `session`. It ends unless it is used within each lease."""
         node = self.node
         times = self._replica.core.options
-        assert isinstance(node.settings, _LockSettings)
-        if len(self._used) >= node.settings.max_sessions:
+        if len(self._used) >= self._limits.max_sessions:
             raise HttpError(503, "this node has max_sessions sessions")
         part = f"_{secrets.token_hex(8)}"
         options = {"lease": times.lease, "drift": times.drift}
@@ -176,9 +176,8 @@ class LockService(MajorityService):
 
     def _require_room(self, client: LoggingClient, lock: str) -> None:
         """Refuse a lock before the cell hears of it. Other nodes' open requests are not counted."""
-        limits = self.node.settings
+        limits = self._limits
         cell = self._replica.core.database
-        assert isinstance(limits, _LockSettings)
         if len(client.held) + len(client.wanted) >= limits.max_session_locks:
             raise HttpError(413, "the session has or awaits max_session_locks locks")
         if len(lock.encode()) > limits.max_name_bytes and lock not in cell.locks:
