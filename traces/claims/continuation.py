@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from quorate.language.ir.nodes import SpecIR
@@ -23,22 +24,21 @@ def can_continue(
     The path uses the actions that the property names, on `semantics`: the trace's spec with other
     flaws. Any step resolves a deadlock. Returns None if no path is found within the state limit.
     """
+    start = _without_claim(trace, trace.states, trace.labels)
     if trace.meta.property_kind == "deadlock":
-        return _one_more(trace, semantics)
+        return next(_extended(start, semantics.successors(trace.states[-1])), None)
     name = trace.meta.property
     by = next((one.by for one in ir.properties if one.name == name), ())
-    start = trace.states[-1]
-    came: dict[State, tuple[State, Transition] | None] = {start: None}
+    seen = {trace.states[-1]}
     waiting = deque([start])
-    while waiting and len(came) < max_states:
-        state = waiting.popleft()
-        if semantics.holds(name, state):
-            return _longer(trace, came, state)
-        for step in semantics.successors(state):
-            target = step.target
-            if step.label.action in by and not isinstance(target, Trap) and target not in came:
-                came[target] = (state, step)
-                waiting.append(target)
+    while waiting and len(seen) < max_states:
+        run = waiting.popleft()
+        if semantics.holds(name, run.states[-1]):
+            return run
+        for longer in _extended(run, semantics.successors(run.states[-1])):
+            if longer.labels[-1].action in by and longer.states[-1] not in seen:
+                seen.add(longer.states[-1])
+                waiting.append(longer)
     return None
 
 
@@ -53,26 +53,15 @@ def escape_path(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Univer
     at, label = neglected
     states = (*trace.states, *trace.states[trace.loop + 1 : at + 1])
     labels = (*trace.labels, *trace.labels[trace.loop : at])
-    for step in semantics.taken(states[-1], label):
-        if not isinstance(step.target, Trap) and step.target != states[-1]:
-            return _without_claim(trace, (*states, step.target), (*labels, step.label))
-    return None
+    moving = (step for step in semantics.taken(states[-1], label) if step.target != states[-1])
+    return next(_extended(_without_claim(trace, states, labels), moving), None)
 
 
-def _one_more(trace: Trace, semantics: Semantics) -> Trace | None:
-    for step in semantics.successors(trace.states[-1]):
+def _extended(run: Trace, steps: Iterable[Transition]) -> Iterator[Trace]:
+    """The run with each of some steps at its end, except for those that fail."""
+    for step in steps:
         if not isinstance(step.target, Trap):
-            return _without_claim(trace, (*trace.states, step.target), (*trace.labels, step.label))
-    return None
-
-
-def _longer(trace: Trace, came: dict[State, tuple[State, Transition] | None], last: State) -> Trace:
-    states = [last]
-    labels = []
-    while (step := came[states[-1]]) is not None:
-        states.append(step[0])
-        labels.append(step[1].label)
-    return _without_claim(trace, (*trace.states, *states[-2::-1]), (*trace.labels, *labels[::-1]))
+            yield replace(run, states=(*run.states, step.target), labels=(*run.labels, step.label))
 
 
 def _without_claim(trace: Trace, states: tuple[State, ...], labels: tuple[Label, ...]) -> Trace:

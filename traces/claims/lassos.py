@@ -61,15 +61,13 @@ def judge_lasso(trace: Trace, semantics: Semantics, ir: SpecIR, universe: Univer
     A temporal formula needs no loop if the trace refutes it whatever follows.
     """
     name = trace.meta.property
-    if trace.loop is None and trace.meta.property_kind == TEMPORAL:
-        return _judge_finite_run(trace, semantics, ir, universe)
-    if trace.loop is None:
-        return LassoVerdict(None, f"the run has no loop, so {name} may still be met")
-    if not trace.is_lasso:
-        reason = f"the loop is not closed: the last state is not state {trace.loop}"
-        return LassoVerdict(False, reason)
-    loop = LassoCycle(trace, semantics, ir)
     try:
+        if trace.loop is None:
+            return _judge_finite_run(trace, semantics, ir, universe)
+        if not trace.is_lasso:
+            reason = f"the loop is not closed: the last state is not state {trace.loop}"
+            return LassoVerdict(False, reason)
+        loop = LassoCycle(trace, semantics, ir)
         for arguments, _, _ in cases(loop.claim, universe):
             if reason := loop.failure(arguments):
                 return loop.objection() or LassoVerdict(True, reason, arguments, (*loop.excuses(),))
@@ -82,13 +80,11 @@ def _judge_finite_run(
     trace: Trace, semantics: Semantics, ir: SpecIR, universe: Universe
 ) -> LassoVerdict:
     name = trace.meta.property
-    claim = next(item for item in ir.properties if item.name == name)
-    try:
+    if trace.meta.property_kind == TEMPORAL:
+        claim = next(item for item in ir.properties if item.name == name)
         for arguments, _, _ in cases(claim, universe):
             if reason := _refutation(trace, semantics, arguments):
                 return LassoVerdict(True, reason, arguments)
-    except Trapped as trapped:
-        return LassoVerdict(None, f"{name} cannot be evaluated on this run: {trapped.trap.message}")
     return LassoVerdict(None, f"the run has no loop, so {name} may still be met")
 
 

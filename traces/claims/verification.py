@@ -312,8 +312,7 @@ def _always_possible(subject: _TraceUnderCheck) -> ClaimVerdict:
     name = subject.name
     if not subject.semantics.demands(name, subject.last):
         return ClaimVerdict(False, f"{name} does not have to stay in reach from the last state")
-    by = next(one.by for one in subject.ir.properties if one.name == name)
-    found = _reachable(subject, by, lambda one: subject.semantics.holds(name, one))
+    found = _can_reach_goal(subject)
     if found is None:
         return ClaimVerdict(None, f"more than {SEARCH_LIMIT} states to look at for {name}")
     if found:
@@ -321,19 +320,17 @@ def _always_possible(subject: _TraceUnderCheck) -> ClaimVerdict:
     return ClaimVerdict(True, f"no state with {name} can be reached from the last state")
 
 
-def _reachable(
-    subject: _TraceUnderCheck, by: tuple[str, ...], wanted: Callable[[State], bool]
-) -> bool | None:
-    """Return True if these actions can reach a wanted state; None beyond SEARCH_LIMIT."""
+def _can_reach_goal(subject: _TraceUnderCheck) -> bool | None:
+    """Return True if the actions that the claim names can reach it; None beyond SEARCH_LIMIT."""
     semantics = subject.semantics
-    start = subject.last
-    seen = {start}
-    queue = deque([start])
+    by = next(one.by for one in subject.ir.properties if one.name == subject.name)
+    seen = {subject.last}
+    queue = deque(seen)
     # The evaluator says which steps there are: the reference takes long to try all.
     evaluator = semantics_of(subject.ir, subject.universe)
     while queue:
         state = queue.popleft()
-        if wanted(state):
+        if semantics.holds(subject.name, state):
             return True
         if not semantics.allowed(state):
             # Beyond the state constraint: looked at, but not left.
