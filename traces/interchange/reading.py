@@ -11,7 +11,7 @@ from pathlib import Path
 
 from ..itf.document import document_of, is_index, object_at, parse_json, read_trace_text
 from ..itf.untyped import QUINT_ACTION, QUINT_PICKS
-from ..itf.values import Json, fail
+from ..itf.values import Json, array_at, fail
 from .tlc_output import counterexample_in
 
 _IN_LOOP = "__InLoop"
@@ -52,16 +52,15 @@ def read_foreign(path: Path) -> ForeignTrace:
         return _of_tlc(root, str(path))
     document = document_of(root, str(path))
     pairs = zip(document.states, document.state_meta, strict=True)
-    arrivals = tuple(_arrival(state, about) for state, about in pairs)
+    arrivals = [_arrival(state, about) for state, about in pairs]
     own = [name for name in document.states[0] if name not in (QUINT_ACTION, QUINT_PICKS)]
     names = {name for name in own if not (_IN_LOOP in own and name.startswith("__"))}
     states = [{name: one for name, one in s.items() if name in names} for s in document.states]
-    how = list(arrivals)
     if document.loop is not None and states[-1] != states[document.loop]:
         states.append(states[document.loop])  # the step that closes the lasso is one, too
-        how.append(ImportedStep())
+        arrivals.append(ImportedStep())
     loop = _apalache_loop(document.states) if document.loop is None else document.loop
-    return ForeignTrace(str(path), document.origin, tuple(states), tuple(how), loop)
+    return ForeignTrace(str(path), document.origin, tuple(states), tuple(arrivals), loop)
 
 
 def _apalache_loop(states: Sequence[Mapping[str, Json]]) -> int | None:
@@ -90,13 +89,14 @@ def _picked(item: Json) -> Json:
 
 def _of_tlc(graph: Mapping[str, Json], path: str) -> ForeignTrace:
     """States by number, and an edge for each step; one to an earlier state closes a lasso."""
-    states = dict(_numbered(one, f"{path}: state") for one in _array(graph, "state", path))
+    listed = array_at(graph.get("state"), f"{path}: state")
+    states = dict(_numbered(one, f"{path}: state") for one in listed)
     numbers = sorted(states)
     if not numbers or numbers != list(range(1, len(numbers) + 1)):
         raise fail(f"{path}: state", "states with the numbers from 1 on", numbers)
     arrivals = {1: ImportedStep()}
     closing: tuple[int, ImportedStep] | None = None
-    for edge in _array(graph, "action", path):
+    for edge in array_at(graph.get("action"), f"{path}: action"):
         if not isinstance(edge, list) or len(edge) != 3:
             raise fail(f"{path}: action", "[state, action, state]", edge)
         source, _ = _numbered(edge[0], f"{path}: action")
@@ -114,13 +114,6 @@ def _of_tlc(graph: Mapping[str, Json], path: str) -> ForeignTrace:
     if back not in states:
         raise fail(f"{path}: action", "an edge between states that are there", back)
     return ForeignTrace(path, "TLC", (*made, states[back]), (*how, arrival), back - 1)
-
-
-def _array(graph: Mapping[str, Json], key: str, path: str) -> list[Json]:
-    items = graph.get(key)
-    if not isinstance(items, list):
-        raise fail(f"{path}: {key}", "an array", items)
-    return items
 
 
 def _numbered(item: Json, where: str) -> tuple[int, Mapping[str, Json]]:

@@ -14,7 +14,6 @@ from functools import partial
 from typing import Any
 
 from quorate.language.ir import types
-from quorate.language.ir.capacity import exceeds
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.spellings import table
 from quorate.language.spellings.table import folded
@@ -24,10 +23,9 @@ from quorate.language.values.domains import values_of
 from quorate.language.values.frozen_dicts import CLASSES
 from quorate.language.values.tuples import Row
 from quorate.language.values.universe import Universe
-from quorate.support.plurals import counted
 
 from ..formatting import show
-from ..itf.values import Json, fail
+from ..itf.values import Json, fail, few
 from ..trace import TraceError
 from .typed import Keyed, TypedReader
 
@@ -217,7 +215,7 @@ class ForeignValueReader(TypedReader):
 
     def _made_map(self, kind: Keyed, entries: dict[Value, Value], where: str) -> Value:
         if isinstance(kind, types.DictType):
-            return CLASSES[kind.name].of(_few(entries, kind.capacity, where))
+            return CLASSES[kind.name].of(few(entries, kind.capacity, where))
         missing = [one for one in values_of(kind.key, self.universe) if one not in entries]
         if missing:
             try:
@@ -244,11 +242,11 @@ class ForeignValueReader(TypedReader):
     def _made_collection(self, kind: types.Collection, items: Collection[Value], where: str) -> Any:
         if not isinstance(kind, types.BagType):
             made = frozenset(items) if isinstance(kind, types.SetType) else tuple(items)
-            return _few(made, kind.capacity, where)
+            return few(made, kind.capacity, where)
         counts = Counter(items)
         if (most := max(counts.values(), default=0)) > kind.copies:
             raise fail(where, f"at most {kind.copies} copies", most)
-        return FrozenBag(_few(counts, kind.capacity, where))
+        return FrozenBag(few(counts, kind.capacity, where))
 
 
 def qualified(name: str, names: Iterable[str]) -> str | None:
@@ -268,10 +266,3 @@ def qualified(name: str, names: Iterable[str]) -> str | None:
 
 def _map(entries: Mapping[Value, Value]) -> Value:
     return FrozenMap(sorted(entries.items(), key=lambda entry: order_key(entry[0])))
-
-
-def _few(values: Collection[Value], capacity: int | None, where: str) -> Any:
-    """The values, if there are not too many; raises TraceError."""
-    if capacity is not None and exceeds(len(values), capacity, where):
-        raise TraceError(f"{where}: at most {counted(capacity, 'element')}, found {len(values)}")
-    return values

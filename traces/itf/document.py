@@ -10,7 +10,6 @@ import json
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import cast
 
 from quorate.language.ir.nodes import TrapKind
 from quorate.language.values.labels import Label, Trap
@@ -27,7 +26,7 @@ from ..trace import (
     TrapStep,
 )
 from .processes import decode_processes
-from .values import Json, fail
+from .values import Json, fail, pick
 
 FORMAT = "quorate"
 VERSION = 1
@@ -114,32 +113,27 @@ def _keys(found: Json, where: str, label: Callable[[Json, str], Label]) -> Keyed
 
 def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> StepOverlap:
     item = object_at(found, where)
-    start = item.get("start")
+    start = _index(item.get("start"), f"{where}, start", "the index of a state")
     lanes = item.get("lanes")
-    if not is_index(start):
-        raise fail(f"{where}, start", "the index of a state", start)
     if not (lanes and type(lanes) is list and all(lane and type(lane) is list for lane in lanes)):
         raise fail(f"{where}, lanes", "lists of steps", lanes)
     steps = tuple(tuple(label(step, f"{where}, lanes") for step in lane) for lane in lanes)
     schedule = object_at(item.get("schedule"), f"{where}, schedule")
-    moment = item.get("moment", 0)
+    moment = _index(item.get("moment", 0), f"{where}, moment", "a number from 0")
     fault = item.get("fault", "")
     then = item.get("then", [])
     messages = item.get("messages", [])
-    if not is_index(moment):
-        raise fail(f"{where}, moment", "a number from 0", moment)
     if fault not in ("", "crash", "cancel", "lost-answer"):
         raise fail(f"{where}, fault", '"crash", "cancel", "lost-answer" or ""', fault)
     if type(then) is not list or (fault == "crash" and not then):
         raise fail(f"{where}, then", "a list of steps", then)
     if type(messages) is not list or not all(type(message) is str for message in messages):
         raise fail(f"{where}, messages", "a list of variables", messages)
-    if not is_index(second_key := item.get("second_key", 0)):
-        raise fail(f"{where}, second_key", "the number of a lane", second_key)
+    second_key = _index(item.get("second_key", 0), f"{where}, second_key", "the number of a lane")
     last = tuple(label(step, f"{where}, then") for step in then)
-    resource, number = _point(item, cast(int, moment), where)
+    resource, number = _point(item, moment, where)
     return StepOverlap(
-        start=cast(int, start),
+        start=start,
         lanes=steps,
         strict=item.get("strict") is True,
         schedule=schedule,
@@ -148,7 +142,7 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         then=last,
         messages=tuple(messages),
         resource=resource,
-        second_key=cast(int, second_key),
+        second_key=second_key,
     )
 
 
@@ -164,16 +158,12 @@ def _point(item: Mapping[str, Json], moment: int, where: str) -> tuple[str, int]
 
 
 def _trap(item: Mapping[str, Json], where: str) -> Trap:
-    kinds = [kind.value for kind in TrapKind]
-    kind = item.get("kind")
-    if kind not in kinds:
-        raise fail(f"{where}, kind", "one of " + ", ".join(kinds), kind)
-    line = item.get("line")
-    if line is not None and not is_index(line):
-        raise fail(f"{where}, line", "a line number or null", line)
+    kind = pick({kind.value: kind for kind in TrapKind}, item.get("kind"), f"{where}, kind")
+    if (line := item.get("line")) is not None:
+        _index(line, f"{where}, line", "a line number or null")
     subject = text_at(item, "subject", where)
     message = text_at(item, "message", where)
-    return Trap(TrapKind(kind), subject, message, line)
+    return Trap(kind, subject, message, line)
 
 
 def read_document(path: str | Path) -> ItfDocument:
@@ -283,6 +273,12 @@ def is_index(item: Json) -> bool:
     return isinstance(item, int) and not isinstance(item, bool) and item >= 0
 
 
+def _index(item: Json, where: str, allowed: str) -> int:
+    if not is_index(item):
+        raise fail(where, allowed, item)
+    return int(item)
+
+
 def _states(
     items: Json, variables: set[str], parameters: set[str], path: str
 ) -> list[dict[str, Json]]:
@@ -315,10 +311,8 @@ def _header(meta: Mapping[str, Json], where: str) -> TraceMeta:
     kind = text_at(meta, "propertyKind", where)
     if kind and kind not in PROPERTY_KINDS:
         raise fail(f"{where}, propertyKind", "one of " + ", ".join(PROPERTY_KINDS), kind)
-    outcome = text_at(meta, "outcome", where)
-    allowed = [outcome.value for outcome in Outcome]
-    if outcome not in allowed:
-        raise fail(f"{where}, outcome", "one of " + ", ".join(allowed), outcome)
+    outcomes = {outcome.value: outcome for outcome in Outcome}
+    outcome = pick(outcomes, text_at(meta, "outcome", where), f"{where}, outcome")
     model = text_at(meta, "model", where)
     if not model:
         raise fail(f"{where}, model", "the name of a model", model)
@@ -329,7 +323,7 @@ def _header(meta: Mapping[str, Json], where: str) -> TraceMeta:
         flaws=names_at(meta.get("flaws", []), f"{where}, flaws"),
         property=text_at(meta, "property", where),
         property_kind=kind,
-        outcome=Outcome(outcome),
+        outcome=outcome,
         engine=text_at(meta, "engine", where),
         versions=_texts(meta.get("versions", {}), f"{where}, versions"),
         command=text_at(meta, "command", where),
@@ -347,10 +341,8 @@ def _header(meta: Mapping[str, Json], where: str) -> TraceMeta:
 
 
 def _explored(meta: Mapping[str, Json], where: str) -> int | None:
-    item: int | None = meta.get("explored")
-    if item is not None and not is_index(item):
-        raise fail(f"{where}, explored", "a number of states", item)
-    return item
+    item = meta.get("explored")
+    return None if item is None else _index(item, f"{where}, explored", "a number of states")
 
 
 def _time_passes(meta: Mapping[str, Json], where: str) -> tuple[int, ...]:
@@ -369,10 +361,7 @@ def text_at(meta: Mapping[str, Json], key: str, where: str) -> str:
 
 
 def _texts(item: Json, where: str) -> dict[str, str]:
-    for key, value in object_at(item, where).items():
-        if not isinstance(value, str):
-            raise fail(f"{where}, {key}", "a string", value)
-    return dict(item)
+    return {key: text_at(item, key, where) for key in object_at(item, where)}
 
 
 def _settings(item: Json, where: str) -> dict[str, Setting]:

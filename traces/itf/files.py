@@ -13,7 +13,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.language.ir.nodes import Action, Kind, SpecIR
+from quorate.language.ir.nodes import Action, SpecIR
+from quorate.language.ir.types import Type
 from quorate.language.outline import SpecOutline
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
@@ -27,7 +28,7 @@ from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, ItfDocument, object_at
 from .processes import encode_processes
 from .tla_values import MODEL_VALUES, TlaCodec, codec_of, model_values
-from .values import Json, ValueCodec, fail
+from .values import Json, ValueCodec, array_at, fail
 from .var_types import apalache_type
 
 FORMAT_DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
@@ -236,43 +237,33 @@ def decode_label(item: Json, where: str, ir: SpecIR, codec: ValueCodec) -> Label
         action = _action(ir, name)
     except TraceError as error:
         raise TraceError(f"{where}, action: {error}") from None
-    choices = about.get("choices", [])
-    if not isinstance(choices, list):
-        raise fail(f"{where}, choices", "an array", choices)
+    choices = array_at(about.get("choices", []), f"{where}, choices")
     chosen = tuple(codec.recognise(choice, f"{where}, choices") for choice in choices)
     if isinstance(codec, TlaCodec):
-        return replace(_label_of_module(about, where, action, codec), choices=chosen)
+        # A step that fails may lack arguments. Its kind is what the manifest says today.
+        values = TlaValues(
+            (parameter, codec.decode(argument, of, where))
+            for parameter, argument, of in _arguments(about, where, action, may_lack=True)
+        )
+        place = SourceLine(action.span.file, action.span.line) if action.span else None
+        return Label(action.name, action.kind, values, chosen, place=place)
     kind = about.get("kind", action.kind.value)
     if kind != action.kind.value:
         raise fail(f"{where}, kind", f"{action.kind.value!r}, the kind of {name}", kind)
-    given = object_at(about.get("parameters", {}), f"{where}, parameters")
-    if set(given) != {parameter.name for parameter in action.parameters}:
-        allowed = ", ".join(parameter.name for parameter in action.parameters) or "no parameters"
-        raise fail(f"{where}, parameters of {name}", allowed, given)
     parameters = tuple(
-        (
-            parameter.name,
-            codec.decode(
-                given[parameter.name], parameter.type, f"{where}, parameter {parameter.name}"
-            ),
-        )
-        for parameter in action.parameters
+        (parameter, codec.decode(argument, of, f"{where}, parameter {parameter}"))
+        for parameter, argument, of in _arguments(about, where, action, may_lack=False)
     )
-    return Label(name, Kind(kind), parameters, chosen)
+    return Label(name, action.kind, parameters, chosen)
 
 
-def _label_of_module(
-    about: Mapping[str, Json], where: str, action: Action, codec: TlaCodec
-) -> Label:
-    """A step that fails may lack arguments. Its kind is what the manifest says today."""
+def _arguments(
+    about: Mapping[str, Json], where: str, action: Action, *, may_lack: bool
+) -> list[tuple[str, Json, Type]]:
+    """The name, the item and the type of each argument. With `may_lack`, the last may be absent."""
     given = object_at(about.get("parameters", {}), f"{where}, parameters")
-    known = action.parameters[: len(given)]
+    known = action.parameters[: len(given)] if may_lack else action.parameters
     if set(given) != {parameter.name for parameter in known}:
         allowed = ", ".join(parameter.name for parameter in action.parameters) or "no parameters"
         raise fail(f"{where}, parameters of {action.name}", allowed, given)
-    parameters = TlaValues(
-        (parameter.name, codec.decode(given[parameter.name], parameter.type, where))
-        for parameter in known
-    )
-    place = SourceLine(action.span.file, action.span.line) if action.span else None
-    return Label(action.name, action.kind, parameters, place=place)
+    return [(parameter.name, given[parameter.name], parameter.type) for parameter in known]

@@ -20,7 +20,7 @@ from ..trace import Trace, TraceError, TraceMeta
 from .document import ItfDocument, object_at
 from .files import is_untyped
 from .tla_values import MODEL_VALUES, TlaCodec, stored_universe
-from .values import FLOAT, Json, fail, integer, pairs, payload
+from .values import FLOAT, Json, array_at, fail, integer, pairs, payload
 
 QUINT_ACTION = "mbt::actionTaken"
 QUINT_PICKS = "mbt::nondetPicks"
@@ -70,19 +70,15 @@ def _label(
     action = about.get("action", state.get(QUINT_ACTION, _STEP))
     if not isinstance(action, str):
         raise fail(f"{where}, action", "a name", action)
-    kinds = {kind.value: kind for kind in Kind}
-    kind = about.get("kind")
-    chosen = kinds.get(kind, Kind.INTERNAL) if isinstance(kind, str) else Kind.INTERNAL
+    kind = next((kind for kind in Kind if kind.value == about.get("kind")), Kind.INTERNAL)
     if "parameters" in about:
         given = object_at(about["parameters"], f"{where}, parameters")
         picks = [(name, decode(one, where)) for name, one in given.items()]
     else:
         picks = _picks(state.get(QUINT_PICKS), where)
-    choices = about.get("choices", [])
-    if not isinstance(choices, list):
-        raise fail(f"{where}, choices", "an array", choices)
+    choices = array_at(about.get("choices", []), f"{where}, choices")
     made = tuple(_described(one, f"{where}, choices") for one in choices)
-    return Label(action, chosen, tuple(picks), made)
+    return Label(action, kind, tuple(picks), made)
 
 
 def _described(item: Json, where: str) -> Value:

@@ -23,7 +23,7 @@ field `value` without the object around it: both are accepted.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from enum import Enum
 from keyword import iskeyword
 from typing import Any
@@ -67,10 +67,14 @@ def payload(item: Json, tag: str, where: str, allowed: str) -> list[Json]:
     """The list behind a tag such as `#set`, which must be the object's only key."""
     if not isinstance(item, dict) or set(item) != {tag}:
         raise fail(where, allowed, item)
-    inner = item[tag]
-    if not isinstance(inner, list):
-        raise fail(f"{where}, {tag}", "an array", inner)
-    return inner
+    return array_at(item[tag], f"{where}, {tag}")
+
+
+def array_at(item: Json, where: str) -> list[Json]:
+    """An array; raises TraceError."""
+    if not isinstance(item, list):
+        raise fail(where, "an array", item)
+    return item
 
 
 def pairs(item: Json, where: str, allowed: str) -> list[tuple[Json, Json]]:
@@ -207,9 +211,7 @@ class ValueCodec:
             names = {member: self._universe.member(kind.name, member) for member in kind.members}
         else:
             names = self._nodes[kind.sort.name]
-        if not isinstance(item, str) or item not in names:
-            raise fail(where, "one of " + ", ".join(names), item)
-        return names[item]
+        return pick(names, item, where)
 
     def _option(self, item: Json, inner: types.Type, where: str) -> Value:
         tag, inside = _variant(item, ("Nothing", "Some", "None"), where)
@@ -259,11 +261,9 @@ class ValueCodec:
             items = item
         else:
             items = payload(item, "#tup", where, "a sequence, [...]")
-        if kind.capacity is not None and exceeds(len(items), kind.capacity, where):
-            raise _too_many(where, kind.capacity, len(items))
         values = [
             self.decode(one, kind.element, f"{where}, element {position}")
-            for position, one in enumerate(items)
+            for position, one in enumerate(few(items, kind.capacity, where))
         ]
         if isinstance(kind, types.SeqType):
             return tuple(values)
@@ -346,10 +346,10 @@ class ValueCodec:
             case ["#bigint"]:
                 return integer(item, where)
             case ["node", "sort"]:
-                return _pick(_pick(self._nodes, item["sort"], where), item["node"], where)
+                return pick(pick(self._nodes, item["sort"], where), item["node"], where)
             case ["enum", "member"]:
-                python = _pick(self._universe.enums, item["enum"], where)
-                return _pick({**python.__members__, **members_of(python)}, item["member"], where)
+                python = pick(self._universe.enums, item["enum"], where)
+                return pick({**python.__members__, **members_of(python)}, item["member"], where)
             case ["str"] if isinstance(item["str"], str):
                 return Text(item["str"])
             case ["#tup"]:
@@ -385,12 +385,19 @@ class ValueCodec:
 
     def _recognised_record(self, item: Json, where: str) -> Value:
         classes = {name: cls for name, cls in self._universe.records.items() if cls is not Row}
-        python = _pick(classes, item["record"], where)
+        python = pick(classes, item["record"], where)
         fields = item["fields"]
         if not isinstance(fields, dict) or set(fields) != set(field_names(python)):
             raise fail(f"{where}, fields", ", ".join(field_names(python)), fields)
         values = {name: self.recognise(fields[name], where) for name in field_names(python)}
         return assembled(python, values.values()) if self._universe.of_python else python(**values)
+
+
+def few(values: Collection[Value], capacity: int | None, where: str) -> Any:
+    """The values, if there are not too many; raises TraceError."""
+    if capacity is not None and exceeds(len(values), capacity, where):
+        raise _too_many(where, capacity, len(values))
+    return values
 
 
 def _too_many(where: str, capacity: int, count: int) -> TraceError:
@@ -407,16 +414,13 @@ def _distinct(values: list[Value], where: str) -> list[Value]:
 
 
 def _variant(item: Json, tags: tuple[str, ...], where: str) -> tuple[str, Json]:
-    allowed = '{"tag": ..., "value": ...}'
     if not isinstance(item, dict) or set(item) != {"tag", "value"}:
-        raise fail(where, allowed, item)
-    tag = item["tag"]
-    if not isinstance(tag, str) or tag not in tags:
-        raise fail(f"{where}, tag", "one of " + ", ".join(tags), tag)
-    return tag, item["value"]
+        raise fail(where, '{"tag": ..., "value": ...}', item)
+    return pick({tag: tag for tag in tags}, item["tag"], f"{where}, tag"), item["value"]
 
 
-def _pick(table: Mapping[str, Any], name: Json, where: str) -> Any:
+def pick(table: Mapping[str, Any], name: Json, where: str) -> Any:
+    """The entry of a table that an item names; raises TraceError."""
     if not isinstance(name, str) or name not in table:
         raise fail(where, "one of " + ", ".join(table), name)
     return table[name]
