@@ -17,7 +17,7 @@ from ..formatting import GenericRecord, is_record, record_fields, record_name, s
 from ..trace import DATA, Trace, declared_in
 from .actors import ANY_STEP, OF_THE_NETWORK, RECEIVER_OF, WITHOUT_NODE
 from .copies import sendings_of_copies
-from .messages import OF_MESSAGES, added_records, fields_of
+from .messages import OF_MESSAGES, added_records, fields_of, named_values
 from .messages import message_of as message_of
 from .numbered import with_named_nodes
 
@@ -157,15 +157,11 @@ def _is_reply(label: Label, event: DiagramEvent, sending: DiagramEvent, roles: S
 
 
 def _nodes_in_message(label: Label) -> dict[str, Value]:
-    message = message_of(label)
-    fields = () if message is None else fields_of(message)
-    return {name: value for name, value in fields if isinstance(value, Node)}
+    return {name: value for name, value in fields_of(message_of(label)) if isinstance(value, Node)}
 
 
 def _has_sender(label: Label, roles: SpecRoles) -> bool:
-    return any(
-        name in roles.senders for name, _ in (*label.parameters, *fields_of(message_of(label)))
-    )
+    return any(name in roles.senders for name, _ in named_values(label))
 
 
 def _has_field(record: Value, names: Container[str]) -> bool:
@@ -241,8 +237,7 @@ def _names_of_processes(labels: Iterable[Label], roles: SpecRoles) -> set[str]:
     found = set()
     for label in labels:
         found |= {value for _, value in label.parameters if type(value) is str}
-        named = (*label.parameters, *fields_of(message_of(label)))
-        found |= {v for name, v in named if name in roles.ends and isinstance(v, str)}
+        found |= {v for name, v in named_values(label) if name in roles.ends and isinstance(v, str)}
     return found
 
 
@@ -294,18 +289,14 @@ def message_text(label: Label, event: DiagramEvent) -> str:
         return str(dict(label.parameters).get(OPAQUE, label.action))
     ends = (event.source, event.target)
     numbers = [end.rpartition(" ")[2] for end in ends if end]
-    if isinstance(message, TlaRecord):
-        rest = TlaRecord(
-            (name, value)
-            for name, value in message.items()
-            if not (name in UNDECLARED.ends and show(value) in numbers)
-        )
-        return show(rest or message)
-    fields = [
-        (name, show(value))
+    rest = [
+        (name, value)
         for name, value in record_fields(message)
         if not (name in UNDECLARED.ends and show(value) in numbers)
     ]
+    if isinstance(message, TlaRecord):
+        return show(TlaRecord(rest) or message)
+    fields = [(name, show(value)) for name, value in rest]
     inner = ", ".join(f"{n}={text}" for n, text in fields if n in CONTENTS or text not in ends)
     return record_name(message) + (f"({inner})" if inner else "")
 
@@ -313,8 +304,7 @@ def message_text(label: Label, event: DiagramEvent) -> str:
 def _ends(
     message: Value | None, nodes: dict[str, str], names: Container[str] | None, roles: SpecRoles
 ) -> tuple[str, str]:
-    held = () if message is None else fields_of(message)
-    fields = {name: show(value) for name, value in held if _is_node(value, names)}
+    fields = {name: show(value) for name, value in fields_of(message) if _is_node(value, names)}
     source = _first(roles.senders, fields) or _first(roles.senders, nodes)
     target = _first(roles.receivers, fields) or _first(roles.receivers, nodes)
     if target is None:

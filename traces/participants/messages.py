@@ -62,3 +62,8 @@ def fields_of(message: Value) -> tuple[tuple[str, Value], ...]:
     own = record_fields(message)
     carried = (field for _, value in own if is_record(value) for field in record_fields(value))
     return (*carried, *own)
+
+
+def named_values(label: Label) -> tuple[tuple[str, Value], ...]:
+    """The fields of a step's message, and then its parameters."""
+    return (*fields_of(message_of(label)), *label.parameters)

@@ -16,7 +16,7 @@ from quorate.support.omissions import Omission
 
 from ..formatting import show
 from .events import infer_event
-from .messages import fields_of, message_of
+from .messages import named_values
 from .numbered import plain_node
 
 
@@ -38,7 +38,7 @@ def _inferred_node(label: Label, roles: SpecRoles) -> str:
 def guess_behind(label: Label, roles: SpecRoles) -> Guess | None:
     """The name, if there is one, without which a step would belong to another node or to none."""
     node = node_of(label, roles)
-    names = [name for name, _ in (*fields_of(message_of(label)), *label.parameters)]
+    names = [name for name, _ in named_values(label)]
     blind = roles
     for role in (Role.RECEIVERS, Role.SENDERS):
         if guessed := roles.guesses(role, names):

@@ -23,7 +23,7 @@ from ..formatting import GenericRecord, is_record, record_fields, record_name, s
 from ..state_edits import state_edits
 from ..trace import Trace, declared_in
 from .actors import NUMBERED, OF_THE_NETWORK
-from .messages import OF_MESSAGES, fields_of, message_of, sent_by
+from .messages import OF_MESSAGES, fields_of, message_of, named_values, sent_by
 
 
 def with_named_nodes(trace: Trace, labels: Sequence[Label]) -> list[Label]:
@@ -62,7 +62,7 @@ class _NumberedNodes:
             value
             for label in labels
             if label.kind in OF_MESSAGES
-            for name, value in _values(label)
+            for name, value in named_values(label)
             if name in self._roles.ends
         ]
         self._has_messages = any(type(value) is int for value in self._ends)
@@ -76,7 +76,7 @@ class _NumberedNodes:
 
     def are_present(self) -> bool:
         """False if the spec's node sets take the places in which ints could be nodes."""
-        values = self._ends or [value for label in self._labels for _, value in _values(label)]
+        values = self._ends or [value for label in self._labels for _, value in named_values(label)]
         return bool(self._crashing) or self._has_messages or not any(map(_is_name, values))
 
     def _follow_messages(self) -> None:
@@ -86,7 +86,7 @@ class _NumberedNodes:
             sent = [fields_of(message) for message in sent_by(self._trace, number)]
             senders = {_first(self._roles.senders, fields) for fields in sent}
             if label.kind in OF_MESSAGES:
-                node = _first(self._roles.receivers, _values(label))
+                node = _first(self._roles.receivers, named_values(label))
             elif len(senders) == 1 and (node := senders.pop()) is not None:
                 self._senders[number] = node
                 for name, value in _ints(label).items():
@@ -187,10 +187,6 @@ def _common_noun(labels: Sequence[Label]) -> str:
     matches = (NODE_PARAMETER.fullmatch(name) for label in labels for name in _ints(label))
     nouns = {found[1] for found in matches if found}
     return min(nouns) if len(nouns) == 1 and "client" not in nouns else "node"
-
-
-def _values(label: Label) -> tuple[tuple[str, Value], ...]:
-    return (*fields_of(message_of(label)), *label.parameters)
 
 
 def _ints(label: Label) -> dict[str, int]:
