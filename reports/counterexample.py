@@ -313,8 +313,7 @@ def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
     for name, value in now.items():
         if name not in old:
             yield _there(name, value)
-            continue
-        if old[name] != value:
+        elif old[name] != value:
             yield _changed_cell(name, old[name], value)
 
 

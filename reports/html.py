@@ -24,7 +24,7 @@ from quorate.traces.differences import FieldDiff
 
 from .changes import promise_sentences, review_headline
 from .charts import SvgChart, by_depth, by_size
-from .contents import ProtocolReport, ReportContents, ReportedInstance, states
+from .contents import ProtocolReport, ReportContents, states
 from .counterexample import FALSE, CounterexampleView, TraceRow
 from .doubts import unneeded_lines
 from .evidence.words import evidence_lines
@@ -84,10 +84,10 @@ def render(contents: ReportContents) -> str:
 
 
 def _render(contents: ReportContents, *, is_packed: bool) -> str:
+    cases = [case for protocol in contents.protocols for case in protocol.cases]
     return template("page.html").render(
         contents=contents,
-        changed=promise_sentences(contents.review, with_models=len(contents.protocols) > 1),
-        total=_total(contents),
+        total=SimpleNamespace(cases=len(cases), states=sum(states(case) or 0 for case in cases)),
         style=inlined(REPORT_STYLES),
         script=inlined(SCRIPTS),
         unpacking=inlined(("unpack.js",)) if is_packed else "",
@@ -113,7 +113,6 @@ def _environment() -> Environment:
         kinds=_KINDS,
         engines=_ENGINES,
         faults=_FAULTS,
-        states=states,
         summary=_summary,
         machine_layout=machine_layout,
         machine_name=_machine_name,
@@ -185,14 +184,6 @@ def _machine_name(machine: StateMachine) -> str:
     return variable + (f"[{keys}]" if key else "") + (f".{field}" if field else "")
 
 
-def _total(contents: ReportContents) -> SimpleNamespace:
-    """The figures of the whole report."""
-    protocols = contents.protocols
-    cases = [case for protocol in protocols for case in protocol.cases]
-    visited = sum(states(case) or 0 for case in cases)
-    return SimpleNamespace(cases=len(cases), states=visited)
-
-
 def _between_tags(text: str) -> Markup:
     """Escape text that is in no attribute. Its quotes can stay, and source code has many."""
     return Markup(html.escape(text, quote=False))
@@ -234,17 +225,12 @@ def _figure(number: int | None) -> str:
     return "–" if number is None else f"{number:,}"
 
 
-def _deepest(protocol: ProtocolReport) -> ReportedInstance | None:
-    """Of the instances without flaws, the one with the most states that has them by depth."""
-    known = [one for one in protocol.clean if not one.flaws and one.judged.result.search.levels]
-    return max(known, key=lambda one: states(one) or 0, default=None)
-
-
 def _charts(protocol: ProtocolReport) -> tuple[SvgChart | None, SvgChart | None]:
     """States by depth, and by instance; None where there are too few for a chart."""
-    deepest = _deepest(protocol)
+    correct = [one for one in protocol.clean if not one.flaws]
+    with_levels = (one for one in correct if one.judged.result.search.levels)
+    deepest = max(with_levels, key=lambda one: states(one) or 0, default=None)
     levels = deepest.judged.result.search.levels if deepest else ()
-    correct = (one for one in protocol.clean if not one.flaws)
     sizes = [(one.judged.instance, count) for one in correct if (count := states(one))]
     return (
         by_depth(levels, deepest.judged.instance) if deepest and len(levels) > 1 else None,

@@ -99,9 +99,7 @@ def _result(
     result: Json = {
         "ruleId": _rule_name(finding),
         "ruleIndex": rule,
-        "level": "error",
-        "message": {"text": "\n".join(lines)},
-        "locations": [_location(_shown(finding))],
+        **_message("error", "\n".join(lines), _shown(finding)),
         "partialFingerprints": _fingerprints(fingerprint, _shown(finding)),
     }
     if inside := [one for one in finding.judged.lines if from_root(one.source_line)]:
@@ -135,9 +133,7 @@ def _doubt(doubt: Omission, rule: int) -> Json:
     return {
         "ruleId": _doubt_name(doubt),
         "ruleIndex": rule,
-        "level": "note" if doubt.accepted else "warning",
-        "message": {"text": doubt_text(doubt)},
-        "locations": [_location(place)],
+        **_message("note" if doubt.accepted else "warning", doubt_text(doubt), place),
         "partialFingerprints": _fingerprints(fingerprint, place),
     }
 
@@ -148,12 +144,12 @@ def _fingerprints(fingerprint: str, place: SourceLine) -> Json:
 
 
 def _notification(finding: ReportedFinding) -> Json:
-    failed = finding.judged.ci_verdict is CiVerdict.FAILED
-    return {
-        "level": "error" if failed else "warning",
-        "message": {"text": f"{finding.title}\n{finding.text}"},
-        "locations": [_location(_shown(finding))],
-    }
+    level = "error" if finding.judged.ci_verdict is CiVerdict.FAILED else "warning"
+    return _message(level, f"{finding.title}\n{finding.text}", _shown(finding))
+
+
+def _message(level: str, text: str, place: SourceLine) -> Json:
+    return {"level": level, "message": {"text": text}, "locations": [_location(place)]}
 
 
 def _fingerprint(finding: ReportedFinding, trace: Trace | None) -> str:
@@ -202,14 +198,11 @@ def _shown(finding: ReportedFinding) -> SourceLine:
 
 
 def _location(place: SourceLine, text: str = "") -> Json:
-    message = {"message": {"text": text}} if text else {}
-    return {"physicalLocation": _physical(place)} | message
-
-
-def _physical(place: SourceLine) -> Json:
     inside = from_root(place)
     if inside is None:
         artifact = {"uri": Path(place.file).absolute().as_uri()}
     else:
         artifact = {"uri": quote(inside.file), "uriBaseId": _ROOT}
-    return {"artifactLocation": artifact, "region": {"startLine": max(1, place.line)}}
+    physical = {"artifactLocation": artifact, "region": {"startLine": max(1, place.line)}}
+    message = {"message": {"text": text}} if text else {}
+    return {"physicalLocation": physical} | message
