@@ -7,7 +7,7 @@ value is kept.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from ..states.layout import ArrayLayout, FieldPosition, ScalarLayout, StructLayout, ValueLayout
@@ -61,6 +61,24 @@ def code_in(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout) -> Word:
 def decoded(fn: LlvmFunction, layout: ValueLayout, bits: Word) -> LlvmValue:
     """The value of a bit field."""
     return LlvmValue(layout, fn.add(bits, layout.low) if isinstance(layout, ScalarLayout) else bits)
+
+
+def words_of(fn: LlvmFunction, value: LlvmValue) -> Iterator[Word]:
+    """The code of a small value, or the words of a wide one. Each is loaded when it is taken."""
+    if value.layout.small:
+        yield code(fn, value)
+    for index in range(value.layout.words):
+        yield fn.load(fn.offset(value.address, index))
+
+
+def from_words(fn: LlvmFunction, layout: ValueLayout, words: Iterable[Word]) -> LlvmValue:
+    """The inverse of `words_of`."""
+    if layout.small:
+        return decoded(fn, layout, *words)
+    slot = fn.slot(layout.words)
+    for index, word in enumerate(words):
+        fn.store(fn.offset(slot, index), word)
+    return LlvmValue(layout, slot)
 
 
 def extract(fn: LlvmFunction, layout: ValueLayout, word: Word, shift: Word) -> LlvmValue:
@@ -150,8 +168,7 @@ def part_of(fn: LlvmFunction, value: LlvmValue, part: FieldPosition) -> LlvmValu
 
 def item_place(fn: LlvmFunction, place: MemoryLocation, index: Word) -> MemoryLocation:
     """The place of an item of an array; the index is in range."""
-    array = place.layout
-    assert isinstance(array, ArrayLayout)
+    array = as_array(place.layout)
     if array.small:
         shift = fn.add(place.shift, item_shift(fn, array, index))
         return MemoryLocation(array.item, place.pointer, shift)
@@ -173,8 +190,7 @@ def item_shift(fn: LlvmFunction, array: ArrayLayout, index: Word) -> Word:
 
 def item_of(fn: LlvmFunction, value: LlvmValue, index: Word) -> LlvmValue:
     """An item of an array; the index is in range."""
-    array = value.layout
-    assert isinstance(array, ArrayLayout)
+    array = as_array(value.layout)
     if array.small:
         return extract(fn, array.item, value.raw, item_shift(fn, array, index))
     return read(fn, item_place(fn, MemoryLocation(array, value.address), index))
@@ -182,16 +198,14 @@ def item_of(fn: LlvmFunction, value: LlvmValue, index: Word) -> LlvmValue:
 
 def length_of(fn: LlvmFunction, value: LlvmValue) -> Word:
     """The length of a sequence, or of a sparse collection."""
-    array = value.layout
-    assert isinstance(array, ArrayLayout)
+    array = as_array(value.layout)
     assert array.header is not None
     return part_of(fn, value, array.header).raw
 
 
 def set_length(fn: LlvmFunction, place: MemoryLocation, length: Word) -> None:
     """Change the length; the items beyond have to be zero."""
-    array = place.layout
-    assert isinstance(array, ArrayLayout)
+    array = as_array(place.layout)
     assert array.header is not None
     put(fn, part_place(fn, place, array.header), length)
 
@@ -199,6 +213,12 @@ def set_length(fn: LlvmFunction, place: MemoryLocation, length: Word) -> None:
 def structure(layout: ValueLayout) -> StructLayout:
     """The layout as that of a record, union or option of something composite."""
     assert isinstance(layout, StructLayout)
+    return layout
+
+
+def as_array(layout: ValueLayout) -> ArrayLayout:
+    """The layout as that of a map, a bag, a sequence or a sparse set."""
+    assert isinstance(layout, ArrayLayout)
     return layout
 
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -29,7 +29,7 @@ from quorate.language.values.universe import Universe
 
 from ..kernels.graph import fields as f
 from ..states.layout import layout_of
-from .access import LlvmValue, code
+from .access import LlvmValue, words_of
 from .context import LoweringContext, adapted
 from .expressions import condition, each_of_type
 from .llvm_builder import Pointer, Word
@@ -147,15 +147,10 @@ class FairnessLogEmitter:
                 fn.store(fn.offset(entry, at), words[at] if at < len(words) else 0)
         fn.store(fn.offset(self.log, f.LOG_FILL), fn.add(fill, fn.mul(counts, size * len(own))))
 
-    def _words(self, parameter: Parameter) -> list[Word]:
-        fn = self.cx.fn
-        layout = layout_of(parameter.type)
+    def _words(self, parameter: Parameter) -> Iterator[Word]:
         given = self._arguments[parameter.name]
         assert isinstance(given, LlvmValue)
-        value = adapted(self.cx, given, layout)
-        if layout.small:
-            return [code(fn, value)]
-        return [fn.load(fn.offset(value.address, at)) for at in range(layout.words)]
+        return words_of(self.cx.fn, adapted(self.cx, given, layout_of(parameter.type)))
 
 
 class AtomBits:

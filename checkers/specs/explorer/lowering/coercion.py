@@ -8,6 +8,7 @@ from ..states.layout import ArrayLayout, BitLayout, ValueLayout, layout_of
 from . import collections, shapes
 from .access import (
     LlvmValue,
+    as_array,
     item_of,
     item_place,
     length_of,
@@ -50,20 +51,11 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
             return _tagged(fn, value, layout, bound)
         case types.UnionType(), types.UnionType():
             return _union(fn, value, layout, bound)
-        case types.SetType(), types.SetType():
-            return _set(fn, value, layout, bound)
-        case types.BagType(), types.BagType():
-            return _bag(fn, value, layout, bound)
-        case types.SeqType(), types.SeqType():
-            return _sequence(fn, value, layout, bound)
-        case types.MapType(), types.MapType():
-            return _items(fn, value, layout, _count(layout), bound)
+        case (types.SetType(), types.SetType()) | (types.BagType(), types.BagType()):
+            return _set_or_bag(fn, value, layout, bound)
+        case (types.SeqType(), types.SeqType()) | (types.MapType(), types.MapType()):
+            return _items(fn, value, as_array(layout), bound)
     raise AssertionError(f"no coercion from {value.layout.kind} to {layout.kind}")
-
-
-def _count(layout: ValueLayout) -> int:
-    assert isinstance(layout, ArrayLayout)
-    return layout.count
 
 
 def _option(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
@@ -106,8 +98,10 @@ def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
     return read(fn, result)
 
 
-def _set(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    assert isinstance(layout.kind, types.SetType)
+def _set_or_bag(
+    fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse
+) -> LlvmValue:
+    assert isinstance(layout.kind, types.SetType | types.BagType)
     target = collections.element_layout(layout)
     source = value.layout
     if isinstance(source, BitLayout) and isinstance(layout, BitLayout) and source.element == target:
@@ -115,44 +109,18 @@ def _set(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse)
         if capacity is not None and capacity < layout.count:
             fn.when(fn.compare("slt", capacity, collections.size(fn, value)), bound)
         return LlvmValue(layout, value.raw)
-    result = temporary(fn, layout)
-
-    def keep(element: LlvmValue, _after: str) -> None:
-        collections.insert(fn, result, coerce(fn, element, target, bound), bound)
-
-    collections.iterate(fn, value, keep)
-    return read(fn, result)
+    return collections.rebuilt(fn, value, layout, lambda e: coerce(fn, e, target, bound), bound)
 
 
-def _bag(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    target = collections.element_layout(layout)
-    result = temporary(fn, layout)
-
-    def keep(element: LlvmValue, copies: Word, _after: str) -> None:
-        wanted = coerce(fn, element, target, bound)
-        collections.add_copies(fn, result, wanted, copies, bound)
-
-    collections.iterate_counts(fn, value, keep)
-    return read(fn, result)
-
-
-def _sequence(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    length = length_of(fn, value)
-    if _count(layout) < _count(value.layout):
-        fn.when(fn.compare("slt", _count(layout), length), bound)
-    return _items(fn, value, layout, length, bound)
-
-
-def _items(
-    fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, length: Word, bound: Refuse
-) -> LlvmValue:
-    """The items of an array one by one."""
-    assert isinstance(layout, ArrayLayout)
-    item = layout.item
+def _items(fn: LlvmFunction, value: LlvmValue, layout: ArrayLayout, bound: Refuse) -> LlvmValue:
+    """The items of a sequence or a map one by one."""
+    length = layout.count if layout.header is None else length_of(fn, value)
+    if layout.count < as_array(value.layout).count:
+        fn.when(fn.compare("slt", layout.count, length), bound)
     result = temporary(fn, layout)
 
     def convert(index: Word, _after: str) -> None:
-        converted = coerce(fn, item_of(fn, value, index), item, bound)
+        converted = coerce(fn, item_of(fn, value, index), layout.item, bound)
         write(fn, item_place(fn, result, index), converted)
 
     fn.count(0, length, convert)

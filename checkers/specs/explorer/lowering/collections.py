@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
+from functools import partial, reduce
 
 from quorate.language.ir.types import BagType, IntType, SeqType, SetType
 
@@ -22,9 +22,10 @@ from .access import (
     LlvmValue,
     MemoryLocation,
     argument,
+    as_array,
     clear,
     copied,
-    decoded,
+    from_words,
     item_of,
     item_place,
     length_of,
@@ -34,7 +35,9 @@ from .access import (
     put,
     read,
     set_length,
+    structure,
     temporary,
+    words_of,
     write,
 )
 from .llvm_builder import Bit, LlvmFunction, Word, mask_of
@@ -45,6 +48,9 @@ Refuse = Callable[[], None]
 
 LoopBody = Callable[[LlvmValue, str], None]
 """Writes the code for an element, given the block after the loop."""
+
+_Fill = Callable[[LlvmFunction, MemoryLocation, LlvmValue], None]
+"""Writes the body of a helper, given the collection at its address and its element."""
 
 FULL = 2
 """Returned by the insertion helpers when there is no room. Success is 0."""
@@ -96,32 +102,32 @@ def contains(fn: LlvmFunction, collection: LlvmValue, element: LlvmValue) -> Bit
     match collection.layout:
         case BitLayout():
             return fn.both(inside, has_bit(fn, collection, ordinal(fn, item)))
-        case ArrayLayout(kind=SeqType()):
-            found = fn.masked(_scan(fn, collection, item), 1)
-            return fn.both(inside, fn.compare("ne", found, 0))
         case ArrayLayout(kind=BagType(), header=None):
             there = fn.compare("ne", item_of(fn, collection, ordinal(fn, item)).raw, 0)
             return fn.both(inside, there)
-    found = fn.masked(_search(fn, _address(fn, collection), item, collection.layout), 1)
-    return fn.both(inside, fn.compare("ne", found, 0))
+    place = _in_memory(fn, collection)
+    if isinstance(collection.layout.kind, SeqType):
+        found = _call(fn, "scan", place, item, _fill_scan)
+    else:
+        found = _search(fn, place, item)
+    return fn.both(inside, _is_there(fn, found))
 
 
 def copies_of(fn: LlvmFunction, bag: LlvmValue, element: LlvmValue) -> Word:
     """The number of copies of an element in a bag."""
     inside, item = fitted(fn, element, element_layout(bag.layout))
-    layout = bag.layout
-    assert isinstance(layout, ArrayLayout)
+    layout = as_array(bag.layout)
     if layout.header is None:
         return fn.select(inside, item_of(fn, bag, ordinal(fn, item)).raw, 0)
-    address = _address(fn, bag)
-    found = _search(fn, address, item, layout)
+    place = _in_memory(fn, bag)
+    found = _search(fn, place, item)
     result = fn.variable(0)
 
     def count() -> None:
-        entry = item_place(fn, MemoryLocation(layout, address), fn.right(found, 1))
-        fn.store(result, _part(fn, entry, COUNT).raw)
+        entry = item_place(fn, place, fn.right(found, 1))
+        fn.store(result, read(fn, _part_place(fn, entry, COUNT)).raw)
 
-    fn.when(fn.both(inside, fn.compare("ne", fn.masked(found, 1), 0)), count)
+    fn.when(fn.both(inside, _is_there(fn, found)), count)
     return fn.load(result)
 
 
@@ -135,18 +141,13 @@ def has_bit(fn: LlvmFunction, bits: LlvmValue, position: Word) -> Bit:
     return fn.compare("ne", fn.masked(fn.right(word, position), 1), 0)
 
 
-def _address(fn: LlvmFunction, value: LlvmValue) -> str:
-    """The address of a copy of a small value, or of a wide value itself."""
-    return copied(fn, value).pointer if value.layout.small else value.address
-
-
-def _part(fn: LlvmFunction, entry: MemoryLocation, name: str) -> LlvmValue:
-    return read(fn, _part_place(fn, entry, name))
+def _in_memory(fn: LlvmFunction, value: LlvmValue) -> MemoryLocation:
+    """The place of a copy of a small value, or of a wide value itself."""
+    return copied(fn, value) if value.layout.small else MemoryLocation(value.layout, value.address)
 
 
 def _part_place(fn: LlvmFunction, entry: MemoryLocation, name: str) -> MemoryLocation:
-    assert isinstance(entry.layout, StructLayout)
-    return part_place(fn, entry, entry.layout.parts[name])
+    return part_place(fn, entry, structure(entry.layout).parts[name])
 
 
 def _key_of(fn: LlvmFunction, sparse: LlvmValue, index: Word) -> LlvmValue:
@@ -154,63 +155,64 @@ def _key_of(fn: LlvmFunction, sparse: LlvmValue, index: Word) -> LlvmValue:
     return part_named(fn, item, KEY) if isinstance(sparse.layout.kind, BagType) else item
 
 
-def _search(fn: LlvmFunction, address: str, element: LlvmValue, layout: ValueLayout) -> Word:
+def _search(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Word:
     """Position (times 2) of the first element that is not less, plus 1 if it is the element."""
-    assert isinstance(layout, ArrayLayout)
-
-    def make(helper: LlvmFunction) -> None:
-        sparse = _at(helper, layout, "%at")
-        wanted = LlvmValue(element.layout, "%element")
-        length = length_of(helper, sparse)
-
-        def body(index: Word, _after: str) -> None:
-            key = _key_of(helper, sparse, index)
-            position = helper.left(index, 1)
-
-            def stop() -> None:
-                helper.give(helper.either(position, helper.word(equal(helper, key, wanted))))
-
-            helper.when(helper.negated(less(helper, key, wanted)), stop)
-
-        helper.count(0, length, body)
-        helper.give(helper.left(length, 1))
-
-    return _call(fn, "search", address, element, layout, make)
+    return _call(fn, "search", place, element, _fill_search)
 
 
-def _scan(fn: LlvmFunction, sequence: LlvmValue, element: LlvmValue) -> Word:
+def _is_there(fn: LlvmFunction, found: Word) -> Bit:
+    return fn.compare("ne", fn.masked(found, 1), 0)
+
+
+def _fill_search(fn: LlvmFunction, place: MemoryLocation, wanted: LlvmValue) -> None:
+    sparse = read(fn, place)
+    length = length_of(fn, sparse)
+
+    def body(index: Word, _after: str) -> None:
+        key = _key_of(fn, sparse, index)
+        position = fn.left(index, 1)
+
+        def stop() -> None:
+            fn.give(fn.either(position, fn.word(equal(fn, key, wanted))))
+
+        fn.when(fn.negated(less(fn, key, wanted)), stop)
+
+    fn.count(0, length, body)
+    fn.give(fn.left(length, 1))
+
+
+def _fill_scan(fn: LlvmFunction, place: MemoryLocation, wanted: LlvmValue) -> None:
     """1 if the element is in the sequence, else 0."""
-    layout = sequence.layout
+    items = read(fn, place)
 
-    def make(helper: LlvmFunction) -> None:
-        items = _at(helper, layout, "%at")
-        wanted = LlvmValue(element.layout, "%element")
+    def body(index: Word, _after: str) -> None:
+        same = equal(fn, item_of(fn, items, index), wanted)
+        fn.when(same, lambda: fn.give(1))
 
-        def body(index: Word, _after: str) -> None:
-            same = equal(helper, item_of(helper, items, index), wanted)
-            helper.when(same, lambda: helper.give(1))
-
-        helper.count(0, length_of(helper, items), body)
-        helper.give(0)
-
-    return _call(fn, "scan", _address(fn, sequence), element, layout, make)
-
-
-def _at(fn: LlvmFunction, layout: ValueLayout, address: str) -> LlvmValue:
-    return read(fn, MemoryLocation(layout, address))
+    fn.count(0, length_of(fn, items), body)
+    fn.give(0)
 
 
 def _call(
     fn: LlvmFunction,
     name: str,
-    address: str,
+    place: MemoryLocation,
     element: LlvmValue,
-    layout: ValueLayout,
-    make: Callable[[LlvmFunction], None],
+    fill: _Fill,
+    extra: str = "",
 ) -> Word:
+    """Call a helper on a collection that has its words to itself. `extra` is a further address."""
+    layout = place.layout
     parameters = f"ptr %at, {parameter(element.layout, 'element')}"
-    helper = fn.module.helper((name, layout), parameters, "i64", make)
-    return fn.call(helper, f"ptr {address}, {argument(element)}")
+    arguments = f"ptr {place.pointer}, {argument(element)}"
+    if extra:
+        parameters += ", ptr %extra"
+        arguments += f", ptr {extra}"
+
+    def make(helper: LlvmFunction) -> None:
+        fill(helper, MemoryLocation(layout, "%at"), LlvmValue(element_layout(layout), "%element"))
+
+    return fn.call(fn.module.helper((name, layout), parameters, "i64", make), arguments)
 
 
 # Iteration
@@ -257,8 +259,7 @@ def iterate_counts(
     fn: LlvmFunction, bag: LlvmValue, body: Callable[[LlvmValue, Word, str], None]
 ) -> None:
     """The body for each distinct element of a bag, with the number of its copies."""
-    layout = bag.layout
-    assert isinstance(layout, ArrayLayout)
+    layout = as_array(bag.layout)
 
     def dense(index: Word, after: str) -> None:
         count = item_of(fn, bag, index).raw
@@ -278,14 +279,8 @@ def iterate_counts(
 def size(fn: LlvmFunction, collection: LlvmValue) -> Word:
     """The number of elements, counting a bag's copies."""
     match collection.layout:
-        case BitLayout(small=True):
-            return fn.ones(collection.raw)
-        case BitLayout(words=words):
-            total: Word = 0
-            for index in range(words):
-                word = fn.load(fn.offset(collection.address, index))
-                total = fn.add(total, fn.ones(word))
-            return total
+        case BitLayout():
+            return reduce(fn.add, map(fn.ones, words_of(fn, collection)))
         case ArrayLayout(kind=BagType()):
             sum_slot = fn.variable(0)
 
@@ -327,8 +322,8 @@ def insert(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, full: Re
             if capacity is not None and capacity < count:
                 over = fn.compare("slt", capacity, size(fn, read(fn, place)))
                 fn.when(over, full)
-        case ArrayLayout() as layout:
-            status = _change(fn, "insert", place, element, lambda h: _fill_insert(h, layout))
+        case ArrayLayout():
+            status = _change(fn, "insert", place, element, _fill_insert)
             fn.when(fn.compare("eq", status, FULL), full)
 
 
@@ -345,8 +340,8 @@ def remove(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Bit:
                 shift = fn.masked(position, WORD - 1)
             fn.store(pointer, fn.without(fn.load(pointer), fn.left(1, shift)))
             return there
-        case ArrayLayout() as layout:
-            status = _change(fn, "remove", place, element, lambda h: _fill_remove(h, layout))
+        case ArrayLayout():
+            status = _change(fn, "remove", place, element, _fill_remove)
             return fn.compare("ne", status, 0)
     raise AssertionError(f"not a set: {place.layout.kind}")
 
@@ -355,14 +350,13 @@ def add_copies(
     fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, copies: Word, full: Refuse
 ) -> None:
     """Put copies of an element (at least 1) into a bag."""
-    layout = place.layout
-    assert isinstance(layout, ArrayLayout)
+    layout = as_array(place.layout)
     assert isinstance(layout.kind, BagType)
     kind = layout.kind
     if layout.header is not None:
         name = "add" if copies == 1 else "add_many"
         slot = fn.variable(copies)
-        fill = partial(_fill_add, layout=layout, single=copies == 1)
+        fill = partial(_fill_add, single=copies == 1)
         status = _change(fn, name, place, element, fill, extra=slot)
         fn.when(fn.compare("eq", status, FULL), full)
         return
@@ -377,10 +371,9 @@ def add_copies(
 
 def remove_copy(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Bit:
     """Take one copy of an element out of a bag; whether there was one."""
-    layout = place.layout
-    assert isinstance(layout, ArrayLayout)
+    layout = as_array(place.layout)
     if layout.header is not None:
-        status = _change(fn, "take", place, element, lambda h: _fill_take(h, layout))
+        status = _change(fn, "take", place, element, _fill_take)
         return fn.compare("ne", status, 0)
     item = item_place(fn, place, ordinal(fn, element))
     count = read(fn, item).raw
@@ -394,19 +387,14 @@ def _change(
     name: str,
     place: MemoryLocation,
     element: LlvmValue,
-    fill: Callable[[LlvmFunction], None],
+    fill: _Fill,
     extra: str = "",
 ) -> Word:
     """Call a helper that changes the sparse collection at an address; its status."""
-    layout = place.layout
-    more = ", ptr %extra" if extra else ""
-    parameters = f"ptr %at, {parameter(element.layout, 'element')}{more}"
-    helper = fn.module.helper((name, layout), parameters, "i64", fill)
-    arguments = f", {argument(element)}" + (f", ptr {extra}" if extra else "")
-    if not layout.small:
-        return fn.call(helper, f"ptr {place.pointer}{arguments}")
+    if not place.layout.small:
+        return _call(fn, name, place, element, fill, extra)
     own = copied(fn, read(fn, place))
-    status = fn.call(helper, f"ptr {own.pointer}{arguments}")
+    status = _call(fn, name, own, element, fill, extra)
     put(fn, place, fn.load(own.pointer))
     return status
 
@@ -437,13 +425,11 @@ def close_gap(fn: LlvmFunction, place: MemoryLocation, position: Word, length: W
     set_length(fn, place, last)
 
 
-def _fill_insert(fn: LlvmFunction, layout: ArrayLayout) -> None:
-    place = MemoryLocation(layout, "%at")
-    element = LlvmValue(element_layout(layout), "%element")
-    found = _search(fn, "%at", element, layout)
-    fn.when(fn.compare("ne", fn.masked(found, 1), 0), lambda: fn.give(0))
+def _fill_insert(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> None:
+    found = _search(fn, place, element)
+    fn.when(_is_there(fn, found), lambda: fn.give(0))
     length = length_of(fn, read(fn, place))
-    fn.when(fn.compare("sle", layout.count, length), lambda: fn.give(FULL))
+    fn.when(fn.compare("sle", as_array(place.layout).count, length), lambda: fn.give(FULL))
     position = fn.right(found, 1)
     _open_gap(fn, place, position, length)
     write(fn, item_place(fn, place, position), element)
@@ -451,22 +437,19 @@ def _fill_insert(fn: LlvmFunction, layout: ArrayLayout) -> None:
     fn.give(0)
 
 
-def _fill_remove(fn: LlvmFunction, layout: ArrayLayout) -> None:
-    place = MemoryLocation(layout, "%at")
-    element = LlvmValue(element_layout(layout), "%element")
-    found = _search(fn, "%at", element, layout)
+def _fill_remove(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> None:
+    found = _search(fn, place, element)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     close_gap(fn, place, fn.right(found, 1), length_of(fn, read(fn, place)))
     fn.give(1)
 
 
-def _fill_add(fn: LlvmFunction, layout: ArrayLayout, single: bool) -> None:
+def _fill_add(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, single: bool) -> None:
+    layout = as_array(place.layout)
     assert isinstance(layout.kind, BagType)
     limit = layout.kind.copies
-    place = MemoryLocation(layout, "%at")
-    element = LlvmValue(element_layout(layout), "%element")
     copies: Word = 1 if single else fn.load("%extra")
-    found = _search(fn, "%at", element, layout)
+    found = _search(fn, place, element)
     position = fn.right(found, 1)
 
     def more() -> None:
@@ -476,7 +459,7 @@ def _fill_add(fn: LlvmFunction, layout: ArrayLayout, single: bool) -> None:
         write(fn, target, LlvmValue(target.layout, count))
         fn.give(0)
 
-    fn.when(fn.compare("ne", fn.masked(found, 1), 0), more)
+    fn.when(_is_there(fn, found), more)
     length = length_of(fn, read(fn, place))
     over = fn.compare("sle", layout.count, length)
     fn.when(over, lambda: fn.give(FULL))
@@ -490,10 +473,8 @@ def _fill_add(fn: LlvmFunction, layout: ArrayLayout, single: bool) -> None:
     fn.give(0)
 
 
-def _fill_take(fn: LlvmFunction, layout: ArrayLayout) -> None:
-    place = MemoryLocation(layout, "%at")
-    element = LlvmValue(element_layout(layout), "%element")
-    found = _search(fn, "%at", element, layout)
+def _fill_take(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> None:
+    found = _search(fn, place, element)
     fn.when(fn.compare("eq", fn.masked(found, 1), 0), lambda: fn.give(0))
     position = fn.right(found, 1)
     target = _part_place(fn, item_place(fn, place, position), COUNT)
@@ -558,13 +539,7 @@ def _combine_bits(
 def subset(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Bit:
     """Emit the test that the set `a` is a subset of `b`."""
     if isinstance(a.layout, BitLayout) and isinstance(b.layout, BitLayout):
-        if a.layout.small:
-            return fn.compare("eq", fn.without(a.raw, b.raw), 0)
-        extra: Word = 0
-        for index in range(a.layout.words):
-            left = fn.load(fn.offset(a.address, index))
-            right = fn.load(fn.offset(b.address, index))
-            extra = fn.either(extra, fn.without(left, right))
+        extra = reduce(fn.either, map(fn.without, words_of(fn, a), words_of(fn, b)))
         return fn.compare("eq", extra, 0)
     result = fn.variable(1)
 
@@ -585,20 +560,26 @@ def relaid(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, full: Refuse
         return value
     if isinstance(value.layout, BitLayout) and isinstance(layout, BitLayout):
         return LlvmValue(layout, value.raw)  # The same bits, whatever the capacity.
+    return rebuilt(fn, value, layout, lambda element: element, full)
+
+
+def rebuilt(
+    fn: LlvmFunction,
+    value: LlvmValue,
+    layout: ValueLayout,
+    change: Callable[[LlvmValue], LlvmValue],
+    full: Refuse,
+) -> LlvmValue:
+    """A set or bag in a layout, made of the changed elements of another."""
     result = temporary(fn, layout)
     if isinstance(layout.kind, BagType):
-        iterate_counts(fn, value, lambda e, n, _: add_copies(fn, result, e, n, full))
+        iterate_counts(fn, value, lambda e, n, _: add_copies(fn, result, change(e), n, full))
     else:
-        iterate(fn, value, lambda e, _: insert(fn, result, e, full))
+        iterate(fn, value, lambda e, _: insert(fn, result, change(e), full))
     return read(fn, result)
 
 
 def full_set(fn: LlvmFunction, layout: BitLayout) -> LlvmValue:
     """The dense set of all values of the element type."""
-    if layout.small:
-        return decoded(fn, layout, mask_of(layout.count))
-    pointer = fn.slot(layout.words)
-    for index in range(layout.words):
-        left = min(WORD, layout.count - index * WORD)
-        fn.store(fn.offset(pointer, index), mask_of(left))
-    return LlvmValue(layout, pointer)
+    sizes = (min(WORD, layout.count - index * WORD) for index in range(layout.size))
+    return from_words(fn, layout, map(mask_of, sizes))

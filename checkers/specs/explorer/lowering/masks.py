@@ -20,7 +20,6 @@ from quorate.language.ir.nodes import Const, Expr, Local, SpecIR, Var
 from quorate.language.ir.types import Type, cardinality
 from quorate.language.ir.walk import locals_bound, locals_read, mapped, reads_names, substituted
 from quorate.language.values.core import Value
-from quorate.language.values.domains import values_of
 from quorate.language.values.labels import Trapped
 from quorate.language.values.universe import Universe
 
@@ -50,12 +49,15 @@ class SetFilterMaskBuilder:
 
     def __init__(self, spec: SpecIR) -> None:
         self._spec = spec
-        self._values: dict[Type, list[Value]] = {}
         self._rows: dict[tuple[Type, int, Expr], tuple[int, ...] | None] = {}
 
     @cached_property
     def _universe(self) -> Universe:
         return Universe.of(self._spec)
+
+    @cached_property
+    def _values(self) -> ValuePacker:
+        return ValuePacker(self._universe)
 
     def masks(
         self, name: str, kind: Type, conditions: Sequence[Expr]
@@ -66,7 +68,8 @@ class SetFilterMaskBuilder:
         """
         found: dict[tuple[Expr, ...], tuple[int, ...]] = {}
         left = list(conditions)
-        elements = self._all(kind) if left and cardinality(kind) <= MOST_EVALUATIONS else []
+        is_listed = left and cardinality(kind) <= MOST_EVALUATIONS
+        elements = self._values.domain(kind) if is_listed else []
         admitted = (1 << len(elements)) - 1
         while left and elements:
             made = self._mask(name, kind, admitted, left[0])
@@ -84,26 +87,22 @@ class SetFilterMaskBuilder:
 
     def listed(self, layout: ValueLayout) -> list[int]:
         """The words of all values of a type, in order."""
-        return ValuePacker(self._universe).listed(layout, self._all(layout.kind))
+        return self._values.listed(layout, self._values.domain(layout.kind))
 
     def packed(self, layout: ValueLayout, literal: Expr) -> list[int]:
         """The words of an expression that reads nothing and cannot trap."""
         value = ExpressionEvaluator(self._universe).value(literal, EvaluationFrame({}, None, {}))
-        return ValuePacker(self._universe).listed(layout, [value])
-
-    def _all(self, kind: Type) -> list[Value]:
-        if kind not in self._values:
-            self._values[kind] = list(values_of(kind, self._universe))
-        return self._values[kind]
+        return self._values.listed(layout, [value])
 
     def _mask(self, name: str, kind: Type, admitted: int, condition: Expr) -> SetFilterMask | None:
         """The mask of a condition; None where it would be too large, or may run into a trap."""
         keys = _FilterMaskKeyFinder(name, locals_bound(condition))
-        test = keys.replaced(condition)
-        if test is None:
+        try:
+            test: Expr = keys.replaced(condition)
+        except _MaskTooLargeError:
             return None
         count = math.prod(cardinality(key.type) for key in keys.found)
-        elements = self._all(kind)
+        elements = self._values.domain(kind)
         words = (len(elements) + WORD - 1) // WORD
         large = count > MOST_ROWS or count * words > MOST_WORDS
         if large or count * admitted.bit_count() > MOST_EVALUATIONS:
@@ -120,30 +119,21 @@ class SetFilterMaskBuilder:
     ) -> tuple[int, ...] | None:
         """Evaluate a test for all keys and admitted elements; None if it traps."""
         expressions = ExpressionEvaluator(self._universe)
-        elements = self._all(kind)
+        elements = self._values.domain(kind)
         chosen = [(1 << at, element) for at, element in enumerate(elements) if admitted >> at & 1]
-        combinations = product(*(self._all(key.type) for key in keys))
+
+        def row(values: tuple[Value, ...]) -> int:
+            named = {_KEY.format(number): value for number, value in enumerate(values)}
+            return sum(
+                bit
+                for bit, element in chosen
+                if expressions.value(test, EvaluationFrame({}, None, {**named, _ELEMENT: element}))
+            )
+
         try:
-            return tuple(_row(expressions, test, chosen, _named(v)) for v in combinations)
+            return tuple(map(row, product(*(self._values.domain(key.type) for key in keys))))
         except Trapped:
             return None
-
-
-def _named(values: tuple[Value, ...]) -> dict[str, Value]:
-    return {_KEY.format(number): value for number, value in enumerate(values)}
-
-
-def _row(
-    expressions: ExpressionEvaluator,
-    test: Expr,
-    elements: Sequence[tuple[int, Value]],
-    keys: dict[str, Value],
-) -> int:
-    row = 0
-    for bit, element in elements:
-        if expressions.value(test, EvaluationFrame({}, None, {**keys, _ELEMENT: element})):
-            row |= bit
-    return row
 
 
 class _FilterMaskKeyFinder:
@@ -153,26 +143,19 @@ class _FilterMaskKeyFinder:
         self.found: list[Expr] = []
         self._inner = {name, *bound}
 
-    def replaced(self, condition: Expr) -> Expr | None:
-        """The condition with its keys named; None where a key would be too large."""
-        try:
-            replaced: Expr = self._replaced(condition)
-        except _MaskTooLargeError:
-            return None
-        return replaced
-
-    def _replaced(self, node: Any) -> Any:
+    def replaced(self, node: Any) -> Any:
+        """A part of the condition with its keys named. Raises _MaskTooLargeError."""
         if isinstance(node, Const) or not isinstance(node, Expr):
-            return mapped(node, self._replaced)
+            return mapped(node, self.replaced)
         if locals_read(node) & self._inner or not reads_names(node):
-            return node if isinstance(node, Local) else mapped(node, self._replaced)
+            return node if isinstance(node, Local) else mapped(node, self.replaced)
         if enumerable(node.type) and cardinality(node.type) <= MOST_ROWS and cannot_trap(node):
             if node not in self.found:
                 self.found.append(node)
             return Local(node.type, _KEY.format(self.found.index(node)))
         if isinstance(node, Local | Var):
             raise _MaskTooLargeError
-        return mapped(node, self._replaced)
+        return mapped(node, self.replaced)
 
 
 class _MaskTooLargeError(Exception):

@@ -22,6 +22,7 @@ from ..states.layout import (
 from .access import (
     LlvmValue,
     argument,
+    as_array,
     code,
     decoded,
     item_of,
@@ -67,18 +68,14 @@ def _union_ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
     kind = value.layout.kind
     assert isinstance(kind, types.UnionType)
     base = 0
-    result = None
+    result: Word = 0
     tag = part_named(fn, value, TAG).raw
     for position, variant in enumerate(kind.variants):
         if variant.name in value.known:
             return fn.add(ordinal(fn, value.known[variant.name]), base)
         here = fn.add(ordinal(fn, part_named(fn, value, variant.name)), base)
-        if result is None:
-            result = here
-        else:
-            result = fn.select(fn.compare("eq", tag, position), here, result)
+        result = fn.select(fn.compare("eq", tag, position), here, result) if position else here
         base += types.cardinality(variant)
-    assert result is not None
     return result
 
 
@@ -303,8 +300,7 @@ def alternatives(layout: ValueLayout) -> list[tuple[int, str]]:
 
 def _compare_arrays(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> None:
     """Maps and sequences from the front, bags and sparse sets from the back."""
-    array = a.layout
-    assert isinstance(array, ArrayLayout)
+    array = as_array(a.layout)
     if array.header is None:
         last = array.count - 1
         backwards = isinstance(array.kind, types.BagType)

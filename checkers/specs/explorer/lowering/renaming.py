@@ -20,6 +20,7 @@ from quorate.language.ir.types import (
     UnionType,
     cardinality,
 )
+from quorate.language.ir.walk import inner_types
 
 from ..states.layout import (
     ArrayLayout,
@@ -32,6 +33,7 @@ from ..states.layout import (
 from . import collections, shapes
 from .access import (
     LlvmValue,
+    as_array,
     code,
     decoded,
     item_of,
@@ -54,18 +56,10 @@ UNROLLED = 128
 @cache
 def mentions(kind: Type, sort: NodeSort | None = None) -> bool:
     """True if the type can contain a node of the sort; by default, of any unordered sort."""
-    match kind:
-        case NodeType(own):
-            return own == sort if sort is not None else not own.ordered and own.size > 1
-        case OptionType(inner) | SetType(inner) | BagType(inner) | SeqType(inner):
-            return mentions(inner, sort)
-        case MapType(key, value):
-            return mentions(key, sort) or mentions(value, sort)
-        case RecordType(_, fields):
-            return any(mentions(field, sort) for _, field in fields)
-        case UnionType(variants):
-            return any(mentions(variant, sort) for variant in variants)
-    return False
+    if isinstance(kind, NodeType):
+        own = kind.sort
+        return own == sort if sort is not None else not own.ordered and own.size > 1
+    return any(mentions(inner, sort) for inner in inner_types(kind))
 
 
 @dataclass(frozen=True)
@@ -235,8 +229,7 @@ class NodePermutationEmitter:
 
     def _dense(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         """A map, or a dense bag: items move with their keys."""
-        layout = value.layout
-        assert isinstance(layout, ArrayLayout)
+        layout = as_array(value.layout)
         assert isinstance(layout.kind, MapType | BagType)
         key = layout.kind.key if isinstance(layout.kind, MapType) else layout.kind.element
         images = self.images(key) if layout.count <= UNROLLED else None
@@ -272,23 +265,8 @@ class NodePermutationEmitter:
 
     def _sparse(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
         """A set or bag, element by element."""
-        place = temporary(fn, value.layout)
-
-        if isinstance(value.layout.kind, BagType):
-
-            def copy(element: LlvmValue, copies: Word, _after: str) -> None:
-                renamed = self.value(fn, element, permutation)
-                collections.add_copies(fn, place, renamed, copies, _never)
-
-            collections.iterate_counts(fn, value, copy)
-        else:
-
-            def move(element: LlvmValue, _after: str) -> None:
-                renamed = self.value(fn, element, permutation)
-                collections.insert(fn, place, renamed, _never)
-
-            collections.iterate(fn, value, move)
-        return read(fn, place)
+        renamed = partial(self.value, fn, permutation=permutation)
+        return collections.rebuilt(fn, value, value.layout, renamed, _never)
 
 
 def _never() -> None:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import reduce
 
 from quorate.language.ir.nodes import Apply, Const, Expr, Local, Op
 from quorate.language.ir.types import RecordType, UnionType, cardinality, is_subtype
 
 from ..states.layout import WORD, BitLayout
-from .access import LlvmValue, MemoryLocation, constant, decoded, read
+from .access import LlvmValue, constant, from_words, words_of
 from .context import LoweringContext, result_layout
 from .llvm_builder import Bit, LlvmFunction, Pointer, Word, mask_of
 from .masks import SetFilterMask
@@ -31,18 +32,11 @@ def restricted(
         return source
     rows = [_row(cx.fn, mask, layout.size, number) for mask in found]
     fn = cx.fn
-    if layout.small:
-        word = source.raw
-        for row in rows:
-            word = fn.masked(word, fn.load(row))
-        return LlvmValue(layout, word)
-    slot = fn.slot(layout.words)
-    for index in range(layout.words):
-        word = fn.load(fn.offset(source.address, index))
-        for row in rows:
-            word = fn.masked(word, fn.load(fn.offset(row, index)))
-        fn.store(fn.offset(slot, index), word)
-    return LlvmValue(layout, slot)
+
+    def admitted(index: int, word: Word) -> Word:
+        return reduce(fn.masked, (fn.load(fn.offset(row, index)) for row in rows), word)
+
+    return from_words(fn, layout, map(admitted, range(layout.size), words_of(fn, source)))
 
 
 def _row(fn: LlvmFunction, mask: SetFilterMask, words: int, number: Number) -> Pointer:
@@ -56,12 +50,7 @@ def _row(fn: LlvmFunction, mask: SetFilterMask, words: int, number: Number) -> P
 
 def nonempty(fn: LlvmFunction, bits: LlvmValue) -> Bit:
     """Emit the test that a dense set is not empty."""
-    if bits.layout.small:
-        return fn.compare("ne", bits.raw, 0)
-    word: Word = 0
-    for index in range(bits.layout.words):
-        word = fn.either(word, fn.load(fn.offset(bits.address, index)))
-    return fn.compare("ne", word, 0)
+    return fn.compare("ne", reduce(fn.either, words_of(fn, bits)), 0)
 
 
 def variants(fn: LlvmFunction, bits: LlvmValue, name: str, target: BitLayout) -> LlvmValue:
@@ -76,12 +65,7 @@ def variants(fn: LlvmFunction, bits: LlvmValue, name: str, target: BitLayout) ->
         start += cardinality(kind)
     words = [_word_from(fn, bits, start + WORD * index) for index in range(target.size)]
     words[-1] = fn.masked(words[-1], mask_of(target.count - WORD * (target.size - 1)))
-    if target.small:
-        return decoded(fn, target, words[0])
-    slot = fn.slot(target.words)
-    for index, word in enumerate(words):
-        fn.store(fn.offset(slot, index), word)
-    return read(fn, MemoryLocation(target, slot))
+    return from_words(fn, target, words)
 
 
 def _word_from(fn: LlvmFunction, bits: LlvmValue, start: int) -> Word:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from ..states.layout import ArrayLayout, ValueLayout
+from ..states.layout import ValueLayout
 from .access import (
     LlvmValue,
     MemoryLocation,
+    as_array,
     clear,
     code,
     decoded,
@@ -37,7 +38,7 @@ def element_at(fn: LlvmFunction, sequence: LlvmValue, index: Word, missing: Refu
 
 def append(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, full: Refuse) -> None:
     """Put an element at the end."""
-    array = _array(place.layout)
+    array = as_array(place.layout)
     length = length_of(fn, read(fn, place))
     fn.when(fn.compare("sle", array.count, length), full)
     write(fn, item_place(fn, place, length), element)
@@ -82,7 +83,7 @@ def dropped(fn: LlvmFunction, sequence: LlvmValue, count: Word) -> LlvmValue:
 
 def _dropped(fn: LlvmFunction, sequence: LlvmValue, length: Word, gone: Word) -> Word:
     """The code of a small sequence without its first elements: the items move up."""
-    array = _array(sequence.layout)
+    array = as_array(sequence.layout)
     assert array.header is not None
     width = array.count * array.item.width
     items = fn.left(code(fn, sequence), fn.mul(gone, array.item.width))
@@ -127,8 +128,3 @@ def _clamped(fn: LlvmFunction, count: Word, length: Word) -> Word:
     at = fn.select(negative, fn.add(count, length), count)
     at = fn.select(fn.compare("slt", at, 0), 0, at)
     return fn.select(fn.compare("slt", length, at), length, at)
-
-
-def _array(layout: ValueLayout) -> ArrayLayout:
-    assert isinstance(layout, ArrayLayout)
-    return layout

@@ -26,10 +26,10 @@ from ..states.layout import (
     layout_of,
 )
 from . import collections, shapes
-from .access import LlvmValue, code, item_of, length_of, part_named, read
+from .access import LlvmValue, item_of, length_of, part_named, read, words_of
 from .context import state_places
 from .llvm_builder import Bit, LlvmFunction, Word, signed
-from .order import alternatives, constant_word, from_ordinal
+from .order import alternatives, from_ordinal
 from .renaming import NodePermutationEmitter, mentions
 
 _ODD = signed(0x9E3779B97F4A7C15)
@@ -46,12 +46,6 @@ def mixed(fn: LlvmFunction, word: Word) -> Word:
 
 def _chained(fn: LlvmFunction, hashed: Word, word: Word) -> Word:
     return fn.add(fn.mul(hashed, _ODD), word)
-
-
-def _words(fn: LlvmFunction, value: LlvmValue) -> list[Word]:
-    if value.layout.small:
-        return [code(fn, value)]
-    return [constant_word(fn, value, index) for index in range(value.layout.words)]
 
 
 def _variables(fn: LlvmFunction, layout: StateLayout) -> Iterator[LlvmValue]:
@@ -95,7 +89,7 @@ class NodeKeyEmitter:
         if not own and not mentions(layout.kind, self.sort):
             return
         if not mentions(layout.kind):
-            for word in _words(fn, value):
+            for word in list(words_of(fn, value)):
                 self._note(word, layout.width if layout.small else WORD)
             return
         match layout:
@@ -170,7 +164,7 @@ class NodeKeyEmitter:
                 masks[node * layout.size + position // WORD] |= 1 << position % WORD
         row = fn.offset(fn.module.table(masks), fn.mul("%node", layout.size))
         total: Word = 0
-        for index, word in enumerate(_words(fn, value)):
+        for index, word in enumerate(list(words_of(fn, value))):
             total = fn.add(total, fn.ones(fn.masked(word, fn.load(fn.offset(row, index)))))
         self._note(total, bits_for(layout.count + 1))
 
@@ -214,7 +208,7 @@ class ColourRefinementEmitter:
         nested: list[LlvmValue] = []
         for value in _fields(fn, values):
             if not mentions(value.layout.kind):
-                context = self._with(context, *_words(fn, value))
+                context = self._with(context, *words_of(fn, value))
             elif isinstance(value.layout, ScalarLayout | NullableLayout):
                 context = self._with_node(context, value)
             else:

@@ -366,36 +366,26 @@ class StatementEmitter:
     def _fork(self, stmt: nodes.If, following: str, then: Then) -> None:
         """Two arms with choices inside."""
         fn = self.cx.fn
-
-        def arms(join: Then) -> None:
-            variables = self.cx.variables
-            first = fn.block()
-            second = fn.block()
-            jump_if(self.cx, stmt.condition, first, second)
-            fn.at(first)
-            self._count(stmt, 0)
-            self.run(stmt.then, following, join)
-            fn.at(second)
+        variables = self.cx.variables
+        first = fn.block()
+        second = fn.block()
+        jump_if(self.cx, stmt.condition, first, second)
+        for number, (block, arm) in enumerate(((first, stmt.then), (second, stmt.orelse))):
+            fn.at(block)
             self.cx.variables = variables
-            self._count(stmt, 1)
-            self.run(stmt.orelse, following, join)
+            self._count(stmt, number)
+            self.run(arm, following, partial(self._go_on, then))
 
-        self._joined(arms, then)
-
-    def _joined(self, arms: Callable[[Then], None], then: Then) -> None:
-        """Arms that all go on with `then`, which is written once for each.
+    def _go_on(self, then: Then, following: str) -> None:
+        """Write `then` behind one of several arms, each of which gets a copy of its own.
 
         Written only once, it would be entered from several loops: such control flow LLVM
         optimises badly, or not at all. Names are bound anew in each copy.
         """
-
-        def join(following: str) -> None:
-            outside = dict(self.cx.locals)
-            if self.cx.fn.reachable:
-                then(following)
-            self.cx.locals = outside
-
-        arms(join)
+        outside = dict(self.cx.locals)
+        if self.cx.fn.reachable:
+            then(following)
+        self.cx.locals = outside
 
     def _rounds(
         self, binder: nodes.Binder, inner: tuple[nodes.Stmt, ...], following: str, then: Then
@@ -425,32 +415,29 @@ class StatementEmitter:
             if index == most:
                 then(after)
                 return
-
-            def arms(join: Then) -> None:
-                there = fn.block()
-                ended = fn.block()
-                fn.branch(fn.compare("slt", index, fn.load(count)), there, ended)
-                fn.at(there)
-                source = fn.offset(table, index * layout.size)
-                fn.copy(items[index], source, layout.size)
-                value = read(fn, MemoryLocation(layout, items[index], alone=layout.small))
-                cx.locals[binder.name] = value
-                cx.step_ends_at(after)
-                if binder.condition is None:
-                    self.run(inner, after, join)
-                else:
-                    admitted = fn.block()
-                    passed = fn.block()
-                    jump_if(cx, binder.condition, admitted, passed)
-                    fn.at(admitted)
-                    self.run(inner, after, join)
-                    fn.at(passed)
-                    join(after)
-                fn.at(ended)
-                cx.locals.pop(binder.name, None)
-                self._joined(lambda go_on: go_on(after), then)
-
-            self._joined(arms, lambda back: round_at(index + 1, back))
+            join = partial(self._go_on, partial(round_at, index + 1))
+            there = fn.block()
+            ended = fn.block()
+            fn.branch(fn.compare("slt", index, fn.load(count)), there, ended)
+            fn.at(there)
+            source = fn.offset(table, index * layout.size)
+            fn.copy(items[index], source, layout.size)
+            value = read(fn, MemoryLocation(layout, items[index], alone=layout.small))
+            cx.locals[binder.name] = value
+            cx.step_ends_at(after)
+            if binder.condition is None:
+                self.run(inner, after, join)
+            else:
+                admitted = fn.block()
+                passed = fn.block()
+                jump_if(cx, binder.condition, admitted, passed)
+                fn.at(admitted)
+                self.run(inner, after, join)
+                fn.at(passed)
+                join(after)
+            fn.at(ended)
+            cx.locals.pop(binder.name, None)
+            self._go_on(then, after)
 
         round_at(0, following)
 
@@ -479,35 +466,37 @@ class StatementEmitter:
         write(self.cx.fn, place, adapted(self.cx, value, place.layout))
 
     def _mutate(self, stmt: nodes.Mutate) -> None:
-        place = self._place(stmt)
-        if stmt.change is nodes.Change.CLEAR:
-            clear(self.cx.fn, place)
-            return
-        args = [lower(self.cx, arg) for arg in stmt.args]
-        match place.layout.kind:
-            case SetType():
-                self._change_set(stmt, place, args[0])
-            case BagType():
-                self._change_bag(stmt, place, args[0])
-            case _:
-                self._change_sequence(stmt, place, args)
-
-    def _element(self, place: MemoryLocation, value: LlvmValue) -> LlvmValue:
-        return adapted(self.cx, value, collections.element_layout(place.layout))
-
-    def _change_set(self, stmt: nodes.Mutate, place: MemoryLocation, value: LlvmValue) -> None:
         cx = self.cx
-        fn = self.cx.fn
+        fn = cx.fn
+        place = self._place(stmt)
+        args = [lower(cx, arg) for arg in stmt.args]
+        is_bag = isinstance(place.layout.kind, BagType)
         full = cx.refuse(nodes.TrapKind.BOUND, stmt)
+        missing = cx.refuse(nodes.TrapKind.MISSING, stmt)
+
+        def element() -> LlvmValue:
+            return adapted(cx, args[0], collections.element_layout(place.layout))
+
         match stmt.change:
+            case nodes.Change.CLEAR:
+                clear(fn, place)
+            case nodes.Change.ADD if is_bag:
+                collections.add_copies(fn, place, element(), 1, full)
             case nodes.Change.ADD:
-                collections.insert(fn, place, self._element(place, value), full)
+                collections.insert(fn, place, element(), full)
             case nodes.Change.UNITE:
-                self._unite(place, value, full)
+                self._unite(place, args[0], full)
+            case nodes.Change.APPEND:
+                sequences.append(fn, place, element(), full)
+            case nodes.Change.POP_FIRST:
+                sequences.pop_first(fn, place, missing)
+            case nodes.Change.POP_LAST:
+                sequences.pop_last(fn, place, missing)
             case _:
-                there = collections.remove(fn, place, self._element(place, value))
+                remove = collections.remove_copy if is_bag else collections.remove
+                there = remove(fn, place, element())
                 if stmt.change is nodes.Change.REMOVE:
-                    fn.when(fn.negated(there), cx.refuse(nodes.TrapKind.MISSING, stmt))
+                    fn.when(fn.negated(there), missing)
 
     def _unite(self, place: MemoryLocation, value: LlvmValue, full: collections.Refuse) -> None:
         fn = self.cx.fn
@@ -521,30 +510,3 @@ class StatementEmitter:
             return
         own = snapshot(self.cx, value)
         collections.iterate(fn, own, lambda e, _: collections.insert(fn, place, e, full))
-
-    def _change_bag(self, stmt: nodes.Mutate, place: MemoryLocation, value: LlvmValue) -> None:
-        cx = self.cx
-        fn = self.cx.fn
-        element = self._element(place, value)
-        if stmt.change is nodes.Change.ADD:
-            full = cx.refuse(nodes.TrapKind.BOUND, stmt)
-            collections.add_copies(fn, place, element, 1, full)
-            return
-        there = collections.remove_copy(fn, place, element)
-        if stmt.change is nodes.Change.REMOVE:
-            fn.when(fn.negated(there), cx.refuse(nodes.TrapKind.MISSING, stmt))
-
-    def _change_sequence(
-        self, stmt: nodes.Mutate, place: MemoryLocation, args: list[LlvmValue]
-    ) -> None:
-        cx = self.cx
-        fn = self.cx.fn
-        missing = cx.refuse(nodes.TrapKind.MISSING, stmt)
-        match stmt.change:
-            case nodes.Change.APPEND:
-                full = cx.refuse(nodes.TrapKind.BOUND, stmt)
-                sequences.append(fn, place, self._element(place, args[0]), full)
-            case nodes.Change.POP_FIRST:
-                sequences.pop_first(fn, place, missing)
-            case _:
-                sequences.pop_last(fn, place, missing)

@@ -69,7 +69,7 @@ class ValuePacker:
         self._known: dict[tuple[int, ...], tuple[Value, ValueLayout]] = {}
         """Values by the `id` of their layout, which is kept alive here, and their words."""
 
-    def _domain(self, kind: types.Type) -> list[Value]:
+    def domain(self, kind: types.Type) -> list[Value]:
         """All values of a small type, in canonical order."""
         if kind not in self._domains:
             self._domains[kind] = list(values_of(kind, self._universe))
@@ -77,7 +77,7 @@ class ValuePacker:
 
     def _rank(self, kind: types.Type) -> dict[Value, int]:
         if kind not in self._ranks:
-            self._ranks[kind] = {value: i for i, value in enumerate(self._domain(kind))}
+            self._ranks[kind] = {value: i for i, value in enumerate(self.domain(kind))}
         return self._ranks[kind]
 
     # To words
@@ -104,33 +104,21 @@ class ValuePacker:
                 return self._position(layout.kind, value)
             case NullableLayout(inner=inner):
                 return 0 if value is None else 1 + self.code(inner, value)
-            case BitLayout():
-                return self._mask(layout, value)
-            case StructLayout():
-                filled = self._filled(layout, value)
-                return sum(self.code(part.layout, item) << part.shift for part, item in filled)
-            case ArrayLayout(header=header):
-                items = self._items(layout, value)
-                total = sum(
-                    self.code(layout.item, item) << (layout.origin + index * layout.step)
-                    for index, item in enumerate(items)
-                )
-                return total if header is None else total | len(items) << header.shift
-        raise AssertionError(layout)
+        return self._words(layout, value)[0]
 
     def _words(self, layout: ValueLayout, value: Value) -> list[int]:
-        words = [0] * layout.words
+        words = [0] * layout.size
         match layout:
             case BitLayout():
                 mask = self._mask(layout, value)
-                return [mask >> (WORD * i) & (2**WORD - 1) for i in range(layout.words)]
+                return [mask >> (WORD * i) & (2**WORD - 1) for i in range(layout.size)]
             case StructLayout():
                 for part, item in self._filled(layout, value):
                     self.put(words, part, item)
             case ArrayLayout(header=header):
                 items = self._items(layout, value)
                 if header is not None:
-                    words[0] |= len(items)
+                    words[0] |= len(items) << header.shift
                 for index, item in enumerate(items):
                     self.put(words, layout.position(index), item)
         return words
@@ -169,11 +157,11 @@ class ValuePacker:
             case types.SeqType():
                 return list(value)
             case types.MapType(key, _):
-                return [value[item] for item in self._domain(key)]
+                return [value[item] for item in self.domain(key)]
             case types.SetType():
                 return sorted(value, key=order_key)
             case types.BagType(element) if layout.header is None:
-                return [value.get(item, 0) for item in self._domain(element)]
+                return [value.get(item, 0) for item in self.domain(element)]
         return sorted(value.items(), key=lambda entry: order_key(entry[0]))
 
     def _mask(self, layout: BitLayout, value: frozenset[Value]) -> int:
@@ -197,9 +185,7 @@ class ValuePacker:
                 return self._scalar(layout, code)
             case NullableLayout(inner=inner):
                 return None if code == 0 else self.value(inner, code - 1)
-            case BitLayout() | StructLayout() | ArrayLayout():
-                return self._wide(layout, [code])
-        raise AssertionError(layout)
+        return self._wide(layout, [code])
 
     def _wide(self, layout: ValueLayout, words: Sequence[int]) -> Value:
         """The value of words. States share most of their parts, so those are decoded once."""
@@ -246,7 +232,7 @@ class ValuePacker:
 
     def _members(self, layout: BitLayout, mask: int) -> frozenset[Value]:
         assert isinstance(layout.kind, types.SetType)
-        domain = self._domain(layout.kind.element)
+        domain = self.domain(layout.kind.element)
         return frozenset(domain[i] for i in range(layout.count) if mask >> i & 1)
 
     def _collected(self, layout: ArrayLayout, items: list[Value]) -> Value:
@@ -254,10 +240,10 @@ class ValuePacker:
             case types.SeqType():
                 return tuple(items)
             case types.MapType(key, _):
-                return FrozenMap(zip(self._domain(key), items, strict=True))
+                return FrozenMap(zip(self.domain(key), items, strict=True))
             case types.SetType():
                 return frozenset(items)
             case types.BagType(element) if layout.header is None:
-                counts = zip(self._domain(element), items, strict=True)
+                counts = zip(self.domain(element), items, strict=True)
                 return FrozenBag((key, count) for key, count in counts if count)
         return FrozenBag(items)

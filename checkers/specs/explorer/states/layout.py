@@ -31,6 +31,7 @@ from quorate.language.ir.types import (
     UnionType,
     cardinality,
 )
+from quorate.language.ir.walk import inner_types
 
 WORD = 64
 
@@ -299,21 +300,11 @@ def enumerable(kind: Type) -> bool:
     match kind:
         case BoolType() | IntType() | EnumType() | NodeType():
             return True
-        case OptionType(inner) | SeqType(inner):
-            return enumerable(inner) and layout_of(kind).small
-        case RecordType(_, fields):
-            small = all(enumerable(field) and layout_of(field).small for _, field in fields)
-            return small and layout_of(kind).small
-        case UnionType(variants):
-            return all(enumerable(variant) for variant in variants) and layout_of(kind).small
-        case SetType(element, capacity):
-            count = cardinality(element)
-            unbounded = capacity is None or capacity >= count
-            return enumerable(element) and unbounded and layout_of(kind).small
-        case MapType(key, value):
-            return enumerable(key) and enumerable(value) and layout_of(kind).small
         case BagType():
             return False
+        case SetType(element, int(capacity)) if capacity < cardinality(element):
+            return False
+    return all(map(enumerable, inner_types(kind))) and layout_of(kind).small
 
 
 def place(
