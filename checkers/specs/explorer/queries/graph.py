@@ -17,6 +17,7 @@ from quorate.checkers.errors import FailingSpec, SpecProblem
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import TrapKind
 from quorate.language.retries import growing
+from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
 
@@ -97,7 +98,7 @@ class StateGraph:
     @cached_property
     def _successors(self) -> Callable[[int], Rows]:
         """The successors of the block of states that begins at a number."""
-        expand = self._expansion
+        expand = self._expansion.take
         rows = self._rows[: self.expanded]
         return lru_cache(_PART // _BLOCK)(lambda first: expand(rows[first : first + _BLOCK])[0])
 
@@ -126,9 +127,9 @@ def graph_of(
             trap = compiled.native.traps[search.findings[0].number - 1]
             found = _evaluated_traps(compiled, search)
             raise no_next_state(instance, next((one for one in found if one == trap), trap))
-        rows = states_found_by(search)
-        expand = _EdgeEnumerator(compiled, LabelledStepper.of(instance))
-        return _expanded(instance, expand, rows, reason)
+        expand = _EdgeEnumerator(instance)
+        expand.compiled = compiled
+        return _expanded(instance, expand, states_found_by(search), reason)
 
 
 def _evaluated_traps(compiled: CompiledCheck, search: BreadthFirstSearch) -> list[Trap]:
@@ -168,7 +169,7 @@ def _expanded(
     targets = [none]
     for start in range(0, len(rows), _PART):
         part = rows[start : start + _PART]
-        successors, counts = expand(part)
+        successors, counts = expand.take(part)
         targets.append(numbering.of(successors[:, : rows.shape[1]]))
         actions.append(np.repeat(np.tile(np.arange(counts.shape[1]), len(part)), counts.ravel()))
         degrees.append(counts.sum(axis=1))
@@ -191,43 +192,32 @@ def _expanded(
 
 
 class _EdgeEnumerator:
-    """Takes all steps out of states, and says which they are."""
+    """Takes all steps out of states, and says which they are.
 
-    def __init__(self, compiled: CompiledCheck, labelled: LabelledStepper | None) -> None:
-        self.compiled = compiled
-        self.labelled = labelled
-        self._expand = StateExpander(labelled.native if labelled else compiled.native)
-        self.evaluator = compiled.instance.evaluator()
-
-    def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:
-        """The successors of states, one state after another, and how many each action has."""
-        return self._expand(rows)
-
-    def __reduce__(self) -> tuple[object, ...]:
-        return _LaterEnumerator, (self.compiled.instance,)
-
-
-class _LaterEnumerator:
-    """An `_EdgeEnumerator` of another process. Its machine code is made when it is first used."""
+    Machine code cannot go to another process, so it is made when it is first used.
+    """
 
     def __init__(self, instance: Instance) -> None:
         self._instance = instance
 
     @cached_property
-    def _made(self) -> _EdgeEnumerator:
-        compiled = CompiledCheck.of(self._instance, (), False)
-        return _EdgeEnumerator(compiled, LabelledStepper.of(self._instance))
+    def compiled(self) -> CompiledCheck:
+        return CompiledCheck.of(self._instance, (), False)
 
-    def __call__(self, rows: Rows) -> tuple[Rows, Numbers]:
-        return self._made(rows)
+    @cached_property
+    def labelled(self) -> LabelledStepper | None:
+        return LabelledStepper.of(self._instance)
 
-    def __getattr__(self, name: str) -> object:
-        if name.startswith("_"):
-            raise AttributeError(name)
-        return getattr(self._made, name)
+    @cached_property
+    def evaluator(self) -> Semantics:
+        return self._instance.evaluator()
+
+    @cached_property
+    def take(self) -> StateExpander:
+        return StateExpander((self.labelled or self.compiled).native)
 
     def __reduce__(self) -> tuple[object, ...]:
-        return _LaterEnumerator, (self._instance,)
+        return _EdgeEnumerator, (self._instance,)
 
 
 class _StateNumbering:
