@@ -16,7 +16,7 @@ from quorate.language.values.labels import Label, Trap, Trapped
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
 from ..automaton_products import EMPTY_CLAIM
 from .search import CPythonStateSearch, EvidenceRun, PathToState
-from .step_fairness import FairnessFailure, Obligation, obligations_of
+from .step_fairness import FairnessFailure, Obligation, neglected, obligations_of
 
 Walk = list[tuple[int, Label]]
 """Steps, each with the state that it leads to."""
@@ -276,16 +276,11 @@ class _LivenessCheck:
                 if len(part) == 1 and self._formulas and self._formulas.forbids_stuttering(*part):
                     continue
                 steps = [(at, to) for at in part for to in self._repeatable[at] if to in part]
-                owed = self._owed(part, self._met_on(steps))
+                owed = neglected(map(self._enabled_in, part), self._met_on(steps))
                 if not owed:
                     yield part
                 elif all(fairness.strong for fairness, _ in owed):
                     todo.append({at for at in part if owed.isdisjoint(self._enabled_in(at))})
-
-    def _owed(self, visited: Iterable[int], done: frozenset[Obligation]) -> frozenset[Obligation]:
-        """The obligations neglected by a run that repeats some states and the steps of `done`."""
-        due = [self._enabled_in(at) - done for at in visited]
-        return due[0].intersection(*due) | {one for here in due for one in here if one[0].strong}
 
     def _lasso(
         self,
@@ -303,7 +298,7 @@ class _LivenessCheck:
         loop = [] if entry in unmet else self._round_trip(entry, part, lambda _, to: to in unmet)
         while True:
             visited = [entry, *(at for at, _ in loop)]
-            owed = self._owed(visited, self._met_on(list(pairwise(visited))))
+            owed = neglected(map(self._enabled_in, visited), self._met_on(list(pairwise(visited))))
             if not owed:
                 break
             obligation = min(owed, key=repr)

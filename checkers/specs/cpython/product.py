@@ -28,7 +28,7 @@ from ..automaton_products import (
 )
 from .cycles import ClaimRaised, LivenessVerdict, components, is_budget, trapping, unfollowed
 from .search import CPythonStateSearch, EvidenceRun, PathToState
-from .step_fairness import FairnessFailure, Obligation, StepFairness, obligations_of
+from .step_fairness import FairnessFailure, Obligation, StepFairness, neglected, obligations_of
 
 _FIRST_LOOK = 1000  # states; a smaller search is finished, so that each claim gets its verdict
 _GROWTH = 8  # of a search between two looks
@@ -205,7 +205,7 @@ class _Graph(LabelledGraph[MachineState]):
             met: frozenset[Obligation] = frozenset()
             for at in range(found.loop, len(states) - 1):
                 met = met.union(fairness.met(at, states[at + 1], met))
-            return not _neglected(map(fairness.enabled, range(found.loop, len(states))), met)
+            return not neglected(map(fairness.enabled, range(found.loop, len(states))), met)
         except (Trapped, FairnessFailure):
             return False
 
@@ -315,14 +315,6 @@ class _Graph(LabelledGraph[MachineState]):
         return not all(label.kind.is_fault for label in edge.labels)
 
 
-def _neglected(
-    enabled: Iterable[frozenset[Obligation]], met: frozenset[Obligation]
-) -> frozenset[Obligation]:
-    """The obligations that a loop neglects, from those of each state and those that it meets."""
-    due = [here - met for here in set(enabled)]
-    return due[0].intersection(*due) | {it for here in due for it in here if it[0].strong}
-
-
 class _FairPart(NamedTuple):
     """Strongly connected nodes, whose steps without a `banned` request make a fair loop."""
 
@@ -419,7 +411,7 @@ class _Product(Product):
         for step in {id(step.edge): step for step in steps if step.edge}.values():
             met = self._graph.met(self._state(step.source), step.edge, met)
         visited = {self._state(step.source) for step in steps}
-        return _neglected(map(self._graph.enabled, visited), met)
+        return neglected(map(self._graph.enabled, visited), met)
 
     def path_to_goal(self) -> Path | None:
         """See `Product`."""

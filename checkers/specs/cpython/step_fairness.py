@@ -24,6 +24,14 @@ def obligations_of(label: Label, rules: Iterable[FairnessRule]) -> frozenset[Obl
     )
 
 
+def neglected(
+    enabled: Iterable[frozenset[Obligation]], met: frozenset[Obligation]
+) -> frozenset[Obligation]:
+    """The obligations that a loop neglects, from those of each state and those that it meets."""
+    due = [here - met for here in set(enabled)]
+    return due[0].intersection(*due) | {it for here in due for it in here if it[0].strong}
+
+
 class FairnessFailure(Exception):
     """The fairness `name` cannot be evaluated in a state, or on a step from it."""
 
