@@ -174,8 +174,8 @@ class TraceConfirmer:
 
     def property_trap(
         self, run: ReferenceRun, steps: Sequence[Transition] = ()
-    ) -> tuple[Trace, Trap, str]:
-        """Confirm that a property traps in a run's last state or on a step from it, and name it.
+    ) -> tuple[Trace, Trap]:
+        """Confirm that a property traps in a run's last state or on a step from it.
 
         If some confirmed `steps` are given, only those are tried.
         """
@@ -198,7 +198,7 @@ class TraceConfirmer:
             own = any(one.name == name and one.kind in claims for one in self.properties)
             trace = self.trace(run, name if own else ASSERTIONS, "assertion")
             note = f"{name} fails: {trap.message}"
-        return replace(trace, meta=replace(trace.meta, note=note, failed_at=trap.place)), trap, name
+        return replace(trace, meta=replace(trace.meta, note=note, failed_at=trap.place)), trap
 
     def _valueless(self, state: State, after: State | None) -> tuple[str, Trap] | None:
         """Find the first property, constraint or mapping that traps."""

@@ -22,7 +22,7 @@ from quorate.language.values.universe import Universe
 from .explorer.bfs.expansion import Rows
 from .explorer.bfs.search import SearchEnd
 from .explorer.jit.native import NativeSpec, compile_quickly
-from .explorer.queries.graph import StateGraph, graph_of
+from .explorer.queries.graph import graph_of
 from .explorer.states.layout import StateLayout
 
 Line = tuple[str, int]
@@ -55,7 +55,11 @@ def line_coverage(
     ir = instance.ir
     marker = _CoverageInstrumenter()
     actions = tuple(dataclasses.replace(one, body=marker.body(one.body)) for one in ir.actions)
-    times = _times(graph, SpecIR(ir.name, ir.sorts, ir.variables, actions), marker)
+    times: Counter[str] = Counter()  # the steps that enter each block
+    if marker.lines:
+        marked = SpecIR(ir.name, ir.sorts, ir.variables, actions)
+        native = compile_with_flags(marked, marker.lines, instance.universe)
+        times = count_flags(native, marker.lines, graph.noted(native))
     ran: Counter[Line] = Counter()
     for number, action in enumerate(ir.actions):
         taken = int((graph.action == number).sum())
@@ -96,14 +100,6 @@ class _CoverageInstrumenter:
         name = f"block {len(self.lines)}"
         self.lines[name] = frozenset(_lines_of(body))
         return (set_flag(name), *self.body(body))
-
-
-def _times(graph: StateGraph, spec: SpecIR, marker: _CoverageInstrumenter) -> Counter[str]:
-    """Count the steps that enter each block."""
-    if not marker.lines:
-        return Counter()
-    native = compile_with_flags(spec, marker.lines, graph.instance.universe)
-    return count_flags(native, marker.lines, graph.noted(native))
 
 
 def set_flag(name: str) -> Assign:

@@ -31,16 +31,12 @@ def untried_by(machine: Machine) -> Iterator[Omission]:
     return iter(machine.omissions())
 
 
-def _guarded_late(parameters: set[str]) -> Iterator[Omission]:
-    if parameters:
-        yield OmissionKind.LATE_GUARD.of(", ".join(sorted(parameters)))
-
-
 def untried_strings(instance: Instance) -> Iterator[Omission]:
     """A doubt for each such parameter whose values no guard gives, and the late guards."""
     if (shape := instance.shape) is None:
         return
-    yield from _guarded_late(shape.guarded_late)
+    if shape.guarded_late:
+        yield OmissionKind.LATE_GUARD.of(", ".join(sorted(shape.guarded_late)))
     hints = {one.name: annotations_of(one.function) for one in shape.methods}
     free = [
         f"{action.name}({parameter.name})"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
@@ -15,6 +14,7 @@ from quorate.language.values.domains import is_value
 from quorate.support.errors import UsageError
 
 from .bfs.search import SearchHit
+from .calls import canonical_form
 from .jit.functions import RefinementEntryPoints, SpecEntryPoints
 from .jit.native import NativeSpec, compile_quickly
 from .lowering.claims import keeps_view
@@ -22,7 +22,7 @@ from .lowering.equivariance import NOTHING_COMPARED
 from .narrowing.widths import DECLARED, Widths
 from .states.layout import LayoutError
 from .symmetry_reduction import Doubted, SymmetryReduction, SymmetryRules
-from .threads.workers import Words
+from .threads.workers import Words, packed, unpacked
 
 
 class TooNarrow(Exception):
@@ -184,14 +184,8 @@ class CompiledCheck:
         """The representative of a packed state in the search."""
         if not self.symmetric:
             return words
-        source = (ctypes.c_uint64 * len(words))(*words)
-        target = (ctypes.c_uint64 * len(words))()
-        call = _OF_TWO(self.native.addresses["canonical"])
-        call(ctypes.addressof(source), ctypes.addressof(target))
-        return tuple(target)
-
-
-_OF_TWO = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.c_int64, ctypes.c_int64)
+        form = canonical_form(self.native.addresses["canonical"], packed([words]))
+        return unpacked(form, len(words))[0]
 
 
 def names_of(properties: Sequence[Property], refinements: Sequence[Refinement]) -> list[str]:

@@ -122,12 +122,12 @@ class TraceBuilder:
         run = ReferenceRun(run.states, tuple(labels))
         return self._confirmed.lasso(run, loop, item, knows_start=knows_start)
 
-    def trap(self, path: Sequence[Words]) -> tuple[Trace, Trap]:
+    def trap(self, path: Sequence[Words]) -> Trace:
         """A run to a state out of which a step has no next state."""
-        return self._confirmed.trap(self._follow(path))
+        return self._confirmed.trap(self._follow(path))[0]
 
-    def property_trap(self, path: Sequence[Words]) -> tuple[Trace, Trap, str]:
-        """A run to a state, or a step, in which a property has no value: which, and why.
+    def property_trap(self, path: Sequence[Words]) -> tuple[Trace, Trap]:
+        """A run to a state, or a step, in which a property has no value, and why.
 
         For a step, `path` ends in the state before it; else in the state itself.
         """

@@ -27,7 +27,6 @@ from quorate.language.values.core import State
 
 from ...growing_parts import GrowingPart, ValuePath
 from ..growth import NONE, VALUES, admitting, growing_parts, is_deep_enough
-from .bfs.paths import path_to
 from .bfs.search import BreadthFirstSearch
 from .compiled import CompiledCheck
 from .narrowing.scans import ExtremeStates
@@ -103,11 +102,8 @@ def admitting_witnesses(
     parts: Sequence[GrowingPart], compiled: CompiledCheck, search: BreadthFirstSearch
 ) -> tuple[GrowingPart, ...]:
     """The parts with limits that leave the run to each reached witness possible."""
-    packed = []
-    for hit in search.witnesses.values():
-        packed += path_to(search.space, hit.after, hit.level)
-    for hit in search.step_witnesses.values():
-        packed += [*path_to(search.space, hit.before, hit.level - 1), hit.after]
+    hits = *search.witnesses.values(), *search.step_witnesses.values()
+    packed = [words for hit in hits for words in (*hit.path(search.space), hit.after)]
     names = [variable.name for variable in compiled.instance.ir.variables]
     states = (compiled.unpack(words) for words in packed)
     return admitting(parts, [dict(zip(names, state, strict=True)) for state in states])

@@ -19,6 +19,7 @@ from quorate.language.values.labels import Trap
 
 from ...errors import InternalDisagreement
 from .bfs.search import TRAPS, BreadthFirstSearch
+from .calls import call, call_with_trap, canonical_form
 from .compiled import CompiledCheck, TooNarrow
 from .jit.native import NativeSpec
 from .store.interface import StateStore
@@ -128,15 +129,13 @@ class _SymmetrySpotCheck:
 
     def _bits(self, function: str, states: tuple[bytes, ...]) -> int | None:
         """The answers as bits; None where one of them has no value."""
-        trap = ctypes.c_int64(0)
-        bits = _call(self._native.addresses[function], *states, ctypes.byref(trap)) % 2**64
-        return None if _has_trapped(trap) else bits
+        bits, trap = call_with_trap(self._native.addresses[function], *states)
+        return None if _has_trapped(trap) else bits % 2**64
 
     def _abstract(self, number: int, abstract: NativeSpec, state: bytes) -> object:
         """The abstract state and what follows it, up to renaming; None where there is none."""
         image = ctypes.create_string_buffer(8 * abstract.words)
-        trap = ctypes.c_int64(0)
-        _call(self._native.addresses[f"abstract_{number}"], state, image, ctypes.byref(trap))
+        _, trap = call_with_trap(self._native.addresses[f"abstract_{number}"], state, image)
         if _has_trapped(trap):
             return None
         followers = _expanded(abstract, image.raw)
@@ -186,42 +185,31 @@ def _split(states: bytes, native: NativeSpec) -> list[bytes]:
     return [states[at : at + size] for at in range(0, len(states), size)]
 
 
-def _call(address: int, *arguments: object) -> int:
-    """Call compiled code with bytes, buffers and numbers."""
-    prototype = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_void_p] * len(arguments))
-    return int(prototype(address)(*arguments))
-
-
-def _has_trapped(trap: ctypes.c_int64) -> bool:
+def _has_trapped(trap: int) -> bool:
     """True for a trap of the spec itself. Raises TooNarrow."""
-    if trap.value < 0:
+    if trap < 0:
         raise TooNarrow
-    return trap.value > 0
+    return trap > 0
 
 
 def _renamed(native: NativeSpec, state: bytes, renaming: list[int]) -> bytes:
     image = ctypes.create_string_buffer(len(state))
-    _call(native.addresses["permute"], state, packed([tuple(renaming)]), image)
+    call(native.addresses["permute"], state, packed([tuple(renaming)]), image)
     return image.raw
 
 
 def _canonical(native: NativeSpec, state: bytes) -> bytes:
-    if "canonical" not in native.addresses:
-        return state
-    form = ctypes.create_string_buffer(len(state))
-    _call(native.addresses["canonical"], state, form)
-    return form.raw
+    return canonical_form(native.addresses.get("canonical", 0), state)
 
 
 def _expanded(native: NativeSpec, state: bytes, function: int | None = None) -> list[bytes] | None:
     """A state's successors, or None if a step traps. `function` expands only some actions."""
     expand = function or native.addresses["expand"]
     coverage = ctypes.create_string_buffer(8 * native.counters)
-    trap = ctypes.c_int64(0)
     capacity = _CAPACITY
     while True:
         out = ctypes.create_string_buffer(capacity * len(state))
-        count = _call(expand, state, out, capacity, coverage, ctypes.byref(trap))
+        count, trap = call_with_trap(expand, state, out, capacity, coverage)
         if _has_trapped(trap):
             return None
         if count >= 0:

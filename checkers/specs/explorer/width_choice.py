@@ -12,18 +12,17 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 
 from .bfs.search import BreadthFirstSearch, HitKind, SearchHit, initial_states
+from .calls import call_with_trap
 from .compiled import CompiledCheck
 from .jit.functions import SpecEntryPoints
 from .narrowing.scans import ExtremeStates
 from .narrowing.widths import Widths
-from .threads.memory import address_of
-from .threads.workers import EXPAND, packed
+from .threads.workers import packed
 
 _ROUNDS = 10  # each walks on from the extreme states so far
 _WALKS = 24
 _STEPS = 24
 _SUCCESSORS = 1 << 12  # of a state on a walk, at most
-_CONSTRAINT = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.c_int64, ctypes.c_int64)
 
 
 def first_widths(compiled: CompiledCheck, search: BreadthFirstSearch, states: int) -> Widths:
@@ -47,19 +46,13 @@ def first_widths(compiled: CompiledCheck, search: BreadthFirstSearch, states: in
 def _walks(code: SpecEntryPoints, origins: list[bytes], chance: random.Random) -> Iterator[bytes]:
     """The successors of the states on a random walk from each origin."""
     size = 8 * code.words
-    trap = ctypes.c_int64(0)
-    out, counters = (
-        ctypes.create_string_buffer(n) for n in (_SUCCESSORS * size, 8 * code.counters)
-    )
-    results = ctypes.addressof(counters), ctypes.addressof(trap)
-    expand = EXPAND(code.expand)
-    is_inside = code.constraint and _CONSTRAINT(code.constraint)
+    out = ctypes.create_string_buffer(_SUCCESSORS * size)
+    counters = ctypes.create_string_buffer(8 * code.counters)
     for state in origins:
         for _ in range(_STEPS):
-            trap.value = 0
-            if is_inside and not is_inside(address_of(state), results[1]):
+            if code.constraint and not call_with_trap(code.constraint, state)[0]:
                 break
-            count = expand(address_of(state), ctypes.addressof(out), _SUCCESSORS, *results)
+            count, _ = call_with_trap(code.expand, state, out, _SUCCESSORS, counters)
             if count <= 0:
                 break
             yield (successors := ctypes.string_at(out, count * size))

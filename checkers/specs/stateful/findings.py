@@ -84,8 +84,7 @@ class FailureShrinker:
         if finding.name == BOUNDS and finding.of_step:
             return failure(self._confirmed.trap(run)[0])
         if finding.name == BOUNDS:
-            trace, cause, _ = self._confirmed.property_trap(run)
-            return failure(trace, cause)
+            return failure(*self._confirmed.property_trap(run))
         trace = self._confirmed.shown(self._confirmed.trace(run, finding.name, finding.kind))
         return Violation(finding.name, finding.kind, trace, trace.claim)
 

@@ -17,6 +17,7 @@ from quorate.support.limits import NO_DEADLINE, Deadline, search_deadline
 from quorate.support.system import peak_memory
 
 from .. import control as c
+from ..calls import call, call_with_trap, canonical_form
 from ..jit.functions import SpecEntryPoints
 from ..store.flat import flat_capacity
 from ..store.interface import (
@@ -27,8 +28,9 @@ from ..store.interface import (
     cut_at_levels,
 )
 from ..store.local import LocalStateStore
-from ..threads.memory import address_of, memory_budget
+from ..threads.memory import memory_budget
 from ..threads.workers import MOST_LEVELS, ViolationCandidate, Words, packed, unpacked
+from .paths import path_to
 
 if TYPE_CHECKING:
     from ..store.checkpoint import Checkpoint
@@ -145,6 +147,11 @@ class SearchHit:
     level: int
     before: Words
     after: Words
+
+    def path(self, space: StateStore) -> list[Words]:
+        """A shortest run of representatives to `before`."""
+        is_step = self.kind in (HitKind.STEP, HitKind.REFINEMENT, HitKind.STEP_TRAP)
+        return path_to(space, self.before, self.level - is_step)
 
 
 @dataclass
@@ -366,8 +373,7 @@ class BreadthFirstSearch:
         """Bring the checkpoint up to the last closed level, unless these are half adopted."""
         if self._checkpoint is None or self.findings or self._before is not None:
             return
-        found = {HitKind.PREDICATE: self.witnesses, HitKind.STEP: self.step_witnesses}
-        hits = [hit for witnesses in found.values() for hit in witnesses.values()]
+        hits = [hit for witnesses in self._witnessed() for hit in witnesses.values()]
         notes = {
             "initial": self._initial,
             "seconds": self._earlier + self.deadline.elapsed,
@@ -407,7 +413,7 @@ class BreadthFirstSearch:
             self.figures.engine_bytes = max(other.figures.engine_bytes, both)
 
         def moved(state: Words) -> Words:
-            words = self._canonical(recode(packed([state])))
+            words = canonical_form(self.functions.canonical, recode(packed([state])))
             return unpacked(words, self.functions.words)[0]
 
         for ours, theirs in zip(self._witnessed(), other._witnessed(), strict=True):
@@ -435,30 +441,19 @@ class BreadthFirstSearch:
         """Raise UsageError if restored states are not the representatives that this code picks."""
         total = self.space.distinct()
         stored = self.space.states(range(0, total, 1 + total // _PROBED))
-        if self._canonical(stored) != stored:
+        states = (packed([one]) for one in unpacked(stored, self.functions.words))
+        if any(canonical_form(self.functions.canonical, one) != one for one in states):
             raise UsageError(
                 f"{folder} holds a checkpoint that reduces symmetric states differently"
             )
 
-    def _canonical(self, states: bytes) -> bytes:
-        if not self.functions.canonical:
-            return states
-        forms = ctypes.create_string_buffer(len(states))
-        call = ctypes.CFUNCTYPE(None, ctypes.c_int64, ctypes.c_int64)(self.functions.canonical)
-        for at in range(0, len(states), 8 * self.functions.words):
-            call(address_of(states) + at, ctypes.addressof(forms) + at)
-        return forms.raw
-
     def _initial_refinements(self, states: Sequence[Words]) -> None:
         trap = ctypes.c_int64(0)
-        call = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_int64] * 3)
         for number, item in enumerate(self.functions.refinements):
             allowed = set(initial_states(item.initial, item.words)[0])
-            mapping = call(item.abstract)
             for state in sorted(states):
-                source = (ctypes.c_uint64 * len(state))(*state)
                 image = (ctypes.c_uint64 * item.words)()
-                mapping(ctypes.addressof(source), ctypes.addressof(image), ctypes.addressof(trap))
+                call(item.abstract, packed([state]), image, ctypes.byref(trap))
                 if trap.value:
                     self.findings.append(SearchHit(HitKind.STATE_TRAP, trap.value, 1, state, state))
                     break
@@ -566,12 +561,10 @@ def _hit(table: int, number: int, found: ViolationCandidate, level: int) -> Sear
 
 def initial_states(function: int, words: int) -> tuple[list[Words], int]:
     """The initial states that a compiled spec gives, repeats included, and its trap site or 0."""
-    call = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_int64] * 3)(function)
     limit = 256
     while True:
         out = (ctypes.c_uint64 * (limit * words))()
-        trap = ctypes.c_int64(0)
-        count = call(ctypes.addressof(out), limit, ctypes.addressof(trap))
+        count, trap = call_with_trap(function, out, limit)
         if count >= 0:
-            return unpacked(ctypes.string_at(out, 8 * count * words), words), trap.value
+            return unpacked(ctypes.string_at(out, 8 * count * words), words), trap
         limit *= 4

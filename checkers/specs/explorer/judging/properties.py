@@ -10,7 +10,6 @@ from quorate.language.ir.nodes import Property, PropertyKind
 from quorate.traces.trace import Trace
 
 from ... import assertions
-from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchHit
 from ..compiled import CompiledCheck
 from ..counterexamples import TraceBuilder
@@ -102,10 +101,9 @@ class PropertyJudge:
 
     def _witness_trace(self, item: Property, finding: SearchHit) -> Trace:
         """A shortest run to a witness."""
+        path = finding.path(self.search.space)
         if item.kind.of_steps:
-            path = path_to(self.search.space, finding.before, finding.level - 1)
             return self.witness.step(path, finding.after, item, holds=True)
-        path = path_to(self.search.space, finding.after, finding.level)
         return self.witness.state(path, item, holds=True)
 
     def _decide_on_graph(self) -> None:

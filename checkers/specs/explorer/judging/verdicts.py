@@ -22,10 +22,11 @@ class PropertyVerdicts:
     unrefuted: list[str] = field(default_factory=list)
     unconfirmed: list[Violation] = field(default_factory=list)
 
-    def violated(self, name: str, kind: str, trace: Trace) -> None:
-        """Record that a trace violates a property."""
-        self.properties[name] = PropertyVerdict.VIOLATED
-        self.add(Violation(name, kind, trace, trace.claim))
+    def violated(self, trace: Trace) -> None:
+        """Record that a trace violates its property."""
+        meta = trace.meta
+        self.properties[meta.property] = PropertyVerdict.VIOLATED
+        self.add(Violation(meta.property, meta.property_kind, trace, trace.claim))
 
     def add(self, violation: Violation) -> None:
         """Two findings may show the same in renamed states: that is one violation."""

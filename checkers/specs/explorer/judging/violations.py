@@ -14,11 +14,9 @@ from quorate.language.translated import TranslatedInstance
 from quorate.traces.claims.verification import trapping_property
 
 from ... import assertions
-from ..bfs.paths import path_to
 from ..bfs.search import TRAPS, BreadthFirstSearch, HitKind, SearchHit
 from ..compiled import CompiledCheck, TooNarrow
 from ..counterexamples import TraceBuilder
-from ..threads.workers import Words
 from .verdicts import PropertyVerdicts
 
 
@@ -80,33 +78,26 @@ class ViolationReporter:
 
     def confirm(self, finding: SearchHit) -> None:
         """Report a finding as it is. Raises InternalDisagreement where its trace shows another."""
+        if finding.kind in TRAPS:
+            self._trapped(finding)
+            return
         compiled = self.compiled
         witness = self.witness
+        path = finding.path(self.search.space)
         match finding.kind:
             case HitKind.PREDICATE:
-                item = compiled.predicate(finding.number)
-                path = self._path(finding.after, finding.level)
-                trace = witness.state(path, item, holds=False)
-                self.verdicts.violated(item.name, "always", trace)
+                trace = witness.state(path, compiled.predicate(finding.number), holds=False)
             case HitKind.STEP:
                 item = compiled.step(finding.number)
-                path = self._path(finding.before, finding.level - 1)
                 trace = witness.step(path, finding.after, item, holds=False)
-                self.verdicts.violated(item.name, "step", trace)
             case HitKind.REFINEMENT:
                 name = compiled.refinements[finding.number].name
-                path = self._path(finding.before, finding.level - 1)
                 trace = witness.refinement(path, finding.after, name)
-                self.verdicts.violated(name, "refinement", trace)
             case HitKind.INITIAL_REFINEMENT:
-                name = compiled.refinements[finding.number].name
-                trace = witness.start(finding.before, name)
-                self.verdicts.violated(name, "refinement", trace)
-            case HitKind.DEADLOCK:
-                trace = witness.deadlock(self._path(finding.before, finding.level))
-                self.verdicts.violated("deadlock", "deadlock", trace)
+                trace = witness.start(finding.before, compiled.refinements[finding.number].name)
             case _:
-                self._trapped(finding)
+                trace = witness.deadlock(path)
+        self.verdicts.violated(trace)
 
     def _trapped(self, finding: SearchHit) -> None:
         """A value outside its bound, or an expression without a value."""
@@ -125,14 +116,12 @@ class ViolationReporter:
                     # For a joined string, CPython goes on to name it.
                     if short.capacity.key is not StringFact.JOINED:
                         raise
-            trace, trap = self.witness.trap(self._path(finding.before, finding.level))
+            trace = self.witness.trap(finding.path(self.search.space))
             self.verdicts.add(assertions.failure(trace))
             return
         if self.compiled.instance.is_translation:
             self._evaluate_properties(finding)
-        level = finding.level - int(finding.kind is HitKind.STEP_TRAP)
-        path = self._path(finding.before, level)
-        trace, cause, _ = self.witness.property_trap(path)
+        trace, cause = self.witness.property_trap(finding.path(self.search.space))
         self.verdicts.add(assertions.failure(trace, cause))
 
     def _evaluate_properties(self, finding: SearchHit) -> None:
@@ -144,7 +133,3 @@ class ViolationReporter:
         trapping_property(
             instance.evaluator(), instance.universe, compiled.properties, (), state, after
         )
-
-    def _path(self, state: Words, level: int) -> list[Words]:
-        """A shortest run of representatives to a state."""
-        return path_to(self.search.space, state, level)

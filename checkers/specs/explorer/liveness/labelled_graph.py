@@ -11,6 +11,7 @@ from quorate.traces.claims.verification import trapping_property
 
 from ...automaton_products import LabelledGraph, Product
 from ..bfs.search import HitKind, SearchHit
+from ..calls import call_with_trap
 from ..compiled import CompiledCheck, TooNarrow
 from ..control import NONE
 from ..kernels.graph import fields as f
@@ -22,8 +23,6 @@ from .products import CompiledProduct, KeyTable, halves_at, words_for
 from .progress import role_words
 from .stored_graph import LivenessGraph, UndefinedConditionError, words_at
 
-_INITIAL = ctypes.CFUNCTYPE(*[ctypes.c_int64] * 4)
-_ATOMS = ctypes.CFUNCTYPE(*[ctypes.c_int64] * 5)
 _MOST_LABELS = 1 << 28
 
 
@@ -91,13 +90,11 @@ class CompiledGraph(LabelledGraph[Words]):
     def _numbered_starts(self) -> int:
         """The address of the initial states, in the spec's order. Their numbers are in STARTS."""
         graph = self._graph
-        initial = _INITIAL(graph.search.functions.initial)
-        trap = ctypes.c_int64(0)
         limit = 2 * graph[f.INITIAL_END] + 256
         count = NONE
         while count < 0:
             states = graph.region("initial states", limit * ctypes.sizeof(self._state))
-            count = initial(states, limit, ctypes.addressof(trap))
+            count, _ = call_with_trap(graph.search.functions.initial, states, limit)
             limit *= 4
         graph.reserve(p.STARTS, 4 * count)
         graph.run("number_starts", states, count)
@@ -130,8 +127,8 @@ class CompiledGraph(LabelledGraph[Words]):
         """See `LabelledGraph`."""
         graph = self._graph
         letter = (ctypes.c_uint64 * graph[p.LETTER_WORDS])()
-        buffers = self._state(*state), self._state(*(after or state)), letter, ctypes.c_int64(0)
-        _ATOMS(graph[p.PREDICATES if after is None else p.ACTIONS])(*map(ctypes.addressof, buffers))
+        atoms = graph[p.PREDICATES if after is None else p.ACTIONS]
+        call_with_trap(atoms, self._state(*state), self._state(*(after or state)), letter)
         return bool(letter[atom // 64] >> atom % 64 & 1)
 
     def initial_state(self, node: int) -> Words:

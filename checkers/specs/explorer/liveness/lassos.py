@@ -18,7 +18,7 @@ from ..compiled import CompiledCheck, TooNarrow
 from ..control import NONE
 from ..kernels.graph import fields as f
 from ..threads.workers import Words
-from .stored_graph import LivenessGraph, words_at
+from .stored_graph import LivenessGraph, path_in, words_at
 
 # Owed like an obligation, whose numbers begin with 1: a state in which the goal is false.
 _UNMET = 0
@@ -67,12 +67,7 @@ class LassoBuilder:
         return self._path(graph.run("find_prefix", ctypes.addressof(given), len(self._starts)))
 
     def _path(self, position: int) -> list[int]:
-        path = []
-        while position != NONE:
-            (item,) = words_at(self._graph[f.FRAMES] + 8 * position, 1)
-            path.append((item & f.HALF) >> 1)
-            position = (item >> 32 & f.HALF) - 1
-        return path[::-1]
+        return [item >> 1 for item in path_in(self._graph[f.FRAMES], position)]
 
     def may_stay(self, number: int) -> bool:
         """True if staying in a FAIR state for ever refutes the case."""

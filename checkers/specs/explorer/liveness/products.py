@@ -14,7 +14,7 @@ from ..control import NONE
 from ..kernels.graph import fields as f
 from ..kernels.product import fields as p
 from ..threads.memory import affordable
-from .stored_graph import LivenessGraph, words_at
+from .stored_graph import LivenessGraph, path_in, words_at
 
 _AT_ONCE = 1 << 16  # nodes that are expanded between two looks at the limits
 _MOST_BANS = 1 << 24
@@ -173,7 +173,7 @@ class CompiledProduct(Product):
         return self._path_to(self._graph.run("nearest_fair"))
 
     def _path_to(self, position: int) -> Path:
-        nodes = _nodes_to(self._graph[p.NODES], position)
+        nodes = path_in(self._graph[p.NODES], position)
         steps = (
             next(step for step, _ in self._steps(source) if step.target == target)
             for source, target in pairwise(nodes)
@@ -186,7 +186,7 @@ class CompiledProduct(Product):
         graph.put(p.WANTED_GRANTS, _split(demand.grants, self._words))
         graph[p.WANTED_OBLIGATION] = demand.obligation or 0
         graph[p.WANTED_NODE] = NONE if demand.node is None else demand.node
-        nodes = _nodes_to(graph[f.FRAMES], graph.run("route", start))
+        nodes = path_in(graph[f.FRAMES], graph.run("route", start))
         if not nodes:
             raise InternalDisagreement("a fair part of a product has no fair loop")
         demands = [*(Demand(node=node) for node in nodes[1:]), demand]
@@ -258,13 +258,3 @@ class CompiledProduct(Product):
         for step, tag in self._steps(node):
             if ranks[step.target] == ranks[node] and not (tag & p.FAULT or step.requests & banned):
                 yield step
-
-
-def _nodes_to(items: int, position: int) -> list[int]:
-    """The nodes on the way to an item of a breadth-first search."""
-    nodes = []
-    while position != NONE:
-        (item,) = words_at(items + 8 * position, 1)
-        nodes.append(item & f.HALF)
-        position = (item >> 32) - 1
-    return nodes[::-1]

@@ -18,13 +18,14 @@ from quorate.language.ir.types import cardinality
 
 from .. import control as c
 from ..bfs.search import BreadthFirstSearch, HitKind, SearchHit
+from ..calls import call_with_trap
 from ..jit.codegen import FAST, QUICK
 from ..jit.kernel_code import Kernel, kernels_of
 from ..kernels.graph import fields as f
 from ..kernels.product import fields as p
 from ..lowering.claims import FairActionRole, key_words
 from ..threads.memory import affordable, reserve_region
-from ..threads.workers import Words
+from ..threads.workers import Words, packed
 
 LARGE = 500_000
 """The number of states from which optimised kernels are worth compiling."""
@@ -36,7 +37,6 @@ _MOST_BYTES = 40  # of the analysis for each state, beside its words
 _MOST_CUTS = 1 << 20  # steps of one state that end at a bound
 _MOST_OBLIGATIONS = 1 << 24
 _CHECK_EVERY = 0.02  # seconds between two looks at the limits
-_CONDITION = ctypes.CFUNCTYPE(*[ctypes.c_int64] * 3)
 
 
 class UndefinedConditionError(Exception):
@@ -54,9 +54,17 @@ def words_at(address: int, count: int) -> ctypes.Array[ctypes.c_int64]:
 
 def evaluated(function: int, state: Words) -> tuple[int, int]:
     """The result of a compiled condition, and its trap site or 0."""
-    given = (ctypes.c_uint64 * len(state))(*state)
-    trap = ctypes.c_int64(0)
-    return _CONDITION(function)(ctypes.addressof(given), ctypes.addressof(trap)), trap.value
+    return call_with_trap(function, packed([state]))
+
+
+def path_in(items: int, position: int) -> list[int]:
+    """The lower halves of the items on the way to one, in the queue of a breadth-first search."""
+    path = []
+    while position != c.NONE:
+        (item,) = words_at(items + 8 * position, 1)
+        path.append(item & f.HALF)
+        position = (item >> 32 & f.HALF) - 1
+    return path[::-1]
 
 
 class LivenessGraph:

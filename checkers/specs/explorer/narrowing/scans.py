@@ -11,6 +11,7 @@ from quorate.language.ir.nodes import SpecIR
 from quorate.language.ir.signatures import fits, max_size
 from quorate.language.ir.walk import inner_types
 
+from ..calls import call
 from ..jit.codegen import FAST, QUICK, LinkedCode, linked, object_code
 from ..lowering import collections, shapes
 from ..lowering.access import LlvmValue, item_of, part_named, read, write
@@ -18,12 +19,10 @@ from ..lowering.coercion import coerce
 from ..lowering.context import state_places
 from ..lowering.llvm_builder import LlvmFunction, LlvmModule, Pointer, Word
 from ..states.layout import ArrayLayout, StateLayout
-from ..threads.memory import address_of
 from ..threads.workers import Words
 
 _MANY = 1 << 22  # words of states from which on optimised code pays
 _LEAST = -(1 << 63)
-_CALL = ctypes.CFUNCTYPE(ctypes.c_int64, *[ctypes.c_int64] * 3)
 
 
 class _StateLoop:
@@ -42,8 +41,7 @@ class _StateLoop:
         self._code = _compiled(module.text(), FAST if states * words > _MANY else QUICK)
 
     def __call__(self, states: bytes, out: int) -> int:
-        call = _CALL(self._code.addresses["each"])
-        return int(call(address_of(states), len(states) // self._size, out))
+        return call(self._code.addresses["each"], states, len(states) // self._size, out)
 
 
 @lru_cache(maxsize=16)

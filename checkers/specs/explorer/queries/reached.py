@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
 from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -15,7 +14,7 @@ from ...confirmation import ReferenceRun, TraceConfirmer
 from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch, SearchEnd
 from ..compiled import CompiledCheck
-from ..threads.workers import Words
+from ..threads.workers import Words, packed
 from .visited import plain_search
 
 
@@ -58,7 +57,7 @@ def _level(search: BreadthFirstSearch, words: Words) -> int | None:
     """The level on which a state was found; None where it was not."""
     size = 8 * len(words)
     start = 0
-    wanted = bytes((ctypes.c_uint64 * len(words))(*words))
+    wanted = packed([words])
     for part in search.space.every_state():
         found = part.find(wanted)
         while found >= 0 and found % size:

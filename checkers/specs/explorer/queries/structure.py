@@ -10,6 +10,7 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Iterable
 from dataclasses import dataclass
+from operator import attrgetter
 from typing import Any
 
 from quorate.language.ir import nodes
@@ -63,10 +64,10 @@ class _NameIndependentDigest(FingerprintWriter):
         self.body("start", spec.start)
         self.body("constraint", spec.constraint)
         for family in (spec.actions, spec.properties, spec.refinements, spec.fairness):
-            for item in sorted(family, key=_name):
+            for item in sorted(family, key=attrgetter("name")):
                 self.body("declared", item)
         per = {name for one in spec.fairness for name in one.per or ()}
-        for action in sorted(spec.actions, key=_name) if per else ():
+        for action in sorted(spec.actions, key=attrgetter("name")) if per else ():
             self.write(tuple(one.name if one.name in per else None for one in action.parameters))
         for name in sorted(self._declared):  # those that nothing speaks of
             self.variable(name)
@@ -164,7 +165,3 @@ def _position(owner: Any, name: str) -> int:
     """The number of a record's field, or of a union's variant."""
     parts = owner.fields if isinstance(owner, RecordType) else [(v.name,) for v in owner.variants]
     return next(number for number, part in enumerate(parts) if part[0] == name)
-
-
-def _name(item: nodes.Action | nodes.Property | nodes.Refinement | nodes.Fairness) -> str:
-    return item.name
