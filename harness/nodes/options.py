@@ -12,32 +12,6 @@ from quorate.support.suggestions import brief, unknown
 from ..guarantees import NetworkGuarantee
 
 ANSWERS = ("register", "counter", "spec")
-_LISTS = (
-    "hosts",
-    "others",
-    "requests",
-    "once",
-    "administrative",
-    "fresh",
-    "skip",
-    "reports",
-    "volatile",
-    "unbounded",
-    "recovers",
-    "reimport",
-    "survives",
-)
-_SWITCHES = (
-    "colocated",
-    "connections",
-    "leases",
-    "restarts",
-    "power_loss",
-    "failing_writes",
-    "lasting_partitions",
-    "slow_work",
-    "prints",
-)
 _NEEDS = {guarantee.name.lower(): guarantee for guarantee in NetworkGuarantee}
 
 
@@ -141,17 +115,19 @@ class NodeOptions:
 
 
 OPTION_NAMES = tuple(option.name for option in fields(NodeOptions))
+_LISTS = {option.name for option in fields(NodeOptions) if str(option.type).startswith("tuple")}
+_SWITCHES = {option.name for option in fields(NodeOptions) if str(option.type).startswith("bool")}
 
 
 def _checked(name: str, value: Any) -> Any:
     match name:
-        case _ if name in _LISTS:
-            return _names(name, value)
         case "needs":
             for need in _names(name, value):
                 if need not in _NEEDS:
                     raise unknown("guarantee in `needs`", need, list(_NEEDS))
             return tuple(value)
+        case _ if name in _LISTS:
+            return _names(name, value)
         case _ if name in _SWITCHES:
             fits = isinstance(value, bool)
             wanted = "true or false"
