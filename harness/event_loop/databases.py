@@ -13,7 +13,7 @@ from weakref import WeakKeyDictionary, WeakSet
 
 from quorate.support.omissions import Omission, OmissionKind
 
-from .resources import Point, PointKind, RunProfile
+from .resources import Point, PointKind, Resource, RunProfile
 from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
@@ -26,8 +26,8 @@ _SYNCHRONOUS = "OFF", "NORMAL"  # the levels below FULL
 _OTHER_BINDINGS = "apsw", "pysqlite3", "sqlcipher3", "sqlean"  # Each may bring its own SQLite.
 
 
-class SqliteDatabases:
-    """The connections of one run. See `Resource`.
+class SqliteDatabases(Resource):
+    """The connections of one run. SQLite syncs each commit, or else `doubts` says so.
 
     It refers to cursors and to hosts' connections only weakly, since dropping one frees its lock.
     """
@@ -191,10 +191,6 @@ class SqliteDatabases:
     def is_held_by(self, host: TaskGroup) -> bool:
         """True if a transaction is still open that a host has worked in."""
         return host in self.watchers and bool(self.watchers[host].unfinished())
-
-    def lose_power(self, host: TaskGroup, way: int) -> int:
-        """Lose nothing: SQLite syncs each commit, or else `doubts` says so."""
-        return 0
 
     def doubts(self, *, power_loss: bool) -> list[Omission]:
         """See `Resource`."""

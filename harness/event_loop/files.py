@@ -21,7 +21,7 @@ from quorate.support.plurals import counted
 
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write, path_of
 from .frames import Line, await_stack, caller, innermost_line, program_frames
-from .resources import Point, PointKind, RunProfile
+from .resources import Point, PointKind, Resource, RunProfile
 from .schedule import FORGET, ZEROS, Schedule, ScheduleDecision, mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
 from .threaded.threads import actor, current_group, local
@@ -44,8 +44,8 @@ class _Descriptor(NamedTuple):
     stream: Callable[[], Any] | None = None
 
 
-class FileWatcher:
-    """The file operations of one run, as a `Resource`.
+class FileWatcher(Resource):
+    """The file operations of one run. Each has happened or has not, so a crash undoes none.
 
     An operation takes the real function and its arguments. That function runs with the scheduler
     switched off, and so does all of `disk`.
@@ -367,9 +367,6 @@ class FileWatcher:
 
     # -- a crash -----------------------------------------------------------------------------------
 
-    def abort(self, host: TaskGroup) -> None:
-        """Undo nothing: each operation has happened or has not."""
-
     def release(self, host: TaskGroup) -> str:
         """Take its files and their locks from a dead host. Describe what it had buffered."""
         mine = self._descriptors(lambda descriptor: descriptor.host is host)
@@ -380,10 +377,6 @@ class FileWatcher:
         for fd in mine:
             self._dead[fd] = self._open.pop(fd)._replace(status=os.fstat(fd))
         return buffered
-
-    def is_held_by(self, host: TaskGroup) -> bool:
-        """False: a descriptor can always be taken away."""
-        return False
 
     def empty_buffers(self, is_wanted: Callable[[Inode], bool]) -> str:
         """Drop what Python has buffered for some files, which stay open. Describe it."""

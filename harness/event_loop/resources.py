@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import Enum
-from typing import Protocol
 
 from quorate.support.omissions import Omission
 
@@ -67,11 +66,12 @@ class Moment:
         return self.number > 0
 
 
-class Resource(Protocol):
+class Resource:
     """Something outside a host's memory that its code uses.
 
     A resource asks `Hosts.owner` whose code runs, and announces its points to `Hosts.announce`.
     Each run has resources of its own. A resource notes its `profile` when it comes into use.
+    By default it has nothing to undo, to hold or to lose.
     """
 
     name: str
@@ -85,15 +85,20 @@ class Resource(Protocol):
 
     def release(self, host: TaskGroup) -> str:
         """Take back what a dead host holds, as its system would. Describe what is lost."""
+        self.abort(host)
+        return ""
 
     def is_held_by(self, host: TaskGroup) -> bool:
         """True if `release` could not take everything back. Then the crash is no real one."""
+        return False
 
     def lose_power(self, host: TaskGroup, way: int) -> int:
         """Lose what a dead host has not synced, and return the number of ways to do so.
 
         The ways count from 1. With 0, the run's schedule decides.
         """
+        return 0
 
     def doubts(self, *, power_loss: bool) -> list[Omission]:
         """Name what a crash could not imitate."""
+        return []

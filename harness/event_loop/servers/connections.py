@@ -17,7 +17,7 @@ from enum import Enum
 from functools import partial
 from typing import Any, Protocol
 
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import OmissionKind
 
 from ...outside import note_omission
 from ...servers.contract import Address, Request, Server, Unschedulable
@@ -25,7 +25,7 @@ from ...servers.protocols import WireProtocol
 from ...user_errors import place
 from ..frames import responsible_line
 from ..hosts import running_actor
-from ..resources import Point, PointKind, RunProfile
+from ..resources import Point, PointKind, Resource, RunProfile
 from ..scheduler import HostDied, PendingEvent, Scheduler, TaskGroup, here
 from ..threaded import threads
 from ..threaded.tracing import untraced
@@ -112,8 +112,8 @@ class _OutsideRun:
             self._scheduler.escape(str(error))
 
 
-class ServerConnections:
-    """See `Resource`."""
+class ServerConnections(Resource):
+    """Its points are always announced. A server is another machine, and takes everything back."""
 
     name = SERVERS
     profile = RunProfile(
@@ -234,9 +234,6 @@ class ServerConnections:
             while self._servers:
                 self._servers.popitem()[1].end()
 
-    def watch(self, *, is_on: bool) -> None:
-        """Do nothing: the points are always announced."""
-
     def abort(self, host: TaskGroup) -> None:
         """Drop the host's connections. Those that wait go first, or they would get their locks."""
         owned = [connection for connection in self.open if connection.belongs_to(host)]
@@ -246,23 +243,6 @@ class ServerConnections:
         for connection in abandoned[:-_MOST_ABANDONED]:
             connection.break_off()
         self.settle()
-
-    def release(self, host: TaskGroup) -> str:
-        """See `Resource`."""
-        self.abort(host)
-        return ""
-
-    def is_held_by(self, host: TaskGroup) -> bool:
-        """False: the server takes everything back."""
-        return False
-
-    def lose_power(self, host: TaskGroup, way: int) -> int:
-        """Lose nothing: the server is another machine."""
-        return 0
-
-    def doubts(self, *, power_loss: bool) -> list[Omission]:
-        """See `Resource`."""
-        return []
 
 
 class ServerConnection:
