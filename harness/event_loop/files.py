@@ -23,7 +23,7 @@ from .disk import Change, Disk, Entry, Inode, Naming, Place, Write, path_of
 from .frames import Line, await_stack, caller, innermost_line, program_frames
 from .resources import Point, PointKind, Resource, RunProfile
 from .schedule import FORGET, ZEROS, Schedule, ScheduleDecision, mortal_functions
-from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, here, unscheduled
+from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, scheduled_by, unscheduled
 from .threaded.threads import actor, current_group, local
 
 FILES = "files"
@@ -227,11 +227,8 @@ class FileWatcher(Resource):
         return made
 
     def _opened_by(self, opener: Any, path: Any, flags: int) -> Any:
-        here.scheduler = self._scheduler
-        try:
+        with scheduled_by(self._scheduler):
             return os.open(path, flags, 0o666) if opener is None else opener(path, flags)
-        finally:
-            here.scheduler = None
 
     def close(self, real: Any, fd: int) -> None:
         """`os.close`."""

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any, cast
 
 from .loop import SimulatedLoop, SimulatedSelector
-from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, here
+from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, unscheduled
 from .threaded import threads
 
 __tracebackhide__ = True  # for pytest
@@ -86,11 +86,8 @@ def make_loop(scheduler: Scheduler, loop: Any, selector: object = None) -> None:
         scheduler.escape(f"it makes an event loop of the class {type(loop).__name__}")
     vars(loop)["_first"] = first = scheduler.loop
     loop.__class__ = ProgramLoop
-    here.scheduler = None  # any other loop escapes when it is made
-    try:
+    with unscheduled():  # any other loop escapes when it is made
         _init(loop, SimulatedSelector(cast(ProgramLoop, loop)))
-    finally:
-        here.scheduler = scheduler
     first.loops.add(loop)
 
 

@@ -7,7 +7,7 @@ import math
 from itertools import count
 from random import Random
 
-from ...event_loop.scheduler import here
+from ...event_loop.scheduler import scheduled_by
 from ...event_loop.threaded import threads
 from ..events import EventKind, NodeEvent, Reaction
 
@@ -56,9 +56,5 @@ class SlowWork:
         self._reaction.work += (number,)
         thread.watch(lambda: number not in self._held, math.inf)
         # A sync runs without the scheduler, but `state` may be called in this thread meanwhile.
-        outer = here.scheduler
-        here.scheduler = thread.threads.scheduler
-        try:
+        with scheduled_by(thread.threads.scheduler):
             thread.stop()
-        finally:
-            here.scheduler = outer
