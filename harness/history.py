@@ -6,7 +6,7 @@ without an answer was interrupted by a fault, or else it is blocked.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from quorate.language.values.labels import Label
@@ -140,10 +140,7 @@ class History:
 
     def then(self, *events: Event) -> History:
         """A copy with further events."""
-        longer = [*self.events, *events]
-        return History(
-            self.initial, self.path, self.messages, self.strict, longer, self.may_give_way
-        )
+        return replace(self, events=[*self.events, *events])
 
     @property
     def shown(self) -> Named:

@@ -171,12 +171,11 @@ class Conversation:
 
     def _foresee(self, statement: Statement) -> None:
         query = statement.query
-        self.traits, routines = self._reach(statement)
-        self._routines = routines
+        self.traits, self._routines = self._reach(statement)
         stored = self._clock.stored_traits(statement)
         self._history |= stored & _LASTING
-        self._calls_routine = bool(routines or stored & _THROUGH_TABLES)
-        statement.omissions += (*autocommit.untried_races(statement, self.traits, routines),)
+        self._calls_routine = bool(self._routines or stored & _THROUGH_TABLES)
+        statement.omissions += (*autocommit.untried_races(statement, self.traits, self._routines),)
         if Trait.SETS_BY_PARAMETER in self.traits:
             self.traits |= traits_of(statement.text)
         self._history |= self.traits

@@ -28,7 +28,7 @@ def take(login: Login) -> Backend:
     """A backend in the state of a new one."""
     for backend in [backend for backend in _idle if backend.login == login]:
         _idle.remove(backend)
-        if tls.suffices(backend.tls, login.address) and _is_usable(backend):
+        if tls.suffices(backend.tls, login.address) and is_usable(backend):
             return backend
         backend.close()
     return _connect(login)
@@ -63,7 +63,7 @@ def recycle(backend: Backend, *, waits: bool) -> None:
     """Reset a backend outside a transaction, and keep it. Unless it `waits`, the next user does."""
     backend.send(_DISCARD)
     backend.is_resetting = True
-    if not waits or _is_usable(backend):
+    if not waits or is_usable(backend):
         give_back(backend)
     else:
         backend.close()
@@ -88,7 +88,8 @@ def close_idle(is_chosen: Callable[[Login], bool] = lambda _: True) -> None:
         backend.close()
 
 
-def _is_usable(backend: Backend) -> bool:
+def is_usable(backend: Backend) -> bool:
+    """False for an idle backend that has ended, or whose reset has failed."""
     try:
         if backend.is_resetting:
             backend.is_resetting = False

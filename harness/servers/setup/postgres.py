@@ -215,7 +215,7 @@ class PostgresProvider:
 
     @contextmanager
     def _resetter(self, name: str, plan: ResetPlan) -> Iterator[tuple[Backend, set[str]]]:
-        if name in _resetters and not _is_alive(_resetters[name][0]):
+        if name in _resetters and not pool.is_usable(_resetters[name][0]):
             _resetters.pop(name)[0].close()
         known = _resetters.pop(name, None)
         backend, prepared = known or (self._cluster.connect(name, **SETTINGS), set())
@@ -229,10 +229,3 @@ class PostgresProvider:
         _resetters[name] = backend, prepared
         if len(_resetters) > _CONNECTIONS:
             _resetters.pop(next(iter(_resetters)))[0].close()
-
-
-def _is_alive(backend: Backend) -> bool:
-    try:
-        return not backend.has_message(0)
-    except OSError:
-        return False
