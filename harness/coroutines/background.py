@@ -205,17 +205,22 @@ def _on_handover(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> An
     return hand_over(call)
 
 
-def _on_future(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
-    future = call()
-    owner._futures.append(future)
-    return future
+def _noting_in(work: Callable[[BackgroundTasks], list[Any]]) -> Callable[..., Any]:
+    """A hook that adds the result of its call to one of the session's lists."""
+
+    def hook(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
+        made = call()
+        work(owner).append(made)
+        return made
+
+    return hook
 
 
-def _on_promise(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
-    """`shield` and its like read the exception of a task, and pass it to a plain future."""
-    future = call()
-    owner._promises.append(future)
-    return future
+_on_future = _noting_in(lambda owner: owner._futures)
+_on_timer = _noting_in(lambda owner: owner._timers)
+_on_job = _noting_in(lambda owner: owner._jobs)
+_on_promise = _noting_in(lambda owner: owner._promises)
+"""`shield` and its like read the exception of a task, and pass it to a plain future."""
 
 
 def _on_gather(owner: BackgroundTasks, call: Callable[[], None], future: Any, *_: Any) -> None:
@@ -228,18 +233,6 @@ def _on_chain(owner: BackgroundTasks, call: Callable[[], None], _: Any, future: 
     """An exception that passes between a loop and a thread is read, and goes to another future."""
     call()
     (owner._jobs if isinstance(future, Future) else owner._futures).append(future)
-
-
-def _on_timer(owner: BackgroundTasks, call: Callable[[], Any], *_: Any) -> Any:
-    timer = call()
-    owner._timers.append(timer)
-    return timer
-
-
-def _on_job(owner: BackgroundTasks, call: Callable[[], Future[Any]], *_: Any) -> Future[Any]:
-    job = call()
-    owner._jobs.append(job)
-    return job
 
 
 def _on_read(owner: BackgroundTasks, call: Callable[[], Any], job: Any, *_: Any) -> Any:

@@ -223,25 +223,18 @@ class RecordReader:
         suspected = self._echo_search.suspected(variables)
         if names := ", ".join(sorted(self._copies() & (variables - suspected))):
             text = f"whether the code computes {names}: the adapter keeps its own copy"
-            remedy = "let `project` read the code's state, if the code has such a value"
-            yield replace(
-                OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED), own_remedy=remedy
+            yield _guessed(
+                text, "let `project` read the code's state, if the code has such a value"
             )
         if names := ", ".join(sorted(suspected)):
             text = f"whether the code computes {names}: the adapter uses `before` or `after`"
-            yield replace(
-                OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED),
-                own_remedy="use only `label`",
-            )
+            yield _guessed(text, "use only `label`")
         caught = {f"{error} in {function}" for error, function in self._table.notes(Fact.CAUGHT)}
         if names := ", ".join(sorted(caught - settled)):
             text = (
                 f"exceptions that the adapter has dropped in tests of overlaps or faults: {names}"
             )
-            yield replace(
-                OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED),
-                own_remedy="let the adapter pass them on",
-            )
+            yield _guessed(text, "let the adapter pass them on")
 
     def _echoes(self) -> Iterator[Omission]:
         changes = self._table.notes(Fact.CHANGED)
@@ -274,3 +267,7 @@ class RecordReader:
         for name in ("play", "played", "plays_actions"):
             if isinstance(getattr(self._record.adapter, name, None), tuple | list | set | dict):
                 yield OmissionKind.UNUSED_ASSUMPTION.of(f"`{name}`", "the attribute is `plays`")
+
+
+def _guessed(text: str, remedy: str) -> Omission:
+    return replace(OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED), own_remedy=remedy)
