@@ -223,9 +223,8 @@ class RecordReader:
         suspected = self._echo_search.suspected(variables)
         if names := ", ".join(sorted(self._copies() & (variables - suspected))):
             text = f"whether the code computes {names}: the adapter keeps its own copy"
-            yield _guessed(
-                text, "let `project` read the code's state, if the code has such a value"
-            )
+            remedy = "let `project` read the code's state, if the code has such a value"
+            yield _guessed(text, remedy)
         if names := ", ".join(sorted(suspected)):
             text = f"whether the code computes {names}: the adapter uses `before` or `after`"
             yield _guessed(text, "use only `label`")

@@ -113,7 +113,7 @@ class _OutsideRun:
 
 
 class ServerConnections(Resource):
-    """Its points are always announced. A server is another machine, and takes everything back."""
+    """The connections of one run. A server is another machine, and takes everything back."""
 
     name = SERVERS
     profile = RunProfile(
