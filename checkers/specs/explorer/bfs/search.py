@@ -448,8 +448,8 @@ class BreadthFirstSearch:
             )
 
     def _initial_refinements(self, states: Sequence[Words]) -> None:
-        trap = ctypes.c_int64(0)
         for number, item in enumerate(self.functions.refinements):
+            trap = ctypes.c_int64(0)
             allowed = set(initial_states(item.initial, item.words)[0])
             for state in sorted(states):
                 image = (ctypes.c_uint64 * item.words)()
