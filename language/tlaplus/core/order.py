@@ -13,7 +13,7 @@ _MAX_REMEMBERED = 1 << 15
 def _of_number(number: int) -> bytes:
     size = (abs(number).bit_length() + 7) // 8
     head = (1 << 15) + (size if number > 0 else -size)
-    return head.to_bytes(2) + (number % 256**size).to_bytes(size)
+    return head.to_bytes(2) + (number % (1 << 8 * size)).to_bytes(size)
 
 
 @lru_cache(maxsize=64)

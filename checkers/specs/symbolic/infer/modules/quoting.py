@@ -18,6 +18,7 @@ from quorate.language.tlaplus.core.uses import Level
 from quorate.language.tlaplus.core.values import FALSE, TRUE, State, Value
 from quorate.language.tlaplus.evaluation.errors import EvaluationError
 from quorate.language.tlaplus.inspection.texts import text_at
+from quorate.language.tlaplus.library.index import PRINTS
 from quorate.language.tlaplus.translation.inference.notation import operand
 
 from ..atoms import AtomTemplate, escaped
@@ -133,7 +134,7 @@ class QuotedAtoms:
     def _form(self, term: Term, known: _Ranges) -> Form | None:
         """The text of a term about one state, with a hole for each of its free names."""
         uses = self._scope.uses.of(term)
-        if uses.level > Level.STATE or uses.has_assertion or not uses.names <= known.keys():
+        if uses.level > Level.STATE or uses.effects - PRINTS or not uses.names <= known.keys():
             return None
         text = text_at(term.span)
         is_simple = len(text) <= _LONGEST and len(uses.names) <= _MOST_HOLES
