@@ -15,8 +15,9 @@ from ..core import terms
 from ..core.terms import Name, Term
 from ..core.values import FALSE, TRUE
 from ..syntax import tree
-from ..syntax.errors import MAX_NESTING, error, too_deep
+from ..syntax.errors import MAX_NESTING, Recovery, error, too_deep
 from .scope import (
+    FAULTY,
     LANGUAGE,
     Defined,
     Meaning,
@@ -55,7 +56,8 @@ class ExpressionResolver(ABC):
     Each definition has its own copies of the parameters of the instances around it, in `copies`.
     """
 
-    def __init__(self, notation: Notation, library: str) -> None:
+    def __init__(self, notation: Notation, library: str, recovery: Recovery) -> None:
+        self.recovery = recovery
         self.scope = dict(LANGUAGE)
         self.copies: dict[Name, Name] = {}
         self.library = library
@@ -95,7 +97,8 @@ class ExpressionResolver(ABC):
             if place := place_of(earlier):
                 message += f", in line {place.line} of {Path(place.file).name}"
             advice = "choose another name: in TLA+, no name may hide another"
-            raise error(Code.DECLARATION, message, head.span, advice)
+            self.recovery.note(error(Code.DECLARATION, message, head.span, advice))
+            meaning = FAULTY
         self._shadowed.append((head.name, earlier))
         self.scope[head.name] = meaning
 
@@ -106,15 +109,33 @@ class ExpressionResolver(ABC):
             self.bind(head, name)
         return names
 
-    def term(self, node: tree.Expression) -> Term:
-        """The term of an expression."""
+    def term(self, node: tree.Expression, arity: int = 0) -> Term:
+        """The term of an expression or an operator. After an error, a constant takes its place."""
         if self.depth >= MAX_NESTING:
             raise too_deep(node.span)
         self.depth += 1
+        before = self.recovery.count
         try:
-            return self._term(node)
+            return self.operator(node, arity) if arity else self._term(node)
+        except SpecErrors as errors:
+            has_faulty_part = self.recovery.count > before
+            self.recovery.note(errors, before)
+            if isinstance(node, tree.Use) and not has_faulty_part:
+                self._find_errors(node.arguments)
+            return terms.Literal(FALSE, node.span)
         finally:
             self.depth -= 1
+
+    def _find_errors(self, arguments: Iterable[tree.Expression]) -> None:
+        """Resolve the arguments of a faulty use, any of which may be an operator."""
+        for node in arguments:
+            if isinstance(node, tree.Lambda):
+                self.term(node, len(node.parameters))
+            elif isinstance(node, tree.Use):
+                if node.arguments or node.name not in self.scope:
+                    self.term(node)
+            elif not isinstance(node, tree.Selection):
+                self.term(node)
 
     def _terms(self, nodes: Iterable[tree.Expression]) -> tuple[Term, ...]:
         return tuple([self.term(node) for node in nodes])
@@ -158,7 +179,7 @@ class ExpressionResolver(ABC):
         if meaning is None:
             message = f"`{use.name}` is not defined"
             raise error(Code.NAME, message, use.span, self.advice_for(use.name))
-        return meaning
+        return _sound(meaning)
 
     def _arguments(self, meaning: Meaning, use: tree.Use) -> tuple[Term, ...]:
         arities = arities_of(meaning)
@@ -172,9 +193,7 @@ class ExpressionResolver(ABC):
         if not count:
             return ()
         pairs = zip(use.arguments, arities, strict=True)
-        return tuple(
-            [self.operator(node, arity) if arity else self.term(node) for node, arity in pairs]
-        )
+        return tuple([self.term(node, arity) for node, arity in pairs])
 
     def operator(self, node: tree.Expression, arity: int) -> terms.Lambda:
         """The term of an argument that must be an operator."""
@@ -325,4 +344,10 @@ def _member(instance: NamedInstance, use: tree.Use) -> Meaning:
     if use.name not in instance.members:
         message = f"the module {instance.module} exports no definition `{use.name}`"
         raise error(Code.NAME, message, use.span, suggestion(use.name, instance.members))
-    return instance.members[use.name]
+    return _sound(instance.members[use.name])
+
+
+def _sound(meaning: Meaning) -> Meaning:
+    if meaning is FAULTY:
+        raise SpecErrors([])
+    return meaning

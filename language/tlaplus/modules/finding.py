@@ -106,7 +106,7 @@ class ModuleFinder:
         texts: Mapping[Path, str] | None = None,
     ) -> None:
         self._texts = texts or {}
-        self._translates = translates
+        self.translates = translates
         listed = filter(None, os.environ.get(PATH_VARIABLE, "").split(os.pathsep))
         self._folders = [*preferred, root.parent, *map(Path, search_path), *map(Path, listed)]
         self.root = self._loaded(root)
@@ -114,7 +114,7 @@ class ModuleFinder:
 
     def _loaded(self, path: Path, start: int = 0) -> ModuleFile:
         text = self._texts.get(path) or text_of(path)
-        return _loaded(path, text, start, translates=self._translates)
+        return _loaded(path, text, start, translates=self.translates)
 
     def find(self, head: tree.Declared, user: ModuleFile) -> ModuleFile:
         """The module that `user` names. Our library uses only its own modules."""

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ...base.diagnostics import Code
+from ...base.diagnostics import Code, SpecErrors
 from ..core import terms
 from ..core.terms import Binder, Definition, Name, Term
 from ..core.uses import Level
-from ..syntax.errors import error
+from ..syntax.errors import Recovery, error
 
 
 class _Rule(NamedTuple):
@@ -49,16 +49,18 @@ _CONSTANT = _Height()
 _STATE = _Height(Level.STATE)
 
 
-def require_levels(definitions: Iterable[Definition]) -> None:
-    """Raise SpecErrors for the first operand whose level its operator does not allow."""
-    checker = _LevelChecker()
+def require_levels(definitions: Iterable[Definition], earlier: Recovery | None = None) -> None:
+    """Raise SpecErrors for the operands whose levels do not fit, and with any `earlier` errors."""
+    checker = _LevelChecker(earlier or Recovery())
     for definition in definitions:
         if not definition.library:
             checker.check(definition)
+    checker.recovery.raise_if_any()
 
 
 class _LevelChecker:
-    def __init__(self) -> None:
+    def __init__(self, recovery: Recovery) -> None:
+        self.recovery = recovery
         self._heights: dict[Definition, _Height] = {}
         self._limits: dict[Name, Level] = {}
 
@@ -68,6 +70,13 @@ class _LevelChecker:
             self._heights[definition] = self._height(definition.body)
 
     def _height(self, term: Term) -> _Height:
+        try:
+            return self._measured(term)
+        except SpecErrors as errors:
+            self.recovery.note(errors)
+            return _CONSTANT
+
+    def _measured(self, term: Term) -> _Height:
         match term:
             case terms.Literal():
                 return _CONSTANT

@@ -79,12 +79,12 @@ def read_module(
 
 def _with_likely_cause(errors: SpecErrors, finder: ModuleFinder) -> SpecErrors:
     """Explain an unknown name by an algorithm that is not recognised, or by a stale translation."""
-    first, *others = errors.diagnostics
+    first = errors.diagnostics[0]
     if first.code is not Code.NAME:
         return errors
     for source in finder.sources.values():
         if advice := misspelt_heading(source.text):
-            return SpecErrors([replace(first, advice=f"in {source.path.name}, {advice}"), *others])
+            return SpecErrors([replace(first, advice=f"in {source.path.name}, {advice}")])
     stale = [source.translation.staleness for source in finder.sources.values()]
     return SpecErrors([*errors.diagnostics, *filter(None, stale)]) if any(stale) else errors
 

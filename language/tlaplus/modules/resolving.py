@@ -9,18 +9,20 @@ from typing import NamedTuple
 
 from quorate.support.suggestions import suggestion
 
-from ...base.diagnostics import Code, Diagnostic, SpecErrors
+from ...base.diagnostics import Code, DefinitionAdvice, Diagnostic, SpecErrors
 from ...base.kinds import SourceSpan
 from ..core import terms
 from ..core.terms import Definition, Name, Term
 from ..core.values import FALSE
 from ..library.index import PARAMETER_ARITIES
 from ..syntax import tree
-from ..syntax.errors import error
+from ..syntax.errors import Recovery, error
 from . import standard
 from .expressions import ExpressionResolver, fresh_names, passed_on
 from .finding import ModuleFile, ModuleFinder, definitions_of
+from .levels import require_levels
 from .scope import (
+    FAULTY,
     Defined,
     Meaning,
     NamedInstance,
@@ -83,7 +85,11 @@ class Resolution:
         self.own_variables: dict[SourceSpan, set[SourceSpan]] = {}
         self._unfinished: list[tree.Declared] = []
         self._outermost = Instantiation(self._declare)
+        self.recovery = Recovery()
         self.root = self.resolved(finder.root, self._outermost, finder.root.module.head.span)
+        if self.recovery.count:
+            require_levels((defined.definition for defined in self.defined), self.recovery)
+        self.recovery.is_on = False  # Nobody would raise the errors of a later expression.
 
     def _declare(self, head: tree.Declared, is_variable: bool) -> Meaning:
         if is_variable:
@@ -108,6 +114,8 @@ class Resolution:
         if head.span in instantiation.modules:
             return instantiation.modules[head.span]
         self._require_finite(head, span)
+        if source.translation.is_missing and not self.finder.translates:
+            self.recovery.is_on = False  # One error is enough to read it again, translated.
         resolver = ModuleResolver(self, source, instantiation)
         if isinstance(found, Submodule):
             resolver.scope.update(found.scope)
@@ -150,7 +158,8 @@ class ModuleResolver(ExpressionResolver):
     def __init__(
         self, resolution: Resolution, source: ModuleFile, instantiation: Instantiation
     ) -> None:
-        super().__init__(resolution.notation, source.name if source.is_library else "")
+        library = source.name if source.is_library else ""
+        super().__init__(resolution.notation, library, resolution.recovery)
         self.source = source
         self.exports: dict[str, Meaning] = {}
         self.parameters: dict[str, Meaning] = {}
@@ -188,9 +197,13 @@ class ModuleResolver(ExpressionResolver):
                 continue
             if is_from_library(earlier):
                 self.scope[name] = meaning
+            elif FAULTY in (earlier, meaning):
+                self.scope[name] = FAULTY
             elif type(earlier) is not type(meaning) or arities_of(earlier) != arities_of(meaning):
                 message = f"{module.name} has a `{name}`, which already means something else here"
-                raise error(Code.DECLARATION, message, module.span, "rename one of the two")
+                advice = "rename one of the two"
+                self.recovery.note(error(Code.DECLARATION, message, module.span, advice))
+                self.scope[name] = FAULTY
             elif place_of(earlier) != place_of(meaning):
                 message = f"the `{name}` of {module.name} is hidden by an earlier one of that name"
                 self._resolution.warnings.append(Diagnostic(Code.DECLARATION, message, module.span))
@@ -245,10 +258,13 @@ class ModuleResolver(ExpressionResolver):
         message = f"`{name}` is used as a formula, but ASSUME ... PROVE has no value"
         meaning: Meaning = Unusable((Diagnostic(Code.NAME, message, unit.head.span),))
         if unit.body is not None:
+            was_on = self.recovery.is_on
+            self.recovery.is_on = False
             try:
                 meaning = self._formula(name, unit.body)
             except SpecErrors as errors:  # It may use a module of the prover, which we lack.
                 meaning = Unusable(errors.diagnostics)
+            self.recovery.is_on = was_on
         self.bind(unit.head, meaning)
         self.exports[name] = meaning
 
@@ -319,7 +335,7 @@ class ModuleResolver(ExpressionResolver):
     def _require_announced(self) -> None:
         for name, defined in self._announced.items():
             message = f"`{name}` is declared RECURSIVE, but never defined"
-            raise error(Code.DECLARATION, message, defined.definition.span)
+            self.recovery.note(error(Code.DECLARATION, message, defined.definition.span))
 
     def _definition(self, unit: tree.Definition) -> None:
         head = unit.head
@@ -332,7 +348,9 @@ class ModuleResolver(ExpressionResolver):
         announced = self._announced.pop(head.name, None)
         if announced is not None and (count := len(arities_of(announced))) != len(arities):
             message = f"RECURSIVE declares `{head.name}` with {arguments_text(count)}"
-            raise error(Code.DECLARATION, message, head.span)
+            self.recovery.note(error(Code.DECLARATION, message, head.span))
+            self.scope[head.name] = FAULTY
+            announced = self._new(head.name, unit.span)
         defined = announced or self._new(head.name, unit.span)
         definition = defined.definition
         definition.span = unit.span
@@ -461,7 +479,7 @@ class ModuleResolver(ExpressionResolver):
                 "or be declared RECURSIVE"
             )
         if module := self._resolution.finder.library_module_with(name):
-            return f"add {module} to EXTENDS"
+            return DefinitionAdvice(f"add {module} to EXTENDS")
         return suggestion(name, self.scope) or suggestion(name.upper(), self.scope, cutoff=1)
 
 
@@ -478,23 +496,26 @@ class _Substitution:
         self._given: dict[str, tree.Expression] = {}
         for target, expression in unit.substitutions:
             if target.name in self._given:
-                raise error(Code.DECLARATION, f"`{target.name}` is substituted twice", target.span)
+                message = f"`{target.name}` is substituted twice"
+                resolver.recovery.note(error(Code.DECLARATION, message, target.span))
             self._given[target.name] = expression
 
     def meaning(self, head: tree.Declared, is_variable: bool) -> Meaning:
+        if head.name not in self._meanings:
+            try:
+                self._meanings[head.name] = self._substituted(head, is_variable)
+            except SpecErrors as errors:
+                self._resolution.recovery.note(errors)
+                self._meanings[head.name] = FAULTY
+        return self._meanings[head.name]
+
+    def _substituted(self, head: tree.Declared, is_variable: bool) -> Meaning:
         module = self._unit.module
         if head.name not in self._given and head.name not in self._resolver.scope:
             kind = "variable" if is_variable else "constant"
             message = f"nothing is substituted for the {kind} `{head.name}` of {module.name}"
             raise error(Code.NAME, message, module.span, f"add `WITH {head.name} <- ...`")
-        if head.name not in self._meanings:
-            expression = self._given.get(head.name, tree.Use(head.name, (), module.span))
-            self._meanings[head.name] = self._substituted(head, expression, is_variable)
-        return self._meanings[head.name]
-
-    def _substituted(
-        self, head: tree.Declared, node: tree.Expression, is_variable: bool
-    ) -> Meaning:
+        node = self._given.get(head.name, tree.Use(head.name, (), module.span))
         resolver = self._resolver
         with self._resolution.back_in(resolver.source.module.head):
             if is_variable:
@@ -502,12 +523,14 @@ class _Substitution:
             return resolver.substituted_constant(head, node)
 
     def require_all_used(self) -> None:
+        left_out = (self._meanings[name] for name in self._meanings if name not in self._given)
+        if FAULTY in left_out:  # Its name may be misspelt, which is one mistake and not two.
+            return
         for target, _ in self._unit.substitutions:
             if target.name not in self._meanings:
                 message = f"{self._unit.module.name} has no constant or variable `{target.name}`"
-                raise error(
-                    Code.NAME, message, target.span, suggestion(target.name, self._meanings)
-                )
+                advice = suggestion(target.name, self._meanings)
+                self._resolution.recovery.note(error(Code.NAME, message, target.span, advice))
 
 
 def _blank(name: str, parameters: tuple[Name, ...], span: SourceSpan) -> Definition:

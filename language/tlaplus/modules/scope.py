@@ -42,10 +42,13 @@ class NamedInstance(NamedTuple):
 
 
 class Unusable(NamedTuple):
-    """A theorem that has no value. It is an error only if it is used."""
+    """A name that has no value, such as some theorems. It is an error only if it is used."""
 
     diagnostics: tuple[Diagnostic, ...]
 
+
+FAULTY = Unusable(())
+"""A name whose error is already known, so that its uses fail in silence."""
 
 Meaning = Defined | Primitive | NamedInstance | Unusable | Name | Variable
 

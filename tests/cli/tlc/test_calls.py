@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 import subprocess
 import sys
@@ -352,3 +353,10 @@ def test_a_check_may_use_a_spare_core(quorate, monkeypatch):
     write("Flip", "VARIABLE x\nInit == x = TRUE\nNext == x' = ~x", "INIT Init NEXT Next")
     assert quorate("tlc", "Flip.tla").status == 0
     assert set(seen) == {True}
+
+
+@pytest.mark.parametrize("words", ["tlc tla2sany.SANY", "tlc", "tlc -tool", "check"])
+def test_all_errors_of_a_module_are_reported(words, quorate):
+    write("Bad", "EXTENDS Naturals\nA == nope + 1\nB == nada")
+    ran = quorate(*words.split(), "Bad.tla")
+    assert re.findall(r"`(\w+)` is not defined", ran.out + ran.err) == ["nope", "nada"]
