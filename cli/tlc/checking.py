@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import random
-import time
 from collections.abc import Sequence
 from contextlib import ExitStack
 from functools import partial
@@ -29,6 +28,7 @@ from .class_path import ClassPath
 from .failures import OTHER_FAILURE, STATUSES, report_failure, status_of
 from .messages import Console, Message, now, place
 from .options import TlcOptions
+from .panel import LOADING, wait_for_panel
 from .parsing import module_file, parser_lines
 
 INTERRUPTED = 130
@@ -60,7 +60,7 @@ class TlcRun:
     def status(self) -> int:
         """Check the module, and return TLC's exit status."""
         console = self._console
-        began = time.monotonic()
+        loading = Deadline(LOADING)
         console.say(Message.VERSION, f"TLC2 Version 2.20 as served by Quorate {api.__version__}")
         if self._options.simulates:
             console.say(Message.SIMULATION, f"Running Random Simulation with seed {self._seed}.")
@@ -74,8 +74,9 @@ class TlcRun:
         else:
             status = self._checked(module)
         if status != INTERRUPTED:  # The editor shows a run without this line as stopped.
-            spent = _duration(time.monotonic() - began, tool=console.tool)
+            spent = _duration(loading.elapsed, tool=console.tool)
             console.say(Message.FINISHED, f"Finished in {spent} at ({now()})")
+            wait_for_panel(console, self._configuration(), loading)
         return status
 
     def _parsed(self) -> ParseReport:

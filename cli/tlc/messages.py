@@ -92,6 +92,13 @@ class Console:
         """Write an error."""
         self.say(message, text, Severity.ERROR)
 
+    def refuse(self, text: str) -> None:
+        """Write why a call is refused. The editor shows only stderr for that."""
+        self.error(text)
+        if not sys.stdout.isatty():
+            with tolerating_closed_output():
+                sys.stderr.write(f"{text}\n")
+
     def warn(self, text: str) -> None:
         """Write a warning."""
         self.say(Message.GENERAL, text, Severity.WARNING)

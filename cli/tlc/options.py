@@ -97,9 +97,11 @@ class _Reader:
         while self._words:
             word = self._words.pop(0)
             self._flag = flag = _IN_ANY_CASE.get(word.lower(), word)
-            if flag in _REFUSED:
+            if flag == "-debugger" and self._words and "nosuspend" in self._words[0].split(","):
+                self._options.notes.append(f"-debugger has no effect, nor has {self._value()}")
+            elif flag in _REFUSED:
                 raise UsageError(f"Quorate does not support {flag}: {_REFUSED[flag]}")
-            if flag in compound:
+            elif flag in compound:
                 compound[flag]()
             elif flag in _HARMLESS_WITH_VALUE:
                 self._value()

@@ -71,12 +71,12 @@ def _status_of(words: Sequence[str]) -> int:
         with tempfile.TemporaryDirectory(prefix="quorate-") as scratch, observed_by(Observer()):
             return _served(java_call(words), Path(scratch), console)
     except _BadCommandLine as error:
-        console.error(f"{error}\n{_USAGE}")
+        console.refuse(f"{error}\n{_USAGE}")
         return _BAD_COMMAND_LINE
     except KeyboardInterrupt:
         return INTERRUPTED
     except (UsageError, LimitReached, OSError) as error:
-        console.error(str(error))
+        console.refuse(str(error))
     except MemoryError:
         console.error("Quorate has run out of memory.")
     except Exception as error:  # noqa: BLE001 - our own status for a bug means a violation here
