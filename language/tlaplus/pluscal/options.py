@@ -32,7 +32,10 @@ _KNOWN = (
 
 @dataclass(frozen=True)
 class Options:
-    """The options. Without `is_simplified`, endless loops too get `pc` and `Terminating`."""
+    """The options. Without `is_simplified`, endless loops too get `pc` and `Terminating`.
+
+    Without `is_fair_through_macros`, fairness misses the calls in macros, as in the TLA+ tools.
+    """
 
     fairness: str = ""
     termination: bool = False
@@ -40,6 +43,7 @@ class Options:
     label_root: str = LABEL_ROOT
     has_done_disjunct: bool = True
     is_simplified: bool = True
+    is_fair_through_macros: bool = True
     line_width: int = 78
     wants_configuration: bool = True
 

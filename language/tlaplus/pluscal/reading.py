@@ -26,6 +26,10 @@ from .translating import Translation, translation_of, within_stack
 from .writing import lines_of_translation, noted_options
 
 _MOST_NAMES = 3
+_UNFAIR_CALL = (
+    "the translation is that of the TLA+ tools, which give no fairness to a procedure "
+    "that is called only through a macro; Quorate's does"
+)
 
 
 def reconciled(
@@ -105,7 +109,7 @@ def _judged(
                 closest = _closest(algorithm, replace(named, adds_labels=True), comparison)
             else:
                 closest = _attempt(algorithm, named, comparison)
-            if not closest.differences:
+            if not closest.differences and closest.options.is_fair_through_macros:
                 is_unnamed = closest.options.fairness != named.fairness
                 moved = comparison.moved_to(closest.translation.units)
                 options = tuple(_guessed_words(closest, named) if words is None else words)
@@ -119,6 +123,8 @@ def _judged(
         listed = ", ".join(names if len(names) <= _MOST_NAMES else [*names[:_MOST_NAMES], "..."])
         message = f"the algorithm and its translation differ in {listed}"
         span = algorithm.heading
+        if not names:
+            message = _UNFAIR_CALL
         if names == ["Spec"] and words is None:
             renewal += ", or name its option of fairness, as in `PlusCal options (wf)`"
     staleness = Diagnostic(Code.TRANSLATION, message, span, renewal)
@@ -172,6 +178,8 @@ def _other_options(algorithm: Algorithm, first: _Attempt) -> Iterator[dict[str, 
         yield {"is_simplified": False}
     if "Next" in names:
         yield {"has_done_disjunct": False}
+    if "Spec" in names and algorithm.macros:
+        yield {"is_fair_through_macros": False}
     # Where the author writes `fair`, a difference is far more likely an edit than an option.
     is_fair = algorithm.is_fair or any(process.fairness for process in algorithm.processes)
     if "Spec" in names and not (is_fair or first.options.fairness):

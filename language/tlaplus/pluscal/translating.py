@@ -307,10 +307,12 @@ class _Writer:
 
     def _called_by(self, process: Routine) -> list[Routine]:
         """The procedures that a process may get to."""
+        macros = () if self._options.is_fair_through_macros else self._algorithm.macros
+        missed = {statement.span for macro in macros for statement in statements_in(macro.body)}
         reached = [process]
         for routine in reached:
             for statement in statements_in(routine.body):
-                if statement.verb is Verb.CALL:
+                if statement.verb is Verb.CALL and statement.span not in missed:
                     callee = self._frame.procedures[statement.name]
                     if all(callee is not known for known in reached):
                         reached.append(callee)

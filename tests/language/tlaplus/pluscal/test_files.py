@@ -1,5 +1,6 @@
 """A translation in a file is judged against its algorithm, and renewed without other changes."""
 
+import re
 import subprocess
 import sys
 
@@ -274,3 +275,27 @@ def test_a_long_tuple_of_variables_begins_in_the_line_of_its_name(tmp_path):
     (line,) = (line for line in path.read_text().splitlines() if line.startswith("vars =="))
     assert line.startswith("vars == <<pc, x")
     assert line.endswith(",")
+
+
+THROUGH_MACRO = """---- MODULE M ----
+EXTENDS Sequences
+(* --algorithm M {
+  macro Post() { call Send() }
+  procedure Send() { s: return }
+  fair process (Client = 1) { a: Post() }
+} *)
+====
+"""
+
+
+def test_the_fairness_that_the_tools_give_no_procedure_of_a_macro_is_named(tmp_path):
+    path = write(tmp_path, THROUGH_MACRO)
+    api.translate(path)
+    text = re.sub(r".*Written by.*\n", "", path.read_text(encoding="utf-8"))
+    theirs, count = re.subn(r"/\\ WF_vars\(Send\(1\)\)", "", text)
+    assert count == 1
+    (doubt,) = stale(write(tmp_path, theirs))
+    assert "no fairness to a procedure that is called only through a macro" in doubt.subject
+    assert "option" not in doubt.remedy
+    (doubt,) = stale(write(tmp_path, theirs.replace("WF_vars(Client)", "SF_vars(Client)")))
+    assert "differ in Spec" in doubt.subject
