@@ -368,7 +368,7 @@ def _found(config: pytest.Config, name: T) -> T | str:
     """Resolve `path/to/file.py:Name` against pytest's root folder; leave all else unchanged."""
     if not isinstance(name, str) or name.startswith("exec:"):
         return name
-    if name.endswith((".toml", ".tla")):
+    if name.endswith((".toml", ".tla", ".launch")):
         return str(from_root(config, name))
     if name.endswith(".py"):  # One that only the current folder has is found too.
         rooted = from_root(config, name)

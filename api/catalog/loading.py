@@ -52,6 +52,9 @@ PROJECT = "pyproject.toml"
 
 def split_module(text: str) -> tuple[Path, str] | None:
     """The module and the configuration, if any, of `Raft.tla:Small.cfg`. None for other names."""
+    if ":" not in text and (model := re.fullmatch(r"(.+?)___.+\.launch", Path(text).name)):
+        folder = os.path.normpath(os.path.join(text, "../.."))  # It has the Toolbox's folder.
+        return Path(folder, f"{model[1]}.tla"), os.path.relpath(text, folder)
     found = re.fullmatch(r"(.*?\.tla)(?::(.+))?", text, re.IGNORECASE | re.DOTALL)
     if found is None or (found[2] or "").isidentifier():  # a class in the module `package.tla`
         return None

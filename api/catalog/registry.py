@@ -460,7 +460,7 @@ def find(text: str, folder: Path = Path()) -> AnyModel:
         return find_module(*files)
     if text.endswith(".toml"):
         return from_manifest(load(Path(text)))
-    if text.endswith(".cfg") and os.path.isfile(text):
+    if text.endswith((".cfg", ".launch")) and os.path.isfile(text):
         module = Path(text).with_suffix(".tla")
         words = module if module.is_file() else f"MODULE.tla --cfg {text}"
         raise UsageError(f"{text} is a configuration: name its module, as in `{words}`")

@@ -14,6 +14,7 @@ from rich.text import Text
 
 from quorate.api.catalog.loading import PROJECT
 from quorate.api.catalog.manifest import TEST_LANGUAGES
+from quorate.api.catalog.registry import find
 from quorate.api.catalog.schema import schema_text
 from quorate.support.errors import UsageError
 from quorate.support.results import CommandResult, Status
@@ -76,6 +77,8 @@ def command(
     ] = False,
 ) -> CommandResult[object]:
     """Write a small project: spec, asyncio code, adapter, manifest, test and workflow."""
+    if folder is not None and folder.suffix == ".launch":
+        folder = find(str(folder)).files[0]
     is_spec = folder is not None and folder.suffix in (".tla", ".py") and not os.path.isdir(folder)
     if language is not None or renew:
         if not is_spec or schema or nodes is not None or (language is not None and renew):

@@ -142,11 +142,13 @@ def _instances(path: Path, plan: ProjectScaffold) -> dict[Path, ModuleInstance]:
     """The module under each configuration that fits it and is not named after another module."""
     own = path.with_suffix(".cfg")
     others = (cfg for cfg in path.parent.glob("*.cfg") if not cfg.with_suffix(".tla").exists())
+    models = path.parent.glob(f"*.toolbox/{path.stem}___*.launch")
     found = {}
     errors = []
-    for cfg in [*filter(Path.exists, [own]), *sorted(others)]:
+    for cfg in [*filter(Path.exists, [own]), *sorted(others), *sorted(models)]:
         try:
-            found[cfg] = module_model(path, cfg.name, None).runnable({}, ())
+            place = cfg.relative_to(path.parent)
+            found[place] = module_model(path, str(place), None).runnable({}, ())
         except SpecErrors as error:
             if cfg == own:
                 raise
@@ -216,6 +218,6 @@ def _playing(role: Role, instance: ModuleInstance) -> list[str]:
 def _entries(instances: Mapping[Path, ModuleInstance]) -> Iterator[str]:
     names: list[str] = []
     for cfg in instances:
-        name = "-".join(words_in(cfg.stem)) or "instance"
+        name = "-".join(words_in(cfg.stem.rpartition("___")[2])) or "instance"
         names.append(f"{name}-{len(names) + 1}" if name in names else name)
-        yield f"[[instances]]\nname = {quoted(names[-1])}\ncfg = {quoted(cfg.name)}"
+        yield f"[[instances]]\nname = {quoted(names[-1])}\ncfg = {quoted(cfg.as_posix())}"

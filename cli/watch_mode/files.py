@@ -24,7 +24,7 @@ from quorate.support.installation import ROOT
 Stamp = list[int] | list[str] | None
 """Identifies a file's version, or lists a folder's names. None if there is no such thing."""
 
-SOURCES = (".py", ".toml", ".tla", ".cfg")
+SOURCES = (".py", ".toml", ".tla", ".cfg", ".launch")
 _LISTED = (*SOURCES, ".json")
 _TOOLS = ("api", "checkers", "cli", "language", "reports", "support", "moved.txt")
 _EVENTS = frozenset({"open", "os.rename", "os.listdir", "os.scandir", "subprocess.Popen"})

@@ -29,7 +29,7 @@ Files = Mapping[str, tuple[bytes, int]]
 
 _LINK = -1
 _MOST_FOLDERS = 20_000
-_SOURCES = (".py", ".toml", ".tla", ".cfg")
+_SOURCES = (".py", ".toml", ".tla", ".cfg", ".launch")
 _NOT_SOURCES = ("__pycache__", "node_modules", "site-packages")
 
 

@@ -129,13 +129,9 @@ class ExpressionResolver(ABC):
     def _find_errors(self, arguments: Iterable[tree.Expression]) -> None:
         """Resolve the arguments of a faulty use, any of which may be an operator."""
         for node in arguments:
-            if isinstance(node, tree.Lambda):
-                self.term(node, len(node.parameters))
-            elif isinstance(node, tree.Use):
-                if node.arguments or node.name not in self.scope:
-                    self.term(node)
-            elif not isinstance(node, tree.Selection):
-                self.term(node)
+            is_name = isinstance(node, tree.Use) and not node.arguments and node.name in self.scope
+            if not (is_name or isinstance(node, tree.Selection)):
+                self.term(node, len(node.parameters) if isinstance(node, tree.Lambda) else 0)
 
     def _terms(self, nodes: Iterable[tree.Expression]) -> tuple[Term, ...]:
         return tuple([self.term(node) for node in nodes])

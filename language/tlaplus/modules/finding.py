@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import linecache
 import os
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -59,6 +60,12 @@ def text_of(path: Path) -> str:
     data = bytes_of(path)
     is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     text = data.decode("utf-16" if is_wide else "utf-8-sig", errors="replace")
+    if path.suffix == ".launch":
+        from ..syntax.toolbox import model_text
+
+        text = model_text(data)
+        # A diagnostic finds the line for its caret there.
+        linecache.cache[str(path)] = len(text), None, text.splitlines(keepends=True), str(path)
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
@@ -111,6 +118,13 @@ class ModuleFinder:
         self._folders = [*preferred, root.parent, *map(Path, search_path), *map(Path, listed)]
         self.root = self._loaded(root)
         self.sources = {self.root.name: self.root}
+        self.top = self.root
+
+    def extend_root(self, launch: Path) -> None:
+        """Put a model of the Toolbox on `top` of the root module."""
+        top = self.top = self._loaded(launch)
+        top.module = top.module._replace(extends=(self.root.module.head, *top.module.extends))
+        self.sources[top.name] = top
 
     def _loaded(self, path: Path, start: int = 0) -> ModuleFile:
         text = self._texts.get(path) or text_of(path)

@@ -53,7 +53,7 @@ def interned_names(finder: ModuleFinder, assignments: Iterable[Assignment]) -> I
     for assignment in assignments:
         yield from assignment.words
     yield from _BUILT_IN.split()
-    root = finder.root.name
+    root = finder.top.name
     yield root
     parsed: dict[str, _Vocabulary] = {}
     pending = [root]

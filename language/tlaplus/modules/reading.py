@@ -99,6 +99,8 @@ def _read(
     if not os.path.exists(cfg):
         Resolution(finder)  # The mistakes of the module come first.
         raise _no_configuration(cfg)
+    if cfg.suffix == ".launch":
+        finder.extend_root(cfg)
     configuration = parse_configuration(text_of(cfg), str(cfg))
     settings = [_setting(name, text) for name, text in overrides.items()]
     assignments = configuration.assignments = _overridden(configuration.assignments, settings)
@@ -124,9 +126,9 @@ def _has_algorithm(finder: ModuleFinder) -> bool:
 
 def _no_configuration(path: Path) -> SpecErrors:
     advice = "write it, with lines such as `SPECIFICATION Spec`, `CONSTANT N = 3`, `INVARIANT Safe`"
-    if others := sorted(path.parent.glob("*.cfg")):
+    if others := sorted([*path.parent.glob("*.cfg"), *path.parent.glob("*.toolbox/*.launch")]):
         choices = [
-            f"{other.stem}.tla" if other.with_suffix(".tla").exists() else f"--cfg {other.name}"
+            f"{other.stem}.tla" if other.with_suffix(".tla").exists() else f"--cfg {other}"
             for other in others[:6]
         ]
         advice += f"; or check a model of that folder: {', '.join(choices)}"
@@ -177,7 +179,7 @@ def _configured(
     paths = [source.path for source in sources]
     warnings = [warning for source in sources for warning in source.warnings]
     return ConfiguredModule(
-        name=root.source.name,
+        name=resolution.finder.root.name,
         files=tuple(dict.fromkeys([*paths, cfg])),
         order=ValueOrder(interned_names(resolution.finder, configuration.assignments)),
         variables=tuple(resolution.variables),
@@ -211,7 +213,7 @@ def _configured(
             for entry in configuration.assignments
             if entry.replacement
         ),
-        folder=root.source.path.parent,
+        folder=resolution.finder.root.path.parent,
         unnamed_fairness=tuple(it.name for it in sources if it.translation.has_unnamed_fairness),
         ignored_algorithms=tuple(it.name for it in sources if it.translation.is_ignored),
         algorithm_files=tuple(

@@ -86,7 +86,7 @@ class Resolution:
         self._unfinished: list[tree.Declared] = []
         self._outermost = Instantiation(self._declare)
         self.recovery = Recovery()
-        self.root = self.resolved(finder.root, self._outermost, finder.root.module.head.span)
+        self.root = self.resolved(finder.top, self._outermost, finder.top.module.head.span)
         if self.recovery.count:
             require_levels((defined.definition for defined in self.defined), self.recovery)
         self.recovery.is_on = False  # Nobody would raise the errors of a later expression.
