@@ -24,7 +24,7 @@ from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.tlaplus.modules.finding import ModuleFinder
-from quorate.language.tlaplus.modules.reading import read_module
+from quorate.language.tlaplus.modules.reading import Amendments, read_module
 from quorate.language.tlaplus.pluscal.writing import translated_file
 from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import UsageError
@@ -57,7 +57,8 @@ class Target:
         except self.refuses as error:
             message = str(error)
             assert message.strip(), "the message is empty"
-            assert len(message) < LONGEST, f"a message of {len(message)} characters"
+            longest = max(map(len, message.split("\n\nerror[")))  # A module may have several.
+            assert longest < LONGEST, f"a message of {longest} characters"
             return True
         return False
 
@@ -87,11 +88,11 @@ def _read_trace(text: str) -> None:
     itf.decode(parse_document(text, "trace"), INSTANCE.ir, INSTANCE.universe)
 
 
-def _as_file(read: Callable[[Path], object]) -> Callable[[str], None]:
+def _as_file(read: Callable[[Path], object], suffix: str = ".txt") -> Callable[[str], None]:
     """A parser of files, for texts."""
 
     def run(text: str) -> None:
-        with tempfile.NamedTemporaryFile("w", encoding="utf-8", suffix=".txt", newline="") as file:
+        with tempfile.NamedTemporaryFile("w", encoding="utf-8", suffix=suffix, newline="") as file:
             file.write(text)
             file.flush()
             read(Path(file.name))
@@ -232,10 +233,27 @@ def _configurations() -> list[str]:
     return [text, f"{text}INVARIANTS Chain One!Bound VIEW x CONSTANT Bound = [Scaled] {{{{-1}}}}"]
 
 
+def _read_toolbox_model(path: Path) -> None:
+    spec = path.with_name("Empty.tla")
+    read_module(spec, path, amendments=Amendments(texts={spec: "---- MODULE Empty ----\n===="}))
+
+
+def _toolbox_models() -> list[str]:
+    settings = {
+        "modelParameterNewDefinitions": "CONSTANT S&#10;N == 1&#10;F(a) == a",
+        "modelParameterConstants": "S;;{a1, a2};1;1",
+        "modelParameterDefinitions": "F;b:;{b};0;0",
+        "modelCorrectnessInvariants": "1F(N) = S",
+    }
+    lines = [f'<setting key="{key}" value="{value}"/>' for key, value in settings.items()]
+    return ["\n".join(["<model>", *lines, "</model>"])]
+
+
 TARGETS = {
     "module": Target(_as_file(_read_module), SpecErrors, _modules),
     "pluscal": Target(_as_file(_read_algorithm), SpecErrors, _algorithms),
     "cfg": Target(_as_file(_read_configuration), SpecErrors, _configurations),
+    "launch": Target(_as_file(_read_toolbox_model, ".launch"), SpecErrors, _toolbox_models),
     "history": Target(_as_file(_read_history), UsageError, _histories),
     "trace": Target(_read_trace, UsageError, _traces),
     "foreign": Target(_as_file(_read_foreign), UsageError, _foreign),

@@ -116,9 +116,8 @@ class ModuleFinder:
         self.translates = translates
         listed = filter(None, os.environ.get(PATH_VARIABLE, "").split(os.pathsep))
         self._folders = [*preferred, root.parent, *map(Path, search_path), *map(Path, listed)]
-        self.root = self._loaded(root)
+        self.root = self.top = self._loaded(root)
         self.sources = {self.root.name: self.root}
-        self.top = self.root
 
     def extend_root(self, launch: Path) -> None:
         """Put a model of the Toolbox on `top` of the root module."""

@@ -126,10 +126,11 @@ def _has_algorithm(finder: ModuleFinder) -> bool:
 
 def _no_configuration(path: Path) -> SpecErrors:
     advice = "write it, with lines such as `SPECIFICATION Spec`, `CONSTANT N = 3`, `INVARIANT Safe`"
-    if others := sorted([*path.parent.glob("*.cfg"), *path.parent.glob("*.toolbox/*.launch")]):
+    folder = path.parent
+    if others := sorted([*folder.glob("*.cfg"), *folder.glob("*.toolbox/*.launch")]):
         choices = [
-            f"{other.stem}.tla" if other.with_suffix(".tla").exists() else f"--cfg {other}"
-            for other in others[:6]
+            f"{x.stem}.tla" if x.with_suffix(".tla").exists() else f"--cfg {x.relative_to(folder)}"
+            for x in others[:6]
         ]
         advice += f"; or check a model of that folder: {', '.join(choices)}"
     return error(Code.SOURCE, f"there is no configuration {path}", None, advice)
