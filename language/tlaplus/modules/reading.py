@@ -79,12 +79,12 @@ def read_module(
 
 def _with_likely_cause(errors: SpecErrors, finder: ModuleFinder) -> SpecErrors:
     """Explain an unknown name by an algorithm that is not recognised, or by a stale translation."""
-    first, *others = errors.diagnostics
+    first = errors.diagnostics[0]
     if first.code is not Code.NAME:
         return errors
     for source in finder.sources.values():
         if advice := misspelt_heading(source.text):
-            return SpecErrors([replace(first, advice=f"in {source.path.name}, {advice}"), *others])
+            return SpecErrors([replace(first, advice=f"in {source.path.name}, {advice}")])
     stale = [source.translation.staleness for source in finder.sources.values()]
     return SpecErrors([*errors.diagnostics, *filter(None, stale)]) if any(stale) else errors
 
@@ -99,6 +99,8 @@ def _read(
     if not os.path.exists(cfg):
         Resolution(finder)  # The mistakes of the module come first.
         raise _no_configuration(cfg)
+    if cfg.suffix == ".launch":
+        finder.extend_root(cfg)
     configuration = parse_configuration(text_of(cfg), str(cfg))
     settings = [_setting(name, text) for name, text in overrides.items()]
     assignments = configuration.assignments = _overridden(configuration.assignments, settings)
@@ -124,10 +126,11 @@ def _has_algorithm(finder: ModuleFinder) -> bool:
 
 def _no_configuration(path: Path) -> SpecErrors:
     advice = "write it, with lines such as `SPECIFICATION Spec`, `CONSTANT N = 3`, `INVARIANT Safe`"
-    if others := sorted(path.parent.glob("*.cfg")):
+    folder = path.parent
+    if others := sorted([*folder.glob("*.cfg"), *folder.glob("*.toolbox/*.launch")]):
         choices = [
-            f"{other.stem}.tla" if other.with_suffix(".tla").exists() else f"--cfg {other.name}"
-            for other in others[:6]
+            f"{x.stem}.tla" if x.with_suffix(".tla").exists() else f"--cfg {x.relative_to(folder)}"
+            for x in others[:6]
         ]
         advice += f"; or check a model of that folder: {', '.join(choices)}"
     return error(Code.SOURCE, f"there is no configuration {path}", None, advice)
@@ -177,7 +180,7 @@ def _configured(
     paths = [source.path for source in sources]
     warnings = [warning for source in sources for warning in source.warnings]
     return ConfiguredModule(
-        name=root.source.name,
+        name=resolution.finder.root.name,
         files=tuple(dict.fromkeys([*paths, cfg])),
         order=ValueOrder(interned_names(resolution.finder, configuration.assignments)),
         variables=tuple(resolution.variables),
@@ -211,7 +214,7 @@ def _configured(
             for entry in configuration.assignments
             if entry.replacement
         ),
-        folder=root.source.path.parent,
+        folder=resolution.finder.root.path.parent,
         unnamed_fairness=tuple(it.name for it in sources if it.translation.has_unnamed_fairness),
         ignored_algorithms=tuple(it.name for it in sources if it.translation.is_ignored),
         algorithm_files=tuple(
