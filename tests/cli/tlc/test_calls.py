@@ -78,7 +78,7 @@ def test_all_that_follows_java_is_taken(quorate):
 def test_a_formula_that_was_not_checked_is_no_pass(behaviour, quorate):
     words = Case(f"{behaviour} PROPERTY Hidden", 255, "").write()
     Path("M.tla").write_text(
-        Path("M.tla").read_text().replace("ASSUME", "Hidden == \\EE y : [](x = y)\nASSUME")
+        Path("M.tla").read_text().replace("Tiny ==", "Hidden == \\EE y : [](x = y)\nTiny ==")
     )
     ran = quorate("tlc", *words)
     assert (ran.status, PASSED in ran.out) == (255, False)
