@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
+from itertools import takewhile
 from typing import Protocol
 
 import numpy as np
@@ -138,17 +139,11 @@ class MutantConformanceCheck:
         """All failures; or those up to the first run that has one which is not known."""
         planned = self._walks
         drive = self._drive()
-        done = drive.done
-
-        def walks() -> Iterator[PlannedWalk]:
-            for walk in planned:
-                yield walk
-                if known is not None and any(self._key(one) not in known for one in done.failures):
-                    return
-
+        failures = drive.done.failures
+        walks = takewhile(lambda _: known is None or known >= {*map(self._key, failures)}, planned)
         with strict_awaiting(drive.runner.setup.adapter), closing(drive.runner.calls):
-            drive(walks())
-        return done.failures
+            drive(walks)
+        return failures
 
     def _key(self, failure: WalkFailure) -> _FailureKey:
         """The state in which something failed, and the step beyond the spec, if it was one."""

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import ast
-import copy
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import islice
 from types import CodeType
 
 from quorate.language.base.diagnostics import read_source
@@ -55,47 +53,34 @@ def source_mutants(path: str) -> Iterator[SourceMutant]:
     text = read_source(path)
     tree = ast.parse(text, path)
     source = SourceFile(path, lines_of(text))
-    found = [
-        (source.span(piece), number, mistake, wrong)
-        for number, node in enumerate(ast.walk(tree))
-        for piece, mistake, wrong in _changes(node)
-    ]
-    for span, number, mistake, wrong in sorted(found, key=lambda one: (one[0].line, one[1])):
-        mistaken = copy.deepcopy(tree)
-        wrong(next(islice(ast.walk(mistaken), number, None)))
-        ast.fix_missing_locations(mistaken)
-        yield SourceMutant(mistake, place_of(span), compile(mistaken, path, "exec"))
+    found = [(node, *change) for node in ast.walk(tree) for change in _changes(node)]
+    for node, piece, mistake, field, wrong in sorted(found, key=lambda x: source.span(x[1]).line):
+        right = getattr(node, field)
+        setattr(node, field, wrong)
+        code = compile(tree, path, "exec")
+        setattr(node, field, right)
+        yield SourceMutant(mistake, place_of(source.span(piece)), code)
 
 
-_Wrong = Callable[[ast.AST], None]
-
-
-def _changes(node: ast.AST) -> Iterator[tuple[ast.expr | ast.stmt, str, _Wrong]]:
-    """Yield the mutations of a node: the affected piece, a description and the edit."""
+def _changes(node: ast.AST) -> Iterator[tuple[ast.expr | ast.stmt, str, str, object]]:
+    """Yield the mutations of a node: the affected piece, a description, a field and its value."""
     match node:
         case ast.FunctionDef(body=body) | ast.AsyncFunctionDef(body=body):
-            for place, statement in enumerate(body):
-                if _updates(statement):
-                    yield statement, "an update is left out", _without(place)
-        case ast.Compare() | ast.BoolOp() | ast.If():
-            piece = node.test if isinstance(node, ast.If) else node
-            for mistake, wrong in _of_conditions(node):
-                yield piece, mistake, wrong
-
-
-def _of_conditions(node: ast.AST) -> Iterator[tuple[str, _Wrong]]:
-    match node:
-        case ast.Compare(ops=[op]) if type(op) in _OTHER:
+            for statement in filter(_updates, body):
+                nothing = ast.copy_location(ast.Pass(), statement)
+                without = [nothing if one is statement else one for one in body]
+                yield statement, "an update is left out", "body", without
+        case ast.Compare(ops=[op]):
             other = _OTHER[type(op)]
-            yield f"`{_SIGN[other]}`, not `{_SIGN[type(op)]}`", _with("ops", [other()])
+            yield node, f"`{_SIGN[other]}`, not `{_SIGN[type(op)]}`", "ops", [other()]
         case ast.BoolOp(op=ast.And()):
-            yield "`or`, not `and`", _with("op", ast.Or())
+            yield node, "`or`, not `and`", "op", ast.Or()
         case ast.BoolOp(op=ast.Or()):
-            yield "`and`, not `or`", _with("op", ast.And())
+            yield node, "`and`, not `or`", "op", ast.And()
         case ast.If(test=test):
             always, never = (ast.copy_location(ast.Constant(one), test) for one in (True, False))
-            yield "the condition is always taken for true", _with("test", always)
-            yield "the condition is never taken for true", _with("test", never)
+            yield test, "the condition is always taken for true", "test", always
+            yield test, "the condition is never taken for true", "test", never
 
 
 def _updates(statement: ast.stmt) -> bool:
@@ -106,15 +91,3 @@ def _updates(statement: ast.stmt) -> bool:
         case ast.Assign(targets=[ast.Attribute() | ast.Subscript()]):
             return True
     return False
-
-
-def _with(field: str, value: object) -> _Wrong:
-    return lambda node: setattr(node, field, value)
-
-
-def _without(place: int) -> Callable[[ast.AST], None]:
-    def wrong(node: ast.AST) -> None:
-        assert isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
-        node.body[place] = ast.copy_location(ast.Pass(), node.body[place])
-
-    return wrong
