@@ -9,7 +9,7 @@ import struct
 import sys
 import zlib
 from collections.abc import Generator, Iterator
-from contextlib import closing, contextmanager
+from contextlib import AbstractContextManager, closing
 from pathlib import Path
 from typing import TYPE_CHECKING, BinaryIO, cast
 
@@ -26,11 +26,9 @@ _UNREAD = {b"ZV\x00": "LZF", b"ZV\x01": "LZF", b"PK\x03\x04": "zip", b"BZh": "bz
 _UNREAD |= {b"\xfd7zXZ": "xz", b"\x04\x22\x4d\x18": "the lz4 command"}
 
 
-@contextmanager
-def log_lines(log: str) -> Iterator[Iterator[str]]:
+def log_lines(log: str) -> AbstractContextManager[Iterator[str]]:
     """The lines of a file, of the parts in a folder, or of stdin for `-`. Raises UsageError."""
-    with closing(_lines(log)) as lines:
-        yield lines
+    return closing(_lines(log))
 
 
 def log_name(log: str) -> str:

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum
+from functools import cache
 
 from quorate.language.ir import nodes
 from quorate.language.ir.types import RecordType
@@ -81,15 +82,13 @@ class EventIndependence:
         unlogged: Iterable[CandidateAction],
     ) -> None:
         self._runs = runs
-        self._actions = actions
-        self._universe = universe
         self._growing = growing
-        self._uses: dict[str, _ActionFootprint] = {}
+        self._uses = cache(lambda name: _ActionFootprint(actions[name], universe, growing))
         self._kept = set(growing) - set(_taken_from(actions.values()))
         self._unlogged = frozenset(t for one in unlogged for t in self._of_step(one, True))
         self._touches: dict[int, Touches] = {}
         self._same: dict[Touches, Touches] = {}  # few are different
-        self._allowed: dict[tuple[Touches, Touches], bool] = {}
+        self._allows = cache(_allows)
         self._next: dict[tuple[Touches, int], tuple[int, int]] = {}
 
     def waits(self, event: LogEvent) -> bool:
@@ -120,13 +119,6 @@ class EventIndependence:
             self._next[touches, number] = begin, place
         return place
 
-    def _allows(self, touches: Touches, others: Touches) -> bool:
-        pair = touches, others
-        if pair not in self._allowed:
-            same = ((a, b) for a in touches for b in others if a.variable == b.variable)
-            self._allowed[pair] = all(one.allows(other) for one, other in same)
-        return self._allowed[pair]
-
     def _of(self, event: LogEvent) -> Touches:
         if event.line not in self._touches:
             unseen = bool(event.before) or len(event.candidates) > 1
@@ -144,16 +136,12 @@ class EventIndependence:
         return _VariableAccess(told.variable, use, tuple(map(ExactPattern, told.at)))
 
     def _is_open(self, step: CandidateAction) -> bool:
-        return not step.is_whole or self._uses[step.action.name].chooses
+        return not step.is_whole or self._uses(step.action.name).chooses
 
     def _of_step(self, step: CandidateAction, is_open: bool) -> Iterator[_VariableAccess]:
         """The accesses of a step. `is_open`: the event may also be another step."""
-        name = step.action.name
-        if name not in self._uses:
-            self._uses[name] = _ActionFootprint(self._actions[name], self._universe, self._growing)
-        uses = self._uses[name]
         is_open |= self._is_open(step)
-        for touch in uses.touches(step.parameters):
+        for touch in self._uses(step.action.name).touches(step.parameters):
             if touch.use is not _AccessKind.HAS:
                 yield touch
             elif is_open:
@@ -161,6 +149,10 @@ class EventIndependence:
             else:  # which element it is matters only where one can be taken
                 kept = touch.variable in self._kept
                 yield _VariableAccess(touch.variable, _AccessKind.HAS, () if kept else touch.where)
+
+
+def _allows(touches: Touches, others: Touches) -> bool:
+    return all(a.allows(b) for a in touches for b in others if a.variable == b.variable)
 
 
 def _taken_from(actions: Iterable[nodes.Action]) -> Iterator[str]:

@@ -286,6 +286,7 @@ class _EventReader:
         self._values = PatternParser(instance.universe)
         self._receivers = Receivers(instance)
         self._instance = instance
+        self._nodes = [node for sort in instance.universe.nodes.values() for node in sort]
         for event, actions in (*log_map.events.items(), *log_map.before.items()):
             for action in (actions,) if isinstance(actions, str) else actions:
                 if not is_declared(instance, action):
@@ -317,34 +318,27 @@ class _EventReader:
         candidates = tuple(self._candidate(one, item, where) for one in actions)
         unseen = self._named(self._map.before.get(name, ()), where)
         before = tuple(self._candidate(one, {"node": node}, where) for one in unseen)
-        told = tuple(self._told(item, node, where))
-        clock = _clock(item, node, where)
-        time = _time(item, where)
-        unmodelled = str(item.get("unmodelled") or "")
-        run = repr(item.get(self._map.runs)) if self._map.runs else ""
-        guesses = self._values.ambiguities
         yield LogEvent(
-            place[1],
-            name,
-            node,
-            candidates,
-            before,
-            told,
-            clock,
-            time,
-            unmodelled,
-            run,
-            guesses,
-            self._receivers,
+            line=place[1],
+            name=name,
+            node=node,
+            candidates=candidates,
+            before=before,
+            told=tuple(self._told(item, node, where)),
+            clock=_clock(item, node, where),
+            time=_time(item, where),
+            unmodelled=str(item.get("unmodelled") or ""),
+            run=repr(item.get(self._map.runs)) if self._map.runs else "",
+            ambiguities=self._values.ambiguities,
+            receivers=self._receivers,
         )
 
     def _numbered(self, number: int, where: str) -> str:
         """The name of an event's node. Its number is enough if the spec has one set of nodes."""
         if self._instance.universe.of_tla:
             return str(number)
-        nodes = [node for sort in self._instance.universe.nodes.values() for node in sort]
-        if (node := table.node(number, nodes)) is None:
-            or_number = ", or its number from 1" if table.are_of_one_set(nodes) else ""
+        if (node := table.node(number, self._nodes)) is None:
+            or_number = ", or its number from 1" if table.are_of_one_set(self._nodes) else ""
             raise fail(f"{where}, node", f"the name of a node{or_number}", number)
         return node.name
 
@@ -400,15 +394,11 @@ class _EventReader:
                 return
             if told[number] is None:
                 asked += names
-        if asked and not self._is_node(node):
+        if asked and all(known.name != node for known in self._nodes):
             hint = f"; {near}" if (near := suggestion(node, asked)) else f" ({_few(asked)})"
             raise TraceError(f"{where}: no node {node!r}{counted_from_zero(node, asked) or hint}")
         for parameter, pattern in zip(action.parameters, told, strict=True):
             self._receivers.pass_over(parameter.type, node, pattern)
-
-    def _is_node(self, name: str) -> bool:
-        sorts = self._instance.universe.nodes.values()
-        return any(one.name == name for nodes in sorts for one in nodes)
 
     def _told(self, item: Line, node: str, where: str) -> Iterator[LoggedValue]:
         for group in ("state", "global"):

@@ -52,22 +52,22 @@ class PerNodeEvents:
         self.places = {event.line: number for number, event in enumerate(self.events)}
         self.start: Cut = (0,) * len(self.rows)
 
+    def _heads(self, cut: Cut) -> list[tuple[LogEvent, int]]:
+        """The first event of each row after a cut, with its row, in the order of the log."""
+        rows = enumerate(zip(self.rows, cut, strict=True))
+        heads = [(row[done], number) for number, (row, done) in rows if done < len(row)]
+        return sorted(heads, key=lambda head: self.places[head[0].line])
+
     def next(self, cut: Cut) -> Iterator[tuple[LogEvent, Cut]]:
         """The events that may come next, in the order of the log, each with the cut behind it."""
-        heads = [
-            (row[done], number)
-            for number, (row, done) in enumerate(zip(self.rows, cut, strict=True))
-            if done < len(row)
-        ]
-        heads.sort(key=lambda head: self.places[head[0].line])
+        heads = self._heads(cut)
         for event, number in heads:
             if not any(self.before(other, event) for other, _ in heads if other is not event):
                 yield event, (*cut[:number], cut[number] + 1, *cut[number + 1 :])
 
     def is_behind(self, cut: Cut, event: LogEvent) -> bool:
         """True if a cut includes an event and all that sort before it."""
-        heads = (row[done] for row, done in zip(self.rows, cut, strict=True) if done < len(row))
-        return all(self.places[head.line] > self.places[event.line] for head in heads)
+        return all(self.places[head.line] > self.places[event.line] for head, _ in self._heads(cut))
 
     def contradiction(self) -> tuple[LogEvent, str] | None:
         """An event at which the logged order is inconsistent, with an explanation."""
@@ -86,11 +86,8 @@ class PerNodeEvents:
         return (never, f"{said} puts each of the events left after another one") if never else None
 
     def waiting(self, cut: Cut) -> LogEvent | None:
-        """An event that cannot come next because each of those left is after another one."""
-        heads = [row[done] for row, done in zip(self.rows, cut, strict=True) if done < len(row)]
-        if not heads or next(self.next(cut), None) is not None:
-            return None
-        return min(heads, key=lambda head: self.places[head.line])
+        """An event that is left at a cut where none may come next, as each is after another."""
+        return next((event for event, _ in self._heads(cut)), None)
 
 
 def chosen(events: Sequence[LogEvent], wanted: EventOrder | None) -> EventOrder:
@@ -165,15 +162,14 @@ def _as_times_allow(row: list[LogEvent]) -> Iterator[LogEvent]:
 def _is_causal(events: Sequence[LogEvent]) -> bool:
     """True if no event sorts after one that causally depends on it."""
     heard: dict[str, int] = {}
-    causal = True
     for event in events:
         clock = event.clock or {}
-        count = clock[event.node]
-        causal = causal and heard.get(event.node, 0) < count
+        if heard.get(event.node, 0) >= clock[event.node]:
+            return False
         for node, known in clock.items():
             if node != event.node:
                 heard[node] = max(known, heard.get(node, known))
-    return causal
+    return True
 
 
 def _heard(first: LogEvent, second: LogEvent) -> bool:

@@ -121,7 +121,7 @@ class LongSeq(Sequence[Value]):
             return False
         if self._items is other._items and self._start == other._start:
             return True
-        return hash(self) == hash(other) and all(map(_same, self, other))
+        return hash(self) == hash(other) and list(self) == list(other)
 
     def __hash__(self) -> int:
         if self._start:
@@ -133,10 +133,6 @@ class LongSeq(Sequence[Value]):
 
     def __repr__(self) -> str:
         return repr(tuple(self))
-
-
-def _same(one: Value, other: Value) -> bool:
-    return one is other or bool(one == other)
 
 
 def _fold(items: Iterable[Value]) -> int:

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import cache, lru_cache
+from itertools import compress
 from typing import Any
 
 from quorate.language.ir.nodes import SpecIR
@@ -85,9 +86,9 @@ class NodeSymmetry:
         self._nodes = [node for sort in sorts for node in universe.nodes[sort]]
         self._places = {node: place for place, node in enumerate(self._nodes)}
         self._kinds = [not symmetric_sorts(one.type).isdisjoint(sorts) for one in ir.variables]
-        self._values: dict[tuple[int, Value], _ValueSplitByNode] = {}
-        self._elements: dict[Value, tuple[frozenset[Node], Hashable]] = {}
-        self._rows_of: dict[Blocks, _SymmetricNodeGroups] = {}
+        self._split = cache(self._apart)
+        self._element = cache(self._with_gap)
+        self._rows = cache(self._rows_of)
         # The same few are asked for at every state on the way.
         self.alike = lru_cache(REMEMBERED)(self._alike)
         self.shape = lru_cache(REMEMBERED)(self._shape)
@@ -152,36 +153,28 @@ class NodeSymmetry:
         except _UnorderedNodesError:
             return binding
 
-    def _rows(self, blocks: Blocks) -> _SymmetricNodeGroups:
-        if blocks not in self._rows_of:
-            rows = sorted(tuple(sorted(self._places[node] for node in block)) for block in blocks)
-            inside = {place: number for number, row in enumerate(rows) for place in row}
-            others = tuple(place for place in range(len(self._nodes)) if place not in inside)
-            block_of = {self._nodes[place]: number for place, number in inside.items()}
-            self._rows_of[blocks] = _SymmetricNodeGroups(tuple(rows), others, block_of)
-        return self._rows_of[blocks]
+    def _rows_of(self, blocks: Blocks) -> _SymmetricNodeGroups:
+        rows = sorted(tuple(sorted(self._places[node] for node in block)) for block in blocks)
+        inside = {place: number for number, row in enumerate(rows) for place in row}
+        others = tuple(place for place in range(len(self._nodes)) if place not in inside)
+        block_of = {self._nodes[place]: number for place, number in inside.items()}
+        return _SymmetricNodeGroups(tuple(rows), others, block_of)
 
     def _said(self, state: State) -> list[_ValueSplitByNode]:
         """Describe each variable that can contain interchangeable nodes."""
-        found = []
-        for place, named in enumerate(self._kinds):
-            if named:
-                item = place, state[place]
-                if item not in self._values:
-                    self._values[item] = self._apart(_elements(state[place]))
-                found.append(self._values[item])
-        return found
+        return [self._split(value) for value in compress(state, self._kinds)]
 
-    def _apart(self, elements: Iterable[Value]) -> _ValueSplitByNode:
+    def _with_gap(self, element: Value) -> tuple[frozenset[Node], Hashable]:
+        """The nodes that an element names, and the element without the name if there is one."""
+        nodes = self.named(element)
+        return nodes, _renamed(element, dict.fromkeys(nodes, _HERE)) if len(nodes) == 1 else element
+
+    def _apart(self, value: Value) -> _ValueSplitByNode:
         alone: list[set[Hashable]] = [set() for _ in self._nodes]
         rest = set()
         together = []
-        for element in elements:
-            if element not in self._elements:
-                nodes = self.named(element)
-                gap = _renamed(element, dict.fromkeys(nodes, _HERE)) if len(nodes) == 1 else element
-                self._elements[element] = nodes, gap
-            nodes, gap = self._elements[element]
+        for element in _elements(value):
+            nodes, gap = self._element(element)
             if not nodes:
                 rest.add(element)
             elif len(nodes) == 1:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property, partial
+from functools import cache, cached_property
 
 from quorate.language.base.kinds import TrapKind
 from quorate.language.evaluation.evaluator import IREvaluator
@@ -45,7 +45,7 @@ class CompiledActions:
         self.universe = universe
         self.actions = {action.name: action for action in ir.actions}
         self.limit = ""  # why a step that CPython may complete was given up
-        self._functions: dict[str, Step] = {}
+        self._function = cache(lambda name: translate(self.actions[name], ir, universe))
         self._plain: dict[int, tuple[Value, Value]] = {}
 
     @cached_property
@@ -81,10 +81,23 @@ class CompiledActions:
     def outcomes(
         self, state: State, action: str, binding: Sequence[Value]
     ) -> Iterator[tuple[ChoiceSequence, State | Trap]]:
-        """The outcomes of an action, each with a record of its choices and stores."""
+        """The outcomes of an action, each with a record of its choices and stores.
+
+        It runs once for each sequence of choices; ways that a guard ends give nothing.
+        """
         function = self._function(action)
-        note = partial(self._note, action)
-        return _each_choice(lambda choices: function(state, choices, *binding), note)
+        wanted: list[int] | None = []
+        while wanted is not None:
+            choices = ChoiceSequence(wanted)
+            try:
+                if (target := function(state, choices, *binding)) is not None:
+                    yield choices, target
+            except Trapped as trapped:
+                self._note(action, trapped.trap)
+                yield choices, trapped.trap
+            except _EmptyChoiceError:
+                pass
+            wanted = choices.next()
 
     def _note(self, action: str, trap: Trap) -> None:
         if is_limit(trap):
@@ -92,11 +105,6 @@ class CompiledActions:
         elif action in self._unwinding and trap.kind is not TrapKind.BOUND:
             after = "a log is not followed into the `finally` of an uncaught exception"
             self.limit = f"{action} fails ({trap.message}), and {after}"
-
-    def _function(self, name: str) -> Step:
-        if name not in self._functions:
-            self._functions[name] = translate(self.actions[name], self.ir, self.universe)
-        return self._functions[name]
 
 
 class ChoiceSequence:
@@ -138,25 +146,6 @@ class ChoiceSequence:
 
 class _EmptyChoiceError(Exception):
     """A choice of nothing: a guard that is false."""
-
-
-def _each_choice(
-    run: Callable[[ChoiceSequence], State | None], note: Callable[[Trap], None]
-) -> Iterator[tuple[ChoiceSequence, State | Trap]]:
-    """Run once for each sequence of choices; ways that a guard ends give nothing."""
-    wanted: list[int] | None = []
-    while wanted is not None:
-        choices = ChoiceSequence(wanted)
-        try:
-            target = run(choices)
-            if target is not None:
-                yield choices, target
-        except Trapped as trapped:
-            note(trapped.trap)
-            yield choices, trapped.trap
-        except _EmptyChoiceError:
-            pass
-        wanted = choices.next()
 
 
 def translate(action: Action, ir: SpecIR, universe: Universe) -> Step:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import product
 
@@ -123,7 +124,8 @@ def validate(
     passed = 0
     unverified: set[str] = set()
     for part in parts.values():
-        found = _validate_run(instance, part, log_map, PerNodeEvents(part, used), limits, deadline)
+        runs = PerNodeEvents(part, used)
+        found = _RunValidator(instance, part, log_map, runs, limits, deadline).validation()
         passed += found.passed
         unverified.update(found.unverified)
         if found.verdict is not Verdict.VALID:
@@ -138,48 +140,90 @@ def validate(
     return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
 
 
-def _validate_run(
-    instance: Instance,
-    events: Sequence[LogEvent],
-    log_map: LogMap,
-    runs: PerNodeEvents,
-    limits: ValidationLimits,
-    deadline: Deadline,
-) -> Validation:
-    if (contradiction := runs.contradiction()) is not None:
-        never, why = contradiction
-        starts = tuple(s for s in instance.evaluator().initial_states() if isinstance(s, tuple))
+@dataclass(frozen=True)
+class _RunValidator:
+    """Validates the `events` of one run of the implementation."""
+
+    instance: Instance
+    events: Sequence[LogEvent]
+    log_map: LogMap
+    runs: PerNodeEvents
+    limits: ValidationLimits
+    deadline: Deadline
+
+    def validation(self) -> Validation:
+        runs = self.runs
+        events = self.events
+        window = self.limits.window
+        if (contradiction := runs.contradiction()) is not None:
+            never, why = contradiction
+            starts = self.instance.evaluator().initial_states()
+            states = tuple(state for state in starts if isinstance(state, tuple))
+            return Validation(
+                Verdict.INVALID, len(events), 0, states, runs.order, (), (), window, never,
+                (EventMismatch(why),),
+            )  # fmt: skip
+        search, stuck, limit = self._searched(capacities(self.instance.ir, events))
+        if stuck is not None and search.crowded:  # by what may have been lost
+            search, stuck, limit = self._searched({})
+        here = search.trail[-1]
+        if limit:
+            stuck = next((event for event, _ in runs.next(here.cut)), None)
+        elif stuck is not None:
+            beyond = (one for one in events if one.unmodelled and _is_up_to(one, stuck, runs))
+            unmodelled = (f"not modelled: {one.unmodelled} (line {one.line})" for one in beyond)
+            # The step that was given up may be the one that the log needs.
+            limit = search.steps.limit or next(unmodelled, "")
+        states = search.possible or here.states
+        mismatches: tuple[EventMismatch, ...] = ()
+        with suppress(LimitReached):
+            mismatches = () if stuck is None else reasons(search, states, stuck)
         return Validation(
-            Verdict.INVALID, len(events), 0, starts, runs.order, (), (), limits.window, never,
-            (EventMismatch(why),),
-        )  # fmt: skip
-    growing = capacities(instance.ir, events)
-    search, stuck, limit = _searched(instance, log_map, runs, limits, growing, deadline)
-    if stuck is not None and search.crowded:  # by what may have been lost
-        search, stuck, limit = _searched(instance, log_map, runs, limits, {}, deadline)
-    here = search.trail[-1]
-    if limit:
-        stuck = next((event for event, _ in runs.next(here.cut)), None)
-    elif stuck is not None:
-        limit = search.steps.limit  # the step that was given up may be the one that the log needs
-        beyond = (one for one in events if one.unmodelled and _is_up_to(one, stuck, runs))
-        limit = limit or next((f"not modelled: {e.unmodelled} (line {e.line})" for e in beyond), "")
-    states = search.possible or here.states
-    return Validation(
-        Verdict.INCONCLUSIVE if limit else Verdict.VALID if stuck is None else Verdict.INVALID,
-        len(events),
-        here.count,
-        tuple(map(search.steps.plain, states)),
-        runs.order,
-        tuple(dict.fromkeys(one.action.name for one in search.unlogged)),
-        (),
-        limits.window,
-        stuck,
-        () if stuck is None else _reasons(search, states, stuck),
-        limit,
-        unused(events, runs.order),
-        unverified=tuple(sorted(search.unverified)),
-    )
+            Verdict.INCONCLUSIVE if limit else Verdict.VALID if stuck is None else Verdict.INVALID,
+            len(events),
+            here.count,
+            tuple(map(search.steps.plain, states)),
+            runs.order,
+            tuple(dict.fromkeys(one.action.name for one in search.unlogged)),
+            (),
+            window,
+            stuck,
+            mismatches,
+            limit,
+            unused(events, runs.order),
+            unverified=tuple(sorted(search.unverified)),
+        )
+
+    def _searched(
+        self, growing: Mapping[str, float]
+    ) -> tuple[LogMatchSearch, LogEvent | None, str]:
+        """A search, the event that cannot come next, and the limit that was reached.
+
+        `growing`: sets that keep what could be taken out of them, each with its room.
+        """
+        search = self._search(growing)
+        try:
+            return search, search.run(), ""
+        except LimitReached as reached:
+            return search, None, str(reached)
+
+    def _search(self, growing: Mapping[str, float]) -> LogMatchSearch:
+        instance = self.instance
+        wanted = _unlogged(instance, self.log_map)
+        if not instance.compiled:
+            hidden = tuple(CandidateAction(x, (None,) * len(x.parameters)) for x in wanted)
+            listed = InterpretedActions(instance)
+            return InterpretedSearch(listed, self.runs, hidden, self.limits, deadline=self.deadline)
+        ir = keeping(instance.ir, growing)
+        tried = tuple(action for action in wanted if not needless(action, growing))
+        hidden = tuple(one for action in tried for one in _spelled(action, instance.universe))
+        full: tuple[tuple[int, float], ...] = ()
+        if tried != wanted or ir != instance.ir or self.runs.order is not EventOrder.LOG:
+            sizes = [growing.get(one.name, math.inf) for one in ir.variables]
+            full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
+        unwinding = expansion_of(instance.spec or object).unwinding
+        steps = CompiledActions(ir, instance.universe, unwinding)
+        return LogMatchSearch(steps, self.runs, hidden, self.limits, full, growing, self.deadline)
 
 
 def _is_up_to(event: LogEvent, last: LogEvent, runs: PerNodeEvents) -> bool:
@@ -200,59 +244,6 @@ def _current(events: Sequence[LogEvent], instance: Instance) -> Sequence[LogEven
         return tuple(replace(one, action=actions.get(one.action.name, one.action)) for one in steps)
 
     return [replace(e, candidates=renewed(e.candidates), before=renewed(e.before)) for e in events]
-
-
-def _reasons(
-    search: LogMatchSearch, states: tuple[State, ...], stuck: LogEvent
-) -> tuple[EventMismatch, ...]:
-    try:
-        return reasons(search, states, stuck)
-    except LimitReached:
-        return ()
-
-
-def _searched(
-    instance: Instance,
-    log_map: LogMap,
-    runs: PerNodeEvents,
-    limits: ValidationLimits,
-    growing: Mapping[str, float],
-    deadline: Deadline,
-) -> tuple[LogMatchSearch, LogEvent | None, str]:
-    """A search, the event that cannot come next, and the limit that was reached.
-
-    `growing`: sets that keep what could be taken out of them, each with its room.
-    """
-    search = _search_of(instance, log_map, runs, limits, growing, deadline)
-    try:
-        return search, search.run(), ""
-    except LimitReached as reached:
-        return search, None, str(reached)
-
-
-def _search_of(
-    instance: Instance,
-    log_map: LogMap,
-    runs: PerNodeEvents,
-    limits: ValidationLimits,
-    growing: Mapping[str, float],
-    deadline: Deadline,
-) -> LogMatchSearch:
-    wanted = _unlogged(instance, log_map)
-    if not instance.compiled:
-        hidden = tuple(CandidateAction(x, (None,) * len(x.parameters)) for x in wanted)
-        return InterpretedSearch(
-            InterpretedActions(instance), runs, hidden, limits, deadline=deadline
-        )
-    ir = keeping(instance.ir, growing)
-    tried = tuple(action for action in wanted if not needless(action, growing))
-    candidates = tuple(one for action in tried for one in _spelled(action, instance.universe))
-    full: tuple[tuple[int, float], ...] = ()
-    if tried != wanted or ir != instance.ir or runs.order is not EventOrder.LOG:
-        sizes = [growing.get(one.name, math.inf) for one in ir.variables]
-        full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
-    steps = CompiledActions(ir, instance.universe, expansion_of(instance.spec or object).unwinding)
-    return LogMatchSearch(steps, runs, candidates, limits, full, growing, deadline)
 
 
 def _unlogged(instance: Instance, log_map: LogMap) -> tuple[Action, ...]:
