@@ -49,7 +49,7 @@ def half_of(
 def finds_harm(
     spec: SpecSteps,
     halves: Sequence[State],
-    known: dict[State, list[State]] | None = None,
+    known: dict[State, list[State]],
     deadline: Deadline = NO_DEADLINE,
 ) -> bool:
     """True if a property fails near one of the states, or the spec cannot go on there.
@@ -57,7 +57,6 @@ def finds_harm(
     Retries soon lead all halves to the same states. So `known` keeps the successors of safe ones.
     The search ends at the `deadline`.
     """
-    known = {} if known is None else known
     if len(known) > _KEPT:
         known.clear()
     states = list(dict.fromkeys(halves))

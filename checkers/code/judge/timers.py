@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache
 from typing import NamedTuple
@@ -52,16 +52,14 @@ class TimeJudge:
     longer compared.
     """
 
-    def __init__(
-        self, instance: Instance, automatic: Collection[str], timed: Collection[str]
-    ) -> None:
+    def __init__(self, instance: Instance, adapter: object) -> None:
         self._bounds = InstanceBounds(instance)
         self._unguarded = unguarded(instance, self._bounds.limits)
         self.spec = SpecSteps(self._unguarded or observable(instance))
         self._fairness = instance.ir.fairness
-        self._automatic = automatic
+        self._automatic = automatic_actions(adapter, instance.ir)
         kinds = self.spec.semantics.actions.items()
-        listed = {*automatic, *timed}
+        listed = {*self._automatic, *timed_actions(adapter, instance.ir)}
         self._actions = [name for name, kind in kinds if kind in _BY_ITSELF or name in listed]
         self._steps = lru_cache(_KEPT)(self._own_steps)
         self._enabled = lru_cache(_KEPT)(self._fair_steps)
@@ -69,7 +67,7 @@ class TimeJudge:
         self._written: dict[str, frozenset[str]] = {}
         self._candidates: list[_Candidate] = []
         self._ignored = frozenset[str]()
-        self.is_conclusive = True
+        self.is_conclusive = leaves_time_to_code(adapter, instance.ir)
         """False if the adapter may be to blame for a broken claim or an exception."""
         self.untested: set[tuple[str, str]] = set()
         """The pairs of a fairness and an action that were enabled, and could not be demanded."""
@@ -78,14 +76,6 @@ class TimeJudge:
         """Is called for each new state of a search."""
         self.omissions: dict[Omission, None] = {}
         """The guesses and the limits on which the explanations of all sessions rest."""
-
-    @classmethod
-    def of(cls, instance: Instance, adapter: object) -> TimeJudge:
-        """The judge of an adapter's code."""
-        ir = instance.ir
-        judge = cls(instance, automatic_actions(adapter, ir), timed_actions(adapter, ir))
-        judge.is_conclusive = leaves_time_to_code(adapter, ir)
-        return judge
 
     def begin(self, history: History) -> bool:
         """Go to the end of a history's path. False if the spec does not have it."""

@@ -233,7 +233,7 @@ def replayed(
     at_once: ReplayResult,
 ) -> ReplayResult:
     """Let time pass in a saved trace, whose steps the code has followed `at_once`."""
-    judge = TimeJudge.of(instance, adapter)
+    judge = TimeJudge(instance, adapter)
     setup = SessionSetup.of_trace(trace, instance.ir, instance.reference(), adapter, _STEP_LIMIT)
     with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
         run = TimedRun(runner, judge, trace, is_patient=True)

@@ -45,7 +45,7 @@ class TimerTester:
         self._runner = judged_runner(
             tester.instance, tester.adapter, options.flaws, options.step_limit
         )
-        self._judge = TimeJudge.of(tester.instance, tester.adapter)
+        self._judge = TimeJudge(tester.instance, tester.adapter)
         self._judge.tick = self._runner.calls.excuse
         self._patience = 2 * PATIENT_FIRINGS
         self._runs: list[TimedRun] = []
