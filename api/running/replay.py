@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import chain
 from pathlib import Path
 
@@ -334,7 +334,8 @@ def _with_time(
 
 def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
     """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
-    from quorate.checkers.code.conformance.programs.findings import ProgramTester, subjects_of
+    from quorate.checkers.code.conformance.programs.findings import repeated_in
+    from quorate.checkers.code.conformance.programs.runs import ProgramSubjects
     from quorate.checkers.code.conformance.saved_cases import tester_of
     from quorate.checkers.code.interleaving.result import SavedSchedule
     from quorate.harness.programs import Program
@@ -342,10 +343,10 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
     ended = _run(loaded, None)
     if ended.outcome is not Outcome.REPRODUCED:
         return ended
-    if isinstance(adapter, Program):
-        repeated = ProgramTester(subjects_of(loaded.instance, adapter, flaws)).repeated
-    elif adapter.control is Control.SCHEDULED:
+    if adapter.control is Control.SCHEDULED:
         repeated = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated
+    elif isinstance(adapter, Program):
+        repeated = partial(repeated_in, ProgramSubjects.of(loaded.instance, adapter, flaws=flaws))
     else:
         raise UsageError(f"{loaded.path}: its steps overlap, which needs `Control.SCHEDULED`")
     try:

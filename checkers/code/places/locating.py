@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import cache, partial
-from operator import methodcaller
 from random import Random
 from types import CodeType
 from typing import TypeVar, cast
@@ -31,15 +30,15 @@ from quorate.harness.lockstep.line_tracing import (
 )
 from quorate.language.base.source_maps import original_line
 from quorate.language.instance import Instance
-from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
-from quorate.language.values.labels import Label, Trap
+from quorate.language.values.labels import Label
 from quorate.support.files import from_here
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.omissions import CodeLine
 from quorate.support.processes import ProcessDied, ProcessPool
 from quorate.traces.trace import StepOverlap, Trace, stored
 
+from ..conformance.runner.cases import LabelFollower
 from ..conformance.runner.scheduled import lane_name
 from ..conformance.saved_cases import tester_of
 from ..interleaving.result import SavedSchedule
@@ -213,20 +212,13 @@ def path_like(trace: Trace, states: Sequence[State], labels: Sequence[Label]) ->
 def _walks(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
     """Yield random walks that end with an action. In the trace's instance they branch off it."""
     chance = Random(0)
-    evaluator = AutoCapacityEvaluator(instance, instance)
-    successors: Callable[[State], list[tuple[Label, State]]] = cache(
-        lambda state: [
-            (one.label, one.target)
-            for one in evaluator(methodcaller("successors", state))
-            if not isinstance(one.target, Trap)
-        ]
-    )
+    paths = LabelFollower(instance)
+    successors = cache(paths.successors)
     if (parameters := stored(instance.parameters)) != known.meta.parameters:
-        starts = [x for x in evaluator(methodcaller("initial_states")) if not isinstance(x, Trap)]
         meta = replace(known.meta, parameters=parameters)
         # An attribute is a variable in one instance, and a parameter in one that gives it a value.
         variables = tuple(one.name for one in instance.ir.variables)
-        known = Trace(variables, (starts[0],), (), meta)
+        known = Trace(variables, (paths.starts()[0],), (), meta)
     for _ in range(_WALKS):
         kept = chance.randint(0, len(known.labels))
         states = [*known.states[: kept + 1]]

@@ -133,7 +133,7 @@ class Execution:
     @property
     def derives_setting(self) -> bool:
         """True if it computes a value from parameters, as a quorum from the number of nodes."""
-        operations = (one for one in _expressions(self.statement.node) if _computes([one]))
+        operations = (one for one in _expressions(self.statement.node) if _computes(one))
         operands = {x.id for one in operations for x in ast.walk(one) if isinstance(x, ast.Name)}
         return bool(operands & self.parameters)
 
@@ -223,7 +223,7 @@ def _by_line(file: str, tree: ast.Module) -> dict[int, Statement]:
             reads |= {_name(node.target)} if isinstance(node, ast.AugAssign) else set()
             writes = frozenset(filter(None, map(_written, parts)))
             awaits = any(isinstance(one, ast.Await) for one in parts)
-            computes = isinstance(node, ast.If | ast.AugAssign) or _computes(parts)
+            computes = isinstance(node, ast.If | ast.AugAssign) or any(map(_computes, parts))
             blocks = tuple(
                 x for x in heads if x.node.lineno < node.lineno <= (x.node.end_lineno or 0)
             )
@@ -235,23 +235,20 @@ def _by_line(file: str, tree: ast.Module) -> dict[int, Statement]:
     return found
 
 
-def _computes(parts: Iterable[ast.expr]) -> bool:
+def _computes(node: ast.expr) -> bool:
     """True for an operator, a built-in function or a literal other than a text or a key."""
-    for one in parts:
-        match one:
-            case ast.Constant(value) if not isinstance(value, str):
-                return True
-            case ast.Call(ast.Name(name)) if name in vars(builtins):
-                return True
-            case ast.Dict(keys=keys) if not keys or None in keys:
-                return True
-            case ast.Tuple([]) | ast.List() | ast.Set() | ast.Starred() | ast.UnaryOp():
-                return True
-            case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
-                return True
-            case _ if isinstance(one, _COMPUTING):
-                return True
-    return False
+    match node:
+        case ast.Constant(value):
+            return not isinstance(value, str)
+        case ast.Call(ast.Name(name)):
+            return name in vars(builtins)
+        case ast.Dict(keys=keys):
+            return not keys or None in keys
+        case ast.Tuple([]) | ast.List() | ast.Set() | ast.Starred() | ast.UnaryOp():
+            return True
+        case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+            return True
+    return isinstance(node, _COMPUTING)
 
 
 def _expressions(node: ast.AST) -> Iterator[ast.expr]:

@@ -48,11 +48,10 @@ class RunFailure(NamedTuple):
     has_begin: bool
     hangs: bool = False
 
-    @property
-    def key(self) -> object:
-        """The part that stays the same while the failure is shrunk."""
-        label = self.divergence.label
-        return label and label.action, self.divergence.outcome
+
+def symptom(divergence: Divergence) -> object:
+    """The part of a failure that stays the same while it is shrunk."""
+    return divergence.label and divergence.label.action, divergence.outcome
 
 
 @dataclass

@@ -12,13 +12,14 @@ from quorate.harness.lockstep.setup import NO_NUMBER
 from quorate.language.declare.computed import parts_of
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
-from quorate.language.retries import AutoCapacityEvaluator, with_capacity
-from quorate.language.values.core import Node, State
-from quorate.language.values.labels import Transition, Trap
+from quorate.language.retries import with_capacity
+from quorate.language.values.core import Node
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, stored
 
+from ..runner.cases import LabelFollower
 from .drawing import RunDrawer, RunPlan
+from .driving import symptom
 from .shrinking import FailureShrinker, followed
 from .steppers import InterpretedStepper
 
@@ -145,9 +146,9 @@ class _Suspect:
         states = () if self._counts_nodes else followed(lower, run).states
         if len(states) != len(run.labels):
             return False
-        own = _steps(shrunk.instance, run.states[-2])
-        ends = (step.target for step in _steps(lower, states[-1]) if step not in own)
-        others = (SpecRun((*states, end), run.labels) for end in ends if not isinstance(end, Trap))
+        own = LabelFollower(shrunk.instance).successors(run.states[-2])
+        steps = (step for step in LabelFollower(lower).successors(states[-1]) if step not in own)
+        others = (SpecRun((*states, end), run.labels) for _, end in steps)
         fails = partial(shrunk.code.failure, lower, stored(lower.parameters))
         return any(shrunk.failure.declines or not fails([other]) for other in others)
 
@@ -157,9 +158,10 @@ class _Suspect:
         failure = self.shrunk.failure
         parameters = {**shrunk.size.parameters, self.name: NO_NUMBER}
         found = shrunk.code.failure(shrunk.instance, parameters, [failure.run])
-        if found is None or (found.key, found.run.labels) != (failure.key, failure.run.labels):
+        if found is None or symptom(found.divergence) != symptom(failure.divergence):
             return True
-        return found.divergence.differences != failure.divergence.differences
+        has_same_steps = found.run.labels == failure.run.labels
+        return not has_same_steps or found.divergence.differences != failure.divergence.differences
 
     def _is_exceeded(self, plans: Sequence[RunPlan], lower: Instance) -> bool:
         """True if the code gets past the lower value in some other run."""
@@ -172,7 +174,3 @@ class _Suspect:
         cut = ((run, self._fitting(run, lower)) for run in runs)
         past = (run.until(at + 1) for run, at in cut if at < len(run.labels))
         return any(not shrunk.code.failure(instance, shrunk.size.parameters, [r]) for r in past)
-
-
-def _steps(instance: Instance, state: State) -> Sequence[Transition]:
-    return AutoCapacityEvaluator(instance, instance)(lambda own: own.successors(state))

@@ -33,7 +33,7 @@ from quorate.traces.trace import Outcome, setting_text
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..kept_runs import DrawnRuns, KeptRuns
 from ..result import DivergenceGroup, campaign_trace
-from ..runner.workers import WorkerChannel, together
+from ..runner.workers import together
 from .drawing import LONG, PilingDrawer, RunDrawer, RunPlan, drawn_plans
 from .driving import CodeUnderTest, InterruptedAfter, RunCounts, RunFailure
 from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
@@ -343,7 +343,6 @@ class _Search:
             plans = plans[: 1 + len(plans) // _SMALL]
         failure = tester.searched(plans, self.sizes.threshold, self.counts, self._tell)
         self.key_plans = self.key_plans[len(plans) :]
-        tester.begin_anew()
         if failure is None:
             self._most_keys = tester.most_keys
             return None
@@ -379,15 +378,8 @@ class _Search:
         """Yield the results of the sizes that are left, up to one that fails."""
         left = [at for at in self._left if at not in self._ahead]
         workers = min(self.workers, len(left))
-
-        def share(wire: WorkerChannel) -> dict[int, _SizeResult]:
-            return self._share(sizes, left[wire.number :: workers], wire.tell)
-
-        if workers > 1:
-            for own in together(share, workers, self._tell):
-                self._ahead |= own
-        else:
-            self._ahead |= self._share(sizes, left, self._tell)
+        for own in together(partial(self._share, sizes), left, workers, self._tell):
+            self._ahead |= own
         has_failure = any(result.failure for result in self._ahead.values())
         stopped = {at: result.stopped for at, result in self._ahead.items() if result.stopped}
         for at in stopped:
@@ -409,9 +401,10 @@ class _Search:
             raise stopped[min(stopped)]
 
     def _share(
-        self, sizes: Sequence[Size], own: Sequence[int], tell: Callable[[int], None]
+        self, sizes: Sequence[Size], numbers: Iterable[int], tell: Callable[[int], None]
     ) -> dict[int, _SizeResult]:
         """Try some of the sizes in this process."""
+        own = list(numbers)
         found: dict[int, _SizeResult] = {}
 
         def counting(steps: int) -> None:

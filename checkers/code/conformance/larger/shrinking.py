@@ -22,7 +22,7 @@ from quorate.traces.differences import differences
 from quorate.traces.spec_run import SpecRun
 
 from ...stages import shrinking
-from .driving import CodeUnderTest, RunFailure
+from .driving import CodeUnderTest, RunFailure, symptom
 from .sizes import InstanceSizes, Size
 from .steppers import InterpretedStepper, Move, SpecFailed, claims_of
 
@@ -208,7 +208,7 @@ class FailureShrinker:
         self.budget -= 1
         if found is not None and found.hangs:
             self.budget = 0
-        if found is None or found.key != last.key:
+        if found is None or symptom(found.divergence) != symptom(last.divergence):
             return False
         self.size = size
         self.failure = found

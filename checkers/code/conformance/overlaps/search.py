@@ -133,7 +133,7 @@ class OverlapTester(CaseRunner):
             omissions=omissions,
             seconds=search.deadline.elapsed,
         )
-        coverage = self._coverage(found, search.ran, search.left_out)
+        coverage = self._coverage(found, search)
         doubts = *coverage.doubts, *filter(None, search.early.values())
         doubts += tuple(node_doubt(self.instance, *entry) for entry in effects.items())
         group = self._group(found)
@@ -405,13 +405,8 @@ class OverlapTester(CaseRunner):
             return found, group
         return Interleaving(schedules=1, different=1), None
 
-    def _coverage(
-        self,
-        found: Interleaving,
-        ran: Sequence[OverlapCase],
-        left_out: Sequence[tuple[OverlapCase, Skipped]],
-    ) -> OverlapCoverage:
-        cases = {(case.states[-1], case.lanes): case for case in ran}.values()
+    def _coverage(self, found: Interleaving, search: _OverlapSearch) -> OverlapCoverage:
+        cases = {(case.states[-1], case.lanes): case for case in search.ran}.values()
         pairs = [case for case in cases if len(case.steps) == 2 and self._begin_together(case)]
         never = {pair.actions for pair in pairs} - {
             case.actions for case in cases if not case.is_blind
@@ -420,7 +415,7 @@ class OverlapTester(CaseRunner):
         # Nobody can deliver a message before it is sent, and no code refuses a fault.
         unguarded = {
             (case.states[-1], case.lanes): self._doubt(case, why)
-            for case, why in left_out
+            for case, why in search.left_out
             if not why.is_past_bound
             if why.step.kind not in BY_ENVIRONMENT or why.kind is OmissionKind.SEQUENTIAL_FAILURE
             if self._begin_together(case) or case.steps[-1].kind is not Kind.DELIVER
@@ -437,7 +432,7 @@ class OverlapTester(CaseRunner):
             same_node=self._concurrent,
             doubts=tuple(doubts),
             blind_actions=names,
-            on_two_keys=sum(case.is_interrupted and case.second_key > 0 for case in ran),
+            on_two_keys=sum(case.is_interrupted and case.second_key > 0 for case in search.ran),
         )
 
     def _doubt(self, case: OverlapCase, why: Skipped) -> Omission:
@@ -489,7 +484,7 @@ class OverlapTester(CaseRunner):
         way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
         crashes = (step.changes for step in way if step.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)
-        moments = (await StepProber(driver, first, restored).for_overlap()).moments
+        moments = await StepProber(driver, first, restored).for_overlap()
         await driver.follow(first)
         return [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
 
@@ -504,9 +499,7 @@ class OverlapTester(CaseRunner):
             moments = self._open_moments(case, await self._moments(case, driver))
             awaits: Hashable = None
             if moments and second.before == first.after:
-                awaits = tuple(
-                    x.awaits for x in (await StepProber(driver, second).for_overlap()).moments
-                )
+                awaits = tuple(x.awaits for x in await StepProber(driver, second).for_overlap())
                 taken = self._paths.taken(case.states[-1], case.steps[:2])
                 driver.monitor.is_real = len(taken) == 2
                 await driver.follow(second)

@@ -138,11 +138,9 @@ class StepProber:
     def _writers(self) -> set[int]:
         """Those of the session's objects whose calls have led to writes."""
         called = {id(owner) for write in self._writes for _, owner in write.calls}
-        return (
-            {*_held_by(self.driver.session, lambda candidate: id(candidate) in called)}
-            if called
-            else called
-        )
+        if not called:
+            return called
+        return {*_held_by(self.driver.session, lambda candidate: id(candidate) in called)}
 
     def _before_writes(
         self, mine: set[int], parts: set[int], classes: Collection[type] = ()
@@ -167,19 +165,19 @@ class StepProber:
         self._has_skipped |= alike >= MOST_AWAITS and new.is_at_server == self._lone.is_on_server
         return alike < MOST_AWAITS and (self._keeps_last or len(visits) < VISITS)
 
-    async def for_overlap(self) -> StepProbe:
+    async def for_overlap(self) -> list[StepMoment]:
         """The moments at which another step can begin: not while it would reach a dead node."""
         if self.step.label.kind not in BY_ENVIRONMENT:
             await self._lone.run()
             if self._lone.moments.has_blocked_loop:
                 note_omission(OmissionKind.BLOCKING_REQUEST.of(self.step.label.action))
-            return StepProbe(tuple(self._moments))
+            return list(self._moments)
         before = _held_by(self.driver.session)
         await self._lone.run()
         gone = _let_go(before, _held_by(self.driver.session))
         moments = zip(self._moments, self._holdings, strict=True)
         fresh = [moment for moment, held in moments if gone <= _let_go(before, held)]
-        return StepProbe(tuple(fresh) if gone or self.step.label.kind is Kind.RESTART else ())
+        return fresh if gone or self.step.label.kind is Kind.RESTART else []
 
     async def for_fault(self, case: OverlapCase, then: list[OverlappingStep]) -> StepProbe:
         """The moments at which the fault can strike."""

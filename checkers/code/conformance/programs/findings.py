@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from quorate.harness.event_loop.schedule import CRASH, Schedule
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
-from quorate.harness.programs import Program
 from quorate.harness.programs.watching.calls import Unwatchable
-from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
-from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace
 
 from ...interleaving import Interleaving
@@ -18,33 +15,18 @@ from ...interleaving.result import SavedSchedule
 from ...interleaving.running import ScheduledRun
 from ..result import Divergence, DivergenceGroup, campaign_trace
 from ..runner.cases import OverlapCase
-from ..runner.scheduled import TURNS, TrialSubjects
+from ..runner.scheduled import TURNS
 from .crashes import CrashCase, CrashRecord
 from .overlaps import REPEATS, OverlapRecord, OverlapTrials
 from .runs import Failure, ProgramSubjects
-
-_STEP_SECONDS = 10.0
-
-
-def subjects_of(
-    instance: Instance, program: Program, flaws: tuple[str, ...], seconds: float = _STEP_SECONDS
-) -> ProgramSubjects:
-    """The subjects of the runs of a program in an instance."""
-    common = TrialSubjects.of(instance, program)
-    return ProgramSubjects(
-        program, instance, common.judge, common.paths, common.trusted, flaws, seconds
-    )
 
 
 def group_of(subjects: ProgramSubjects, failure: Failure) -> DivergenceGroup:
     """The divergence of a failed run. Its schedule is the plain one, as a program has no other."""
     case = failure.case
     saved = SavedSchedule(Schedule.fixed(), TURNS)
-    taken = subjects.paths.taken(case.states[-1], failure.order or (*case.steps, *case.recovery))
-    states = (*case.states, *(state for _, state in taken))
-    labels = (*case.labels, *(label for label, _ in taken))
+    run = subjects.paths.run_of(case, failure.order or (*case.steps, *case.recovery))
     overlap = case.saved(saved.document())
-    run = SpecRun(states, labels)
     trace = campaign_trace(subjects.instance, run, failure.reason, overlap=overlap)
     outcome = Outcome.RAISED if failure.shown is None else Outcome.STATE_MISMATCH
     first = Divergence(case.states[-1], case.steps[0], outcome, failure.reason, failure.differences)
@@ -52,34 +34,32 @@ def group_of(subjects: ProgramSubjects, failure: Failure) -> DivergenceGroup:
     return DivergenceGroup(first, 1, trace, Interleaving(ended, saved, schedules=1), failure.shown)
 
 
-@dataclass(frozen=True)
-class ProgramTester:
-    """Repeats saved cases. A change of the code moves its file calls, so all of them are tried."""
+def repeated_in(
+    subjects: ProgramSubjects, trace: Trace
+) -> tuple[Interleaving, DivergenceGroup | None]:
+    """Run the case that a trace has saved. Raises UsageError.
 
-    subjects: ProgramSubjects
-
-    def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
-        """Run the case that a trace has saved. Raises UsageError."""
-        subjects = self.subjects
-        case = replace(OverlapCase.of(trace), roles=subjects.instance.roles)
-        if case.lanes[1:] and not subjects.adapter.concurrent:
-            raise UsageError("the steps of this trace overlap, which needs the option `concurrent`")
-        if case.fault not in ("", CRASH):
-            raise UsageError(f"a program cannot have the fault of this trace: {case.fault}")
-        crashes = CrashRecord()
-        overlaps = OverlapRecord()
-        try:
-            if case.fault:
-                failure = CrashCase(subjects, case, crashes).failure()
-            else:
-                trials = OverlapTrials(subjects, case, overlaps)
-                failure = trials.failure(rounds=3 * REPEATS)
-                failure = failure and trials.repeated(failure)
-        except Unwatchable as reason:
-            text = f"the program's files cannot be watched: {reason}"
-            return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, text)), None
-        if failure is not None:
-            return Interleaving(schedules=1), group_of(subjects, failure)
-        if doubts := [x for x in (*crashes.omissions, *overlaps.doubts) if x.is_doubt]:
-            return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, str(doubts[0]))), None
-        return Interleaving(schedules=crashes.points.total() + overlaps.runs), None
+    A change of the code moves its file calls, so all of them are tried.
+    """
+    case = replace(OverlapCase.of(trace), roles=subjects.instance.roles)
+    if case.lanes[1:] and not subjects.adapter.concurrent:
+        raise UsageError("the steps of this trace overlap, which needs the option `concurrent`")
+    if case.fault not in ("", CRASH):
+        raise UsageError(f"a program cannot have the fault of this trace: {case.fault}")
+    crashes = CrashRecord()
+    overlaps = OverlapRecord()
+    try:
+        if case.fault:
+            failure = CrashCase(subjects, case, crashes).failure()
+        else:
+            trials = OverlapTrials(subjects, case, overlaps)
+            failure = trials.failure(rounds=3 * REPEATS)
+            failure = failure and trials.repeated(failure)
+    except Unwatchable as reason:
+        text = f"the program's files cannot be watched: {reason}"
+        return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, text)), None
+    if failure is not None:
+        return Interleaving(schedules=1), group_of(subjects, failure)
+    if doubts := [x for x in (*crashes.omissions, *overlaps.doubts) if x.is_doubt]:
+        return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, str(doubts[0]))), None
+    return Interleaving(schedules=crashes.points.total() + overlaps.runs), None

@@ -62,7 +62,7 @@ class ProgramSubjects(TrialSubjects):
 
     adapter: Program
     flaws: tuple[str, ...]
-    seconds: float
+    seconds: float = 10.0
 
     @contextmanager
     def run(self, case: OverlapCase, *, watched: bool = True) -> Iterator[ProgramRun]:

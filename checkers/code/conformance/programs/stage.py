@@ -14,7 +14,6 @@ from typing import ClassVar, Self
 
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.outside import note_limit
-from quorate.harness.programs import Program
 from quorate.harness.programs.launcher import ON_LINUX
 from quorate.harness.programs.watching.calls import Unwatchable
 from quorate.language.base.kinds import Kind
@@ -35,7 +34,7 @@ from ..runner.cases import OverlapCase
 from ..sampling.sampler import OverlapSampler
 from ..sampling.states import GraphStates, RunStates, SampledStates, in_turn
 from .crashes import CrashCase, CrashRecord
-from .findings import group_of, subjects_of
+from .findings import group_of
 from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_last_step
 from .runs import FAILURES, Failure, ProgramSubjects
 
@@ -61,9 +60,8 @@ class ProgramSearch(Search):
     def subjects(self) -> ProgramSubjects:
         """The code and the spec."""
         options = self.work.options
-        assert isinstance(self.work.adapter, Program)
-        return subjects_of(
-            self.start.instance, self.work.adapter, options.flaws, options.step_limit
+        return ProgramSubjects.of(
+            self.start.instance, self.work.adapter, flaws=options.flaws, seconds=options.step_limit
         )
 
     @abstractmethod

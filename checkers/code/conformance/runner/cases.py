@@ -189,6 +189,11 @@ class LabelFollower:
         """A state by its variables."""
         return dict(zip(self._names, state, strict=True))
 
+    def starts(self) -> list[State]:
+        """The initial states."""
+        every = self._semantics(methodcaller("initial_states"))
+        return [state for state in every if not isinstance(state, Trap)]
+
     def taken(self, state: State, labels: Iterable[Label]) -> list[tuple[Label, State]]:
         """Those of the steps that are possible one after another, with their states."""
         found = []
@@ -197,6 +202,12 @@ class LabelFollower:
                 found.append(step)
                 state = step[1]
         return found
+
+    def run_of(self, case: OverlapCase, labels: Iterable[Label]) -> SpecRun:
+        """The way to a case, followed by those of some steps that are possible."""
+        taken = self.taken(case.states[-1], labels)
+        states = *case.states, *(state for _, state in taken)
+        return SpecRun(states, (*case.labels, *(label for label, _ in taken)))
 
     def is_cut(self, state: State, label: Label) -> bool:
         """True if a step ends at a `within`, or at the constraint of a module."""
@@ -264,11 +275,9 @@ class LabelFollower:
         """The spec's runs through the steps of a case, and their beginnings, the shortest first."""
         runs = {}
         for order in orders(case.lanes):
-            taken = self.taken(case.states[-1], (*order, *case.then))
-            states = (*case.states, *(state for _, state in taken))
-            labels = (*case.labels, *(label for label, _ in taken))
-            for length in range(len(case.labels), len(labels) + 1):
-                runs[labels[:length]] = SpecRun(states, labels).until(length)
+            run = self.run_of(case, (*order, *case.then))
+            for length in range(len(case.labels), len(run.labels) + 1):
+                runs[run.labels[:length]] = run.until(length)
         return sorted(runs.values(), key=lambda run: len(run.labels))
 
     def lanes(self, case: OverlapCase) -> list[list[OverlappingStep]]:

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, count, takewhile
-from typing import Any, TypeVar, cast
+from typing import Any, Self, TypeVar, cast
 
 from quorate.harness.adapter import (
     AnyAdapter,
@@ -59,7 +59,6 @@ from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.participants.events import SYSTEM
 from quorate.traces.participants.nodes import node_of
-from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace
 
 from ...interleaving import Interleaving, interleave
@@ -119,12 +118,12 @@ class TrialSubjects:
     paths: LabelFollower
     trusted: TrustedSteps
 
-    @staticmethod
-    def of(instance: Instance, adapter: AnyAdapter) -> TrialSubjects:
-        """The subjects for some code in an instance."""
+    @classmethod
+    def of(cls, instance: Instance, adapter: AnyAdapter, **more: Any) -> Self:
+        """The subjects for some code in an instance. A subclass may have `more` fields."""
         paths = LabelFollower(instance)
         trusted = TrustedSteps(instance, adapter, paths)
-        return TrialSubjects(adapter, instance, Judge(observable(instance)), paths, trusted)
+        return cls(adapter, instance, Judge(observable(instance)), paths, trusted, **more)
 
     def sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
         """True if, in the state of a case, one step changes the result of another."""
@@ -407,18 +406,17 @@ class CaseRunner(ABC):
         ending = replace(ending, text=self._worded(ending))
         recovery = case.then if case.fault else ()
         nearest = ending.data or ClosestOrder((*chain(*case.own_lanes), *recovery))
-        taken = self._paths.taken(case.states[-1], nearest.order)
+        whole = self._paths.run_of(case, nearest.order)
         reason = self._reason(
             case, replace(ending, text="; ".join([ending.text, *ending.details[:3]]))
         )
         overlap = case.saved(found.saved.document())
-        states = (*case.states, *(state for _, state in taken))
-        labels = (*case.labels, *(label for label, _ in taken))
-        trace = campaign_trace(self.instance, SpecRun(states, labels), reason, overlap=overlap)
+        trace = campaign_trace(self.instance, whole, reason, overlap=overlap)
         outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
         if ending.raised_by == ADAPTER:
             outcome = Outcome.ADAPTER_ERROR
-        label = taken[-1][0] if taken and not case.fault else case.lanes[0][0]
+        taken = whole.labels[len(case.labels) :]
+        label = taken[-1] if taken and not case.fault else case.lanes[0][0]
         first = Divergence(case.states[-1], label, outcome, reason, nearest.differences)
         return DivergenceGroup(first, 1, trace, found, nearest.shown)
 

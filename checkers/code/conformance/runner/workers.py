@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import multiprocessing
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from itertools import islice
 from typing import Any, TypeVar
 
 from quorate.support.errors import UsageError
 from quorate.support.processes import FinishedTask, ProcessDied, ProcessPool
 
 T = TypeVar("T")
+Item = TypeVar("Item")
 
 
 @dataclass(frozen=True)
@@ -29,22 +31,31 @@ class WorkerChannel:
 
 
 def together(
-    job: Callable[[WorkerChannel], T], workers: int, tick: Callable[[int], None]
+    job: Callable[[Iterable[Item], Callable[[int], None]], T],
+    items: Iterable[Item],
+    workers: int,
+    tick: Callable[[int], None],
 ) -> list[T]:
-    """Run a job in each of several workers, and return the results or raise the first error.
+    """Give each worker's job its part of the items. Return the results or raise the first error.
 
-    `tick` is called regularly with the sum of their progress.
+    A job also gets a function to tell of its progress, and `tick` is called regularly with the sum.
+    A single job runs in this process.
     """
+    if workers <= 1:
+        return [job(items, tick)]
     stopped = multiprocessing.RawValue("b", 0)
     progress = multiprocessing.RawArray("q", workers)
 
     def stop() -> None:
         stopped.value = 1
 
+    def share(wire: WorkerChannel) -> T:
+        return job(islice(items, wire.number, None, workers), wire.tell)
+
     pool = ProcessPool(workers, on_wait=lambda: tick(sum(progress)), on_interrupt=stop)
     wires = [WorkerChannel(number, stopped, progress) for number in range(workers)]
     results: dict[int, FinishedTask[WorkerChannel, T]] = {}
-    for ended in pool.run(job, wires):
+    for ended in pool.run(share, wires):
         results[ended.number] = ended
         if ended.error is not None:
             stop()  # not killed: the others have sessions to close

@@ -7,8 +7,6 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-import numpy as np
-
 from quorate.language.values.labels import Label
 from quorate.support.shrinking import shrink
 from quorate.traces.spec_run import SpecRun
@@ -57,14 +55,11 @@ class DivergenceCollector:
         if not failures:
             return ()
         tree = ShortestPathTree.over_all(self.spec.moves)
-        far = np.zeros(self.spec.moves.positions, np.int64)
-        for distance, level in enumerate(tree.levels):
-            far[level] = distance
         found: dict[_DivergenceKey, list[WalkFailure]] = {}
         for failure in failures:
             found.setdefault(self._key(failure), []).append(failure)
         shown = {
-            key: min(alike, key=lambda failure: int(far[self._position(failure)]))
+            key: min(alike, key=lambda failure: len(tree.path(self._position(failure))))
             for key, alike in found.items()
         }
         with suppress(KeyboardInterrupt):  # The failures stand, however long their runs are.

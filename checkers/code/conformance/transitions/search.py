@@ -7,7 +7,7 @@ import mmap
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from itertools import chain, islice, takewhile
+from itertools import chain, takewhile
 
 import numpy as np
 
@@ -45,7 +45,7 @@ from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
 from ..result import Conformance
 from ..runner.lockstep import judged_runner
-from ..runner.workers import WorkerChannel, together
+from ..runner.workers import together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .findings import DivergenceCollector
 from .samples import few_of_each_effect, long_waits
@@ -231,15 +231,7 @@ class TransitionTester:
     def _round(self, walks: Iterator[PlannedWalk], wanted: int) -> list[StopReason]:
         """Drive walks, in parallel if there are enough of them."""
         workers = min(self.options.workers, 1 + wanted // _FEW)
-        if workers == 1:
-            answers = [self._driven(walks, self._tell)]
-        else:
-
-            def job(wire: WorkerChannel) -> tuple[WalkResults, StopReason]:
-                # Each process has the plan, and takes its part of it.
-                return self._driven(islice(walks, wire.number, None, workers), wire.tell)
-
-            answers = together(job, workers, self._tell)
+        answers = together(self._driven, walks, workers, self._tell)
         for driven, _ in answers:
             self.done.add(driven)
         return [ended for _, ended in answers]

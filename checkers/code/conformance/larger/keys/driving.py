@@ -137,12 +137,9 @@ class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
 
     def _mismatched(self, mismatch: KeyMismatch) -> KeyedFailure:
         fields = ", ".join(difference.field for difference in mismatch.differences)
-        parts = ReasonParts(
-            f"the states of key {mismatch.key} differ in {fields}", only_states=True
-        )
         actor, label = self.taken[-1]
-        if mismatch.key != actor:
-            parts = parts._replace(only_states=False)
+        happened = f"the states of key {mismatch.key} differ in {fields}"
+        parts = ReasonParts(happened, only_states=mismatch.key == actor)
         if mismatch.key != actor and label.action not in self._judge.shared:
             happened = f"a step of key {actor} has changed {fields} of key {mismatch.key}"
             advice = f"if `{label.action}` is meant for all keys, list it in `shared_steps`"

@@ -25,7 +25,7 @@ from quorate.support.suggestions import unknown
 from quorate.traces.trace import KeyedSteps, Outcome, Trace
 
 from ..drawing import RunPlan
-from ..driving import CodeUnderTest, RunCounts
+from ..driving import CodeUnderTest, RunCounts, symptom
 from .driving import Histories, KeyDriver, KeyedFailure, KeyedWalk
 
 FEW_KEYS = 3
@@ -86,14 +86,11 @@ class KeyTester:
         drive = self._drive = self._drive or KeyDriver(runner, self._judge, done)
         drive.runner = runner
         try:
-            return drive.take(walks[drive.finished :], self.code.deadline, tell)
+            failure = drive.take(walks[drive.finished :], self.code.deadline, tell)
         finally:
             self.doubts = tuple(drive.doubts())
-
-    def begin_anew(self) -> None:
-        """Let the next search have other plans, so that it does not pass over their first runs."""
-        if self._drive is not None:
-            self._drive.finished = 0
+        drive.finished = 0  # The next search has other plans, and must not pass over their runs.
+        return failure
 
     def repeated(self, start: State, keys: KeyedSteps) -> KeyDriver:
         """Take saved steps, and return their driver."""
@@ -106,7 +103,7 @@ class KeyTester:
         starts = self._judge.starts()
         start = max(starts, key=lambda state: sum(map(eq, state, failure.run.states[0])))
         found = None if failure.hangs else self.repeated(start, failure.steps).failure
-        return found if found and _likeness(found) == _likeness(failure) else None
+        return found if found and symptom(found.divergence) == symptom(failure.divergence) else None
 
     def shrunk(self, failure: KeyedFailure, progress: Callable[[str], None]) -> KeyedFailure:
         """Leave out steps, and then the keys that have none, while the last step fails alike."""
@@ -127,7 +124,7 @@ class KeyTester:
                 return None
             if found is not None and found.hangs:
                 budget = 0
-            if found is None or _likeness(found) != _likeness(failure):
+            if found is None or symptom(found.divergence) != symptom(failure.divergence):
                 return None
             failure = found
             return found.steps.steps
@@ -224,8 +221,3 @@ def replayed(
         reason = next(iter(drive.dropped), left_out)
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
     return ended
-
-
-def _likeness(failure: KeyedFailure) -> tuple[str, object]:
-    label = failure.divergence.label
-    return label.action if label else "", failure.divergence.outcome
