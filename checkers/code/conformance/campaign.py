@@ -27,12 +27,11 @@ from .guards.stage import GuardSearch
 from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explore
 from .larger.driving import CodeUnderTest
 from .larger.stage import LargerSearch
-from .result import Conformance
+from .result import Conformance, result_group
 from .saved_failures import first_failure
 from .totals import with_broken_claims, with_contacts
 from .transitions.stage import TransitionSearch
 from .turns import Turns
-from .wrong_results import result_group
 
 __all__ = ["SECONDS", "CampaignResult", "InstanceFamily", "run", "run_campaign"]
 

@@ -12,6 +12,7 @@ from quorate.harness.evidence.record import StepRecord
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.evidence.verdict import NO_CODE, RecordReader
 from quorate.harness.lockstep.coverage import pending_work
+from quorate.harness.lockstep.result_record import WrongResult
 from quorate.harness.lockstep.session_run import ALL_EFFECTS
 from quorate.harness.lockstep.stops import ReasonParts, ReplayStopped
 from quorate.harness.replay import IMPLEMENTATION, SPEC
@@ -477,3 +478,15 @@ def divergence_of(stopped: ReplayStopped, state: State, label: Label | None) -> 
         differences=stopped.differences,
         reason_parts=stopped.reason_parts,
     )
+
+
+def result_group(wrong: WrongResult, instance: Instance) -> DivergenceGroup:
+    """The divergence of a wrong result. `instance` is the spec in any size."""
+    run = wrong.run
+    own = SpecRun(run.states, run.labels)
+    trace = campaign_trace(
+        instance, own, wrong.reason, parameters=run.parameters, keys=run.keys, needs_result=True
+    )
+    parts = ReasonParts(wrong.reason, only_states=True)
+    stopped = ReplayStopped(Outcome.STATE_MISMATCH, parts, wrong.differences)
+    return DivergenceGroup(divergence_of(stopped, run.states[-2], wrong.label), 1, trace)

@@ -19,8 +19,8 @@ from quorate.language.guards import Guard
 from quorate.traces.formatting import step_text
 
 from ...judge.reactions import Reaction
-from ..sampling.detours import Detour, Detours
 from ..sampling.states import spread
+from .detours import Detour, Detours
 from .graph import Edge, GivenUp
 from .record import GuardRecord
 
@@ -36,7 +36,7 @@ _ROUTING_STATES = 100  # a sample in which guards that are guessed to route are 
 _ROUNDS = 200  # counterexamples along which the code is led
 
 Runs = Iterator[list[Edge]]
-_DetoursTo = Callable[[int], Iterable[tuple[Hashable, Detour[Edge]]]]
+_DetoursTo = Callable[[int], Iterable[tuple[Hashable, Detour]]]
 
 
 class GuardProposer:
@@ -66,7 +66,7 @@ class GuardProposer:
         if not self._record.needs.is_late:
             self._record.is_asking_again = True
             yield from self._after_refusals()
-            detours = Detours(self._graph.allowed, self._graph.run_to)
+            detours = Detours(self._graph)
             yield from self._after_detours(detours.to, share=1)
             yield from self._after_detours(detours.with_loops_to, share=0.3)
             yield from self._retried()

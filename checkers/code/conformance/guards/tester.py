@@ -40,7 +40,6 @@ class GuardTester:
         steps: int,
     ) -> None:
         self._roles = roles
-        self._explored = roles.graph
         self._adapter = adapter
         self._options = options
         self._claims = claims
@@ -52,7 +51,7 @@ class GuardTester:
     @cached_property
     def _record(self) -> GuardRecord | GuardCoverage:
         """The record, or the result at once if there is nothing to test."""
-        if not len(self._explored.initial):
+        if not len(self._roles.graph.initial):
             return GuardCoverage()
         rule = GuardRule(self._roles)
         if (semantics := unguarded(rule.instance, rule.may_drop)) is None:
@@ -108,9 +107,8 @@ class GuardTester:
     def _drive(self, record: GuardRecord, deadline: Deadline) -> StopReason:
         """Ask the code. An action whose call does not return is not asked for again."""
         options = self._options
-        runner = judged_runner(
-            self._explored.instance, self._adapter, options.flaws, options.step_limit
-        )
+        instance = record.graph.rule.instance
+        runner = judged_runner(instance, self._adapter, options.flaws, options.step_limit)
         driver = GuardDriver(record, runner)
         work = partial(driver.take_all, self._remaining(record))
         ended = runner.watch(

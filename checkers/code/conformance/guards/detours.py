@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator
 from dataclasses import dataclass
 from functools import cache
 from itertools import islice
-from typing import Generic, Protocol, TypeVar
 
-from quorate.language.values.labels import Label
+from .graph import Edge, UnguardedGraph
 
 _NEARBY = 50  # states in which the loops through a state are looked for
 _LOOPS = 6  # that one run takes before it joins the shortest
@@ -16,47 +15,35 @@ _REPEATS = 1, 2, 3, 5
 _LAST_REPEATS = range(1, 11)  # of a loop at the end, where each run continues the one before
 
 
-class _Step(Protocol):
-    source: int
-    label: Label
-
-
-Step = TypeVar("Step", bound=_Step)
-
-
 @dataclass(frozen=True)
-class Detour(Generic[Step]):
+class Detour:
     """A run in three parts. Its `loop` may be empty."""
 
-    start: list[Step]
-    loop: list[Step]
-    rest: list[Step]
+    start: list[Edge]
+    loop: list[Edge]
+    rest: list[Edge]
 
-    def runs(self) -> Iterator[list[Step]]:
+    def runs(self) -> Iterator[list[Edge]]:
         """Yield the run with more and more iterations of its loop."""
         repeats = _REPEATS if self.rest else _LAST_REPEATS
         for times in repeats if self.loop else [0]:
             yield self.start + self.loop * times + self.rest
 
 
-class Detours(Generic[Step]):
-    """The detours in a graph, given the `steps` out of each state with their targets."""
+class Detours:
+    """The detours among the design's own states."""
 
-    def __init__(
-        self,
-        steps: Mapping[int, Sequence[tuple[Step, int]]],
-        shortest: Callable[[int], list[Step]],
-    ) -> None:
-        self._steps = steps
-        self._shortest = cache(shortest)
+    def __init__(self, graph: UnguardedGraph) -> None:
+        self._steps = graph.allowed
+        self._shortest = cache(graph.run_to)
         self._runs_from = cache(self._nearby)
         self._loops_at = cache(self._loops)
-        self._into: dict[int, list[Step]] = {}
-        for pairs in steps.values():
+        self._into: dict[int, list[Edge]] = {}
+        for pairs in graph.allowed.values():
             for step, target in pairs:
                 self._into.setdefault(target, []).append(step)
 
-    def to(self, end: int) -> Iterator[tuple[Hashable, Detour[Step]]]:
+    def to(self, end: int) -> Iterator[tuple[Hashable, Detour]]:
         """Yield the detours for each step that joins the shortest run, each with its kind."""
         run = self._shortest(end)
         for at, state in enumerate([*(step.source for step in run), end]):
@@ -68,7 +55,7 @@ class Detours(Generic[Step]):
                 if other not in (run[:at], [*run[:at], *(away or ()), step]):
                     yield ("join", action), Detour(other, [], run[at:])
 
-    def with_loops_to(self, end: int) -> Iterator[tuple[Hashable, Detour[Step]]]:
+    def with_loops_to(self, end: int) -> Iterator[tuple[Hashable, Detour]]:
         """Yield runs that take several loops away from the shortest run, and only then join it."""
         run = self._shortest(end)
         states = [*(step.source for step in run), end]
@@ -78,16 +65,16 @@ class Detours(Generic[Step]):
                     other = [*self._shortest(step.source), *loops, step]
                     yield step.label.action, Detour(other, [], run[at:])
 
-    def _loops(self, state: int) -> list[Step]:
+    def _loops(self, state: int) -> list[Edge]:
         """The shortest loops through a state, one after the other."""
         away = self._runs_from(state)
         returns = [step for step in self._into.get(state, ()) if step.source in away]
         loops = sorted(([*away[step.source], step] for step in returns), key=len)
         return [step for loop in loops[:_LOOPS] for step in loop]
 
-    def _nearby(self, start: int) -> dict[int, list[Step]]:
+    def _nearby(self, start: int) -> dict[int, list[Edge]]:
         """A shortest run from a state to each of those near it."""
-        runs: dict[int, list[Step]] = {start: []}
+        runs: dict[int, list[Edge]] = {start: []}
         waiting = [start]
         for state in islice(waiting, _NEARBY):
             for step, target in self._steps.get(state, ()):
