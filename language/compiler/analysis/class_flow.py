@@ -47,11 +47,12 @@ _RESULTS: dict[str | BoxedClass, str] = {
 _DEEPEST = 12  # steps; ends the rounds of a loop whatever it does
 
 
-class CollectionOrigins:
-    """The expressions of one round that make a collection, by identity."""
+Origin = str | tuple[nodes.Expr, ...]
+"""The class of a new collection, or the operands from which it takes its class."""
 
-    def __init__(self) -> None:
-        self.known: dict[int, tuple[nodes.Expr, Origin]] = {}
+
+class CollectionOrigins(dict[int, tuple[nodes.Expr, Origin]]):
+    """The expressions of one round that make a collection, by identity."""
 
 
 def meets(one: Step, other: Step) -> bool:
@@ -247,15 +248,11 @@ def _applied(expr: nodes.Apply, args: list[Facts]) -> Facts:
 
 def note_class(unit: CompileUnit, value: nodes.Expr, origin: Origin) -> nodes.Expr:
     """Record the class of a value."""
-    unit[CollectionOrigins].known[id(value)] = value, origin
+    unit[CollectionOrigins][id(value)] = value, origin
     return value
 
 
 def keep_class(unit: CompileUnit, old: nodes.Expr, new: nodes.Expr) -> nodes.Expr:
     """Keep the record of a node that is replaced by a copy."""
-    found = unit[CollectionOrigins].known.get(id(old))
+    found = unit[CollectionOrigins].get(id(old))
     return note_class(unit, new, found[1]) if found else new
-
-
-Origin = str | tuple[nodes.Expr, ...]
-"""The class of a new collection, or the operands from which it takes its class."""

@@ -66,21 +66,22 @@ def _steps(path: Expr) -> list[object]:
 @contextlib.contextmanager
 def each_round(unit: CompileUnit, turn: LoopElement | None) -> Iterator[None]:
     """Translate one pass through the body of a loop."""
-    outer = unit[EnclosingLoopElements].around
+    around = unit[EnclosingLoopElements]
+    depth = len(around)
     if turn:
         turn.earlier = turn.earlier | turn.now
         turn.now = set()
-        unit[EnclosingLoopElements].around = [*outer, turn]
+        around.append(turn)
     try:
         yield
     finally:
-        unit[EnclosingLoopElements].around = outer
+        del around[depth:]
 
 
 @contextlib.contextmanager
 def changing(body: Builder, path: ast.expr) -> Iterator[None]:
     """Translate a change of a path."""
-    around = body.unit[EnclosingLoopElements].around
+    around = body.unit[EnclosingLoopElements]
     named = body.names.get(getattr(root_of(path), "id", "")) if around else None
     own = [t for t in around if isinstance(named, Expr) and not t.active and t.has(named)]
     for turn in own:
@@ -92,8 +93,5 @@ def changing(body: Builder, path: ast.expr) -> Iterator[None]:
             turn.active = False
 
 
-class EnclosingLoopElements:
+class EnclosingLoopElements(list[LoopElement]):
     """The elements of the loops around the statement at hand."""
-
-    def __init__(self) -> None:
-        self.around: list[LoopElement] = []

@@ -110,7 +110,7 @@ def loop(
     if body.errors > errors:
         raise SkipStatement
     assert isinstance(made, For)
-    if check := body.states[loop_sources.LoopChecks].by_line.get(node.lineno):
+    if check := body.states[loop_sources.LoopChecks].get(node.lineno):
         before += check(node)
     used = [flag for flag in flags if flag in locals_bound(made.body)]
     arms, ended = _arms(body, current, used, rest, result)

@@ -48,7 +48,7 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
     structured.
     """
     out: list[Stmt] = []
-    released = body.states[retyping.RetypedLocals].names
+    released = body.states[retyping.RetypedLocals]
     dead = body.unit.dead
     count = len(released)
     try:

@@ -14,11 +14,18 @@ from ..dispatch import hooks
 from . import dict_changes
 
 
-class IteratedDicts:
-    """The dicts that the loops of one round run over, by the place of the loop."""
+@dataclasses.dataclass(frozen=True)
+class IteratedDict:
+    """The dict of a loop. `values`: the loop reads them too. `live`: it runs over no copy."""
 
-    def __init__(self) -> None:
-        self.dicts: dict[SourceSpan | None, list[IteratedDict]] = {}
+    whole: Expr
+    text: str
+    values: bool
+    live: bool
+
+
+class IteratedDicts(dict[SourceSpan | None, list[IteratedDict]]):
+    """The dicts that the loops of one round run over, by the place of the loop."""
 
 
 def by_key(body: Builder, node: ast.For) -> ast.For:
@@ -40,13 +47,3 @@ def by_key(body: Builder, node: ast.For) -> ast.For:
         return node
     whole = dict_changes.peek(body, source, optional=True)
     return node if whole is None else hooks.dict_loop(body, node, whole, source, view, live)
-
-
-@dataclasses.dataclass(frozen=True)
-class IteratedDict:
-    """The dict of a loop. `values`: the loop reads them too. `live`: it runs over no copy."""
-
-    whole: Expr
-    text: str
-    values: bool
-    live: bool

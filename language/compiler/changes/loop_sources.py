@@ -37,11 +37,8 @@ from . import path_aliases
 from .dict_loops import IteratedDicts
 
 
-class LoopChecks:
+class LoopChecks(dict[int, Callable[[ast.For | ast.While], list[Stmt]]]):
     """The checks that loops of a function need once translated. Each returns code to run first."""
-
-    def __init__(self) -> None:
-        self.by_line: dict[int, Callable[[ast.For | ast.While], list[Stmt]]] = {}
 
 
 class LoopIndexSource(NamedTuple):
@@ -161,7 +158,7 @@ class LoopMutationCheck:
             values = list(self._operands(self.indexed or node.iter, source))
         elif (
             SpecFeature.DICTS in body.shape.resolver.features
-            and body.span(node) not in body.unit[IteratedDicts].dicts
+            and body.span(node) not in body.unit[IteratedDicts]
         ):
             match node.iter:  # a dict that is not written as a path
                 case ast.Call(ast.Attribute(ast.Call() | ast.IfExp() as whole, view)) if (

@@ -131,7 +131,7 @@ def require_own(body: Builder, node: ast.Name, depth: int) -> Local:
     if symbols.is_stand_in(body, name) and isinstance(found, Local):
         name = body.shown(found.name)
     facts = aliases.facts_of(unit, value) - aliases.itself(getattr(found, "name", ""))
-    facts = facts.difference(*(turn.apart() for turn in unit[EnclosingLoopElements].around))
+    facts = facts.difference(*(turn.apart() for turn in unit[EnclosingLoopElements]))
     make = getattr(value.type, "spelled", "") or {"SetType": "set"}.get(type(value.type).__name__)
     make = {"frozenset": "set", "tuple": "list", None: "list"}.get(make, make)
     advice = f"change the state by its own name, or work on a copy: `{name} = {make}({name})`"

@@ -28,11 +28,8 @@ BY_NAME = SyntaxFact[bool]()
 """A loop is written out for each name in a display."""
 
 
-class _LoopsOverSelections:
+class _LoopsOverSelections(dict[ast.stmt, tuple[SelectedElements, int]]):
     """The loops of a function over picked elements, each with the number of changes at the pick."""
-
-    def __init__(self) -> None:
-        self.loops: dict[ast.stmt, tuple[SelectedElements, int]] = {}
 
 
 def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> ast.stmt:
@@ -58,7 +55,7 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
                 form = "K = set(S)" if picked.of_dict else "K = S"
                 emit(written(form, value, K=keys, S=picked.keys))
                 entry = picked._replace(keys=keys), len(body.unit[AliasTable].changes)
-                body.states[_LoopsOverSelections].loops.update(dict.fromkeys(users, entry))
+                body.states[_LoopsOverSelections].update(dict.fromkeys(users, entry))
         case ast.Assign([ast.Tuple(left) | ast.List(left)], ast.IfExp() as either):
             changed = any(
                 effects.is_changed(body, n, body.node) or _is_augmented(body, n) for n in left
@@ -80,8 +77,8 @@ def by_key(body: Builder, node: ast.stmt, emit: Callable[[ast.stmt], None]) -> a
                 rounds = ([written("T = V", target, T=target, V=n), *node.body] for n in names)
                 every = [one for turn in rounds for one in turn]
                 return located(ast.If(ast.Constant(True), every, []), node)
-        case ast.For() if node in body.states[_LoopsOverSelections].loops:
-            return _loop(node, *body.states[_LoopsOverSelections].loops[node])
+        case ast.For() if node in body.states[_LoopsOverSelections]:
+            return _loop(node, *body.states[_LoopsOverSelections][node])
         case ast.For(target, ast.ListComp() | ast.Call(ast.Name("list"), [ast.Attribute()])):
             if effects.is_changed(body, target, node) and (picked := _picked(body, node.iter)):
                 return _loop(node, picked, len(body.unit[AliasTable].changes))

@@ -80,7 +80,7 @@ def _rebound(
         unit.endless = True
     unit[AliasTable].changes.append((at, (*body.site, block.span)))
     aliases.note_change(unit, at, block.span)
-    for turn in unit[EnclosingLoopElements].around if aliases.roots_in(gains) else ():
+    for turn in unit[EnclosingLoopElements] if aliases.roots_in(gains) else ():
         turn.note_gain(at[:1])
     sharing.check_change(body, at, block.node)
     kept = dict(unit[AliasTable].facts)

@@ -64,7 +64,7 @@ class CollectionUses:
 def judge(unit: CompileUnit, root: object) -> None:
     """Note an error for each use that is not allowed."""
     judged = root.mapping if isinstance(root, Refinement) else root
-    flow = ClassFlowAnalysis(judged, unit[CollectionOrigins].known)
+    flow = ClassFlowAnalysis(judged, unit[CollectionOrigins])
     for use in unit[CollectionUses].checks:
         with contextlib.suppress(SkipStatement):
             use(flow)

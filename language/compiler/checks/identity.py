@@ -39,16 +39,13 @@ _OR_DECLARE = (
 )
 
 
-class IsOperatorUses:
+class IsOperatorUses(dict[str, SourceSpan]):
     """The forms of the objects that one round compares with `is`."""
-
-    def __init__(self) -> None:
-        self.identified: dict[str, SourceSpan] = {}
 
 
 def note_identity(body: Builder, kind: Type, node: ast.expr) -> None:
     """Note an `is` that compares places."""
-    body.unit[IsOperatorUses].identified |= dict.fromkeys(sharing.own_forms(kind), body.span(node))
+    body.unit[IsOperatorUses].update(dict.fromkeys(sharing.own_forms(kind), body.span(node)))
 
 
 class AliasingReport:
@@ -72,8 +69,8 @@ class AliasingReport:
         unit = body.unit
         self._boxed = self._boxed or unit[CollectionUses].boxes_mutable
         self._hashed = self._hashed or unit[CollectionUses].hashes_tagged
-        self._identified |= unit[IsOperatorUses].identified
-        self._constants |= unit[ClassesOfConstants].classes
+        self._identified |= unit[IsOperatorUses]
+        self._constants |= unit[ClassesOfConstants]
         for (site, forms, _), token in unit[CopyingAssignments].tokens.items():
             if len(unit[AliasTable].places.get(token, ())) > 1:
                 self._possible |= dict.fromkeys(forms, site[-1])

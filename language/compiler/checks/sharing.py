@@ -97,11 +97,8 @@ class CopyingAssignments:
         self.changed: list[Type] = []
 
 
-class ClassesOfConstants:
+class ClassesOfConstants(set[str]):
     """The plain classes of the constants that one round reads."""
-
-    def __init__(self) -> None:
-        self.classes: set[str] = set()
 
 
 def _variants(kind: Type) -> tuple[Type, ...]:
@@ -326,7 +323,7 @@ class _StateWrite:
         key = self.site, forms, self.parts
         token = stores.tokens.setdefault(key, CopiedObjects(len(stores.tokens), forms))
         stores.homes.setdefault(token, {})[here] = len(table.changes)
-        for turn in unit[loop_elements.EnclosingLoopElements].around:
+        for turn in unit[loop_elements.EnclosingLoopElements]:
             turn.note_store(token, at, self.stored)
         _give(unit, token, roots - {UNKNOWN, REPEATED})
         table.places[token] = table.places.get(token, frozenset()) | sources | {here}
@@ -505,7 +502,7 @@ def check_change(body: Builder, at: Position, node: ast.AST) -> None:
     forms = _with_converted(unit, forms_changed(body, at)) if tokens else frozenset()
     held = unit[AliasTable].facts.get(local_of(at[0]), frozenset())
     for token in _tokens(unit, forms):
-        if any(token in turn.apart() for turn in unit[loop_elements.EnclosingLoopElements].around):
+        if any(token in turn.apart() for turn in unit[loop_elements.EnclosingLoopElements]):
             continue
         places = unit[AliasTable].places[token]
         if token not in held and not any(_is_within(at[:-1], one) for one in places):

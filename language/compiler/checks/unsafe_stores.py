@@ -79,14 +79,11 @@ class _Candidate(NamedTuple):
     objects: frozenset[_ObjectType] | None = None
 
 
-class SharingStores:
+class SharingStores(list[sharing.StoreSite]):
     """The stores of one round that may leave an object in two places."""
 
-    def __init__(self) -> None:
-        self.found: list[sharing.StoreSite] = []
 
-
-def find_sharing(body: Builder, translated: object) -> None:
+def find_sharing(body: Builder, translated: Any) -> None:
     """Note the stores of a step that give an object a second place, and do not move it."""
     unit = body.unit
     places = body.unit[AliasTable].places
@@ -94,19 +91,14 @@ def find_sharing(body: Builder, translated: object) -> None:
     sites = [one for token, one in doubling if len(places.get(token, ())) > 1]
     sites = [one for one in sites if class_uses.keeps_objects(body, one.variable)]
     if sites:
-        statements = _statements(translated)
+        statements = translated.body if isinstance(translated, Action) else translated
         staying = moves.not_moving(unit, statements)
 
         def is_move(site: sharing.StoreSite) -> bool:
             own = _stores_at(statements, site.variable, site.span)
             return not (site.foreign or any(one.span in staying for one in own))
 
-        sites = [one for one in sites if not is_move(one)]
-    unit[SharingStores].found = sites
-
-
-def _statements(step: Any) -> tuple[Stmt, ...]:
-    return step.body if isinstance(step, Action) else step
+        unit[SharingStores].extend(one for one in sites if not is_move(one))
 
 
 def _stores_at(
@@ -153,7 +145,7 @@ class UnsafeStoreReport:
         if table.removed or unit.lost is not None:  # Or else no local has left the state.
             for at in {at for at, _ in table.changes if not in_variable(at)}:
                 self._changed += [(kind, True) for kind in sharing.kinds_along(body, at[:-1])]
-        self._stores[id(result)] = result, unit[SharingStores].found, unit[CollectionUses].recast
+        self._stores[id(result)] = result, unit[SharingStores], unit[CollectionUses].recast
 
     def judged(self, spec: SpecIR, loops: Sequence[CompiledLoop]) -> SpecIR:
         """Enter the unsafe stores in the shape. If that is `watched`, return IR where they trap."""

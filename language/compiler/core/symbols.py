@@ -113,23 +113,20 @@ def constant_named(body: Builder, node: ast.expr) -> Any:
     return value if value is not None and is_table(value) else None
 
 
-class _GeneratedNames(CrossRoundAnalysis):
+class _GeneratedNames(set[str], CrossRoundAnalysis):
     """The names that `named` has made up."""
-
-    def __init__(self) -> None:
-        self.names: set[str] = set()
 
 
 def is_stand_in(body: Builder, name: str) -> bool:
     """True for a name that stands for a translated value."""
-    return name in body.unit[_GeneratedNames].names
+    return name in body.unit[_GeneratedNames]
 
 
 def named(body: Builder, value: Expr, at: ast.AST) -> ast.Name:
     """Syntax that stands for a translated value."""
     name = f"_{body.unit.fresh('given')}_"
     body.names[name] = value
-    body.unit[_GeneratedNames].names.add(name)
+    body.unit[_GeneratedNames].add(name)
     return ast.copy_location(ast.Name(name, ast.Load()), at)
 
 

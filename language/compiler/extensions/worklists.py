@@ -57,7 +57,7 @@ def ignores_order(body: Builder, node: ast.Call | ast.For) -> bool:
         if not isinstance(marks, SetType):  # A list would record the order.
             continue
         if all(_is_private(body, name) for name in grown) and closure.is_recognized():
-            body.states[loop_sources.LoopChecks].by_line[loop.lineno] = partial(_checked, closure)
+            body.states[loop_sources.LoopChecks][loop.lineno] = partial(_checked, closure)
             return True
     return False
 

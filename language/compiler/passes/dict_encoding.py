@@ -67,7 +67,7 @@ N = TypeVar("N")
 
 def encoded(body: Builder, root: N, *, remember: bool = True) -> N:
     """Encode the dicts of a translated unit."""
-    if body.unit[dict_loops.IteratedDicts].dicts:
+    if body.unit[dict_loops.IteratedDicts]:
         hooks.check_dict_loops(body, root)
     root = hooks.insert_defaults(body, root)
     if body.sink.all():

@@ -27,7 +27,7 @@ def note_objects(body: Builder, value: object, node: ast.expr) -> bool:
         advice = "refer to the other object by its index or key"
         body.fail(Code.TYPE, "this constant contains itself", node, advice)
     found = [cls for cls in classes if has_identity(cls) or own_method(cls, "__call__")]
-    body.unit[ClassesOfConstants].classes.update(body.record(cls, node).name for cls in found)
+    body.unit[ClassesOfConstants].update(body.record(cls, node).name for cls in found)
     return bool(found)
 
 

@@ -101,7 +101,7 @@ def listed(body: Builder, node: ast.expr, expected: Type | None = None) -> Expr:
     made = stream(body, node, hint)
     match made:
         case (Binder(name, _, source, None),), Local(name=same) if name == same:
-            _, origin = body.unit[CollectionOrigins].known.get(id(made.value), (None, None))
+            _, origin = body.unit[CollectionOrigins].get(id(made.value), (None, None))
             is_copy = isinstance(origin, str) or aliases.mark_of(body.unit, made.value) is not None
             if isinstance(source.type, SeqType) and not is_copy:  # as of `tuple(x)` or `x.copy()`
                 return source

@@ -22,18 +22,12 @@ from ..core.typing_rules import has_blank, is_blank, join, without_none
 from ..dispatch import blocks
 
 
-class ElementTypes(CrossRoundAnalysis):
+class ElementTypes(dict[object, types.Type], CrossRoundAnalysis):
     """The types that later stores have shown, by the place of the empty collection."""
 
-    def __init__(self) -> None:
-        self.known: dict[object, types.Type] = {}
 
-
-class UntypedEmptyLocals:
+class UntypedEmptyLocals(dict[str, list[object]]):
     """The locals of one round that were only given `[]` or `set()`."""
-
-    def __init__(self) -> None:
-        self.locals: dict[str, list[object]] = {}
 
 
 def converted(body: Builder, value: Expr, target: types.Type, node: ast.expr) -> Expr:
@@ -54,17 +48,17 @@ def typed(body: Builder, local: str, value: Expr, node: ast.AST) -> Expr:
         return value
     # The numbers in the names of locals change when skipped code comes back.
     key = (*body.site, body.span(node), value.span)
-    if key not in unit[ElementTypes].known:
-        unit[UntypedEmptyLocals].locals.setdefault(local, []).append(key)
+    if key not in unit[ElementTypes]:
+        unit[UntypedEmptyLocals].setdefault(local, []).append(key)
         return value
-    kind = join(value.type, unit[ElementTypes].known[key]) or value.type
+    kind = join(value.type, unit[ElementTypes][key]) or value.type
     return blocks.PureBlock(body, cast(ast.expr, node)).fitted(value, kind)
 
 
 def _learn(body: Builder, local: str, kind: types.Type) -> None:
     unit = body.unit
-    if local in unit[UntypedEmptyLocals].locals and not has_blank(kind):
-        unit[ElementTypes].known |= dict.fromkeys(unit[UntypedEmptyLocals].locals[local], kind)
+    if local in unit[UntypedEmptyLocals] and not has_blank(kind):
+        unit[ElementTypes].update(dict.fromkeys(unit[UntypedEmptyLocals][local], kind))
         raise Retranslate
 
 
@@ -131,7 +125,7 @@ def _is_only_empty(function: ast.FunctionDef, name: str) -> bool:
 
 def explore(body: Builder, node: ast.stmt) -> None:
     """Look for stores below a test that has failed, perhaps for want of an element type."""
-    if isinstance(node, ast.If) and body.unit[UntypedEmptyLocals].locals:
+    if isinstance(node, ast.If) and body.unit[UntypedEmptyLocals]:
         sink = body.sink
         body.sink = type(body.sink)()
         for arm in (node.body, node.orelse):

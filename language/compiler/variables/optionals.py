@@ -19,11 +19,8 @@ from ..core.typing_rules import with_none
 _UNKNOWN = OptionType(BOOL)
 
 
-class InferredOptionalTypes(CrossRoundAnalysis):
+class InferredOptionalTypes(dict[tuple[SourceSpan | str, ...], Type], CrossRoundAnalysis):
     """The types that later stores have shown, by the place of the first None."""
-
-    def __init__(self) -> None:
-        self.known: dict[tuple[SourceSpan | str, ...], Type] = {}
 
 
 def parameter(child: Builder, name: str, out: list[Stmt]) -> Local:
@@ -41,13 +38,13 @@ def typed(body: Builder, local: str, value: Expr, node: ast.expr) -> Expr:
         value = construct.none(_UNKNOWN, value.span)
     if not (isinstance(value, Const) and value.type == _UNKNOWN) or local in unit.hints:
         if local in unit.blank:
-            unit[InferredOptionalTypes].known[unit.blank[local]] = value.type
+            unit[InferredOptionalTypes][unit.blank[local]] = value.type
             raise Retranslate
         return value
     # The numbers in the names of locals change when skipped code comes back.
     key = (*body.site, body.span(node), getattr(node, "id", ""))
-    known: Type | None = unit[InferredOptionalTypes].known.get(key) or unit.types.get(local)
-    if known is None or (key not in unit[InferredOptionalTypes].known and local not in unit.bound):
+    known: Type | None = unit[InferredOptionalTypes].get(key) or unit.types.get(local)
+    if known is None or (key not in unit[InferredOptionalTypes] and local not in unit.bound):
         unit.blank[local] = key
         return value
     return construct.none(with_none(known), value.span)

@@ -22,11 +22,8 @@ from ..core.typing_rules import join
 from .empty_collections import ElementTypes
 
 
-class RetypedLocals:
+class RetypedLocals(list[tuple[str, Meaning]]):
     """The names of a function that were taken from their locals, each with its earlier meaning."""
-
-    def __init__(self) -> None:
-        self.names: list[tuple[str, Meaning]] = []
 
 
 def _is_top_level(body: Builder, target: ast.expr) -> bool:
@@ -43,7 +40,7 @@ def release(body: Builder, target: ast.Name, value: Expr) -> None:
         return
     are_collections = aliases.may_be_live(old) and aliases.may_be_live(value.type)
     if (are_collections and _is_top_level(body, target)) or _is_discarded(body, target):
-        body.states[RetypedLocals].names.append((target.id, body.names.pop(target.id)))
+        body.states[RetypedLocals].append((target.id, body.names.pop(target.id)))
 
 
 def _is_discarded(body: Builder, target: ast.Name) -> bool:
@@ -72,12 +69,12 @@ def as_source(body: Builder, target: ast.Name, value: Expr) -> Expr:
             case _:
                 return value
     key = body.site, name
-    if key in unit[ElementTypes].known and isinstance(value.type, SetType):
+    if key in unit[ElementTypes] and isinstance(value.type, SetType):
         return body.listed(symbols.named(body, value, target))
     old = unit.types.get(found.name) if isinstance(found, Local) else None
     mixed = {type(old), type(value.type)} == {SetType, SeqType}
-    if mixed and key not in unit[ElementTypes].known and idioms.is_only_iterated(body.node, name):
-        unit[ElementTypes].known[key] = value.type
+    if mixed and key not in unit[ElementTypes] and idioms.is_only_iterated(body.node, name):
+        unit[ElementTypes][key] = value.type
         raise Retranslate
     return value
 

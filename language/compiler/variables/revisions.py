@@ -30,16 +30,13 @@ _POSITION = SyntaxFact[bool]()
 """A subscript only picks a position for `by_position`."""
 
 
-class RewrittenFunctions(CrossRoundAnalysis):
+class RewrittenFunctions(dict[ast.FunctionDef, ast.FunctionDef], CrossRoundAnalysis):
     """The latest form of each function that was rewritten."""
-
-    def __init__(self) -> None:
-        self.functions: dict[ast.FunctionDef, ast.FunctionDef] = {}
 
 
 def latest(unit: CompileUnit, function: ast.FunctionDef) -> ast.FunctionDef:
     """A function with its revisions."""
-    return unit[RewrittenFunctions].functions.get(function, function)
+    return unit[RewrittenFunctions].get(function, function)
 
 
 def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) -> NoReturn:
@@ -58,7 +55,7 @@ def restart(body: Builder, changes: dict[ast.AST, ast.AST], *first: ast.stmt) ->
 
     original = body.sources.function(body.function)[0]
     revised = edited(body.node, body=changed([*first, *body.node.body]))
-    body.unit[RewrittenFunctions].functions[original] = revised
+    body.unit[RewrittenFunctions][original] = revised
     raise Retranslate
 
 

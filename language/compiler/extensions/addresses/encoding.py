@@ -121,8 +121,8 @@ def _along(block: blocks.PureBlock, root: Var, steps: tuple[Apply, ...]) -> Expr
     if route not in routes:
         routes.append(route)
         # They may hold shorter addresses.
-        block.body.unit[InferredOptionalTypes].known = {}
-        block.body.unit[ElementTypes].known = {}
+        block.body.unit[InferredOptionalTypes].clear()
+        block.body.unit[ElementTypes].clear()
         raise Retranslate
     own = [construct.integer(1), *(block.fitted(key, with_none(key.type)) for key in keys)]
     slots = (own if one == route else [construct.integer(0), *_no_keys(one)] for one in routes)

@@ -68,11 +68,8 @@ REREADS = SyntaxFact[bool]()
 """A statement reads a stored object back."""
 
 
-class ByRefFunctions(CrossRoundAnalysis):
+class ByRefFunctions(dict[tuple[ast.FunctionDef, bool], ast.FunctionDef], CrossRoundAnalysis):
     """The functions with their requests, by whether the caller wants an address."""
-
-    def __init__(self) -> None:
-        self.functions: dict[tuple[ast.FunctionDef, bool], ast.FunctionDef] = {}
 
 
 @hooks.request_addresses.register
@@ -80,9 +77,9 @@ def prepare(body: Builder, call: ast.Call | None = None) -> None:
     """Give a body the function with its requests, if the unit is translated with addresses."""
     result = call is not None and {want_of(call), want_of(call.func)} != {AddressMode.VALUE}
     key = body.node, result
-    if key not in body.unit[ByRefFunctions].functions:
-        body.unit[ByRefFunctions].functions[key] = _ByRefRewriter(body, result).function()
-    body.node = body.unit[ByRefFunctions].functions[key]
+    if key not in body.unit[ByRefFunctions]:
+        body.unit[ByRefFunctions][key] = _ByRefRewriter(body, result).function()
+    body.node = body.unit[ByRefFunctions][key]
 
 
 def _stores(node: ast.AST) -> Iterator[tuple[ast.expr, ast.expr]]:

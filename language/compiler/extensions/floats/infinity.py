@@ -84,7 +84,7 @@ def admit(body: Builder) -> None:
     """Make infinity a value, and start the unit again. Returns if it is one."""
     if INFINITY.name not in body.shape.resolver.records:
         union_annotations.numbers(body.shape.resolver)
-        body.unit[revisions.RewrittenFunctions].functions.clear()
+        body.unit[revisions.RewrittenFunctions].clear()
         raise Retranslate
 
 

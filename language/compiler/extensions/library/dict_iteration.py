@@ -40,7 +40,7 @@ def over_keys(
         body.shape.resolver.features.add(SpecFeature.DICTS)
         text = ast.unparse(source)
         walked = (dict_loops.IteratedDict(one, text, values, live) for one in _owners(body, whole))
-        body.unit[dict_loops.IteratedDicts].dicts.setdefault(body.span(node), []).extend(walked)
+        body.unit[dict_loops.IteratedDicts].setdefault(body.span(node), []).extend(walked)
     return _rewritten(node, source, view)
 
 
@@ -77,7 +77,7 @@ def _rewritten(node: ast.For, source: ast.expr, view: str) -> ast.For:
 def check(body: Builder, root: object) -> None:
     """Refuse the loops of a unit that change their dict, other than at the key of the round."""
     for loop in find(root, For):
-        for walked in body.unit[dict_loops.IteratedDicts].dicts.get(loop.span, ()):
+        for walked in body.unit[dict_loops.IteratedDicts].get(loop.span, ()):
             for stmt in statements_of(loop.body):
                 if _disturbs(stmt, loop, walked):
                     message = f"this may change {walked.text} while a loop runs over it"
