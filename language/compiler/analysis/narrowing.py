@@ -9,7 +9,6 @@ from functools import lru_cache
 from typing import cast
 
 from ...base.diagnostics import Code
-from ...declare.members import AnnotationError
 from ...ir import types
 from ...ir.nodes import Apply, Const, Expr, Key, Op, Path
 from ...ir.unions import INFINITY, is_mixed
@@ -124,12 +123,10 @@ def classes_of(body: Builder, node: ast.expr) -> list[types.RecordType]:
         return [*classes_of(body, node.left), *classes_of(body, node.right)]
     found = body.meaning(node)
     if isinstance(found, LoadTimeConstant):
-        try:
+        with body.resolving(node):
             if plain := _plain_variants(body, found.value):
                 return plain
             kind = body.shape.resolver.resolve(found.value)
-        except AnnotationError as error:
-            body.fail(Code.TYPE, error.message, node, error.advice)
         if isinstance(kind, types.RecordType):
             return [kind]
         if isinstance(kind, types.UnionType) and not is_mixed(kind):

@@ -20,7 +20,6 @@ from . import (
     comparisons,
     conversions,
     expressions,
-    loops,
     matching,
     operators,
     statements,
@@ -61,7 +60,6 @@ class DispatchingBuilder(Builder):
     assign_local = local_variables.assign_local
     store_local = local_variables.store_local
     bind_local = local_variables.bind_local
-    translate_loop = loops.loop
     pattern = matching.pattern
 
     def binders_of(

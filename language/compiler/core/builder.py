@@ -9,7 +9,7 @@ import contextlib
 import dataclasses
 import inspect
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from itertools import count
@@ -91,6 +91,14 @@ class Builder(abc.ABC):
             self.unit.obscure.add(self.span(node))
         raise context.SkipStatement
 
+    @contextlib.contextmanager
+    def resolving(self, node: ast.AST) -> Iterator[None]:
+        """Within it, a type that is none of the language's is an error at a node."""
+        try:
+            yield
+        except AnnotationError as error:
+            self.fail(Code.TYPE, error.message, node, error.advice)
+
     def _is_made_up(self, node: ast.AST) -> bool:
         """True for syntax with an address in it, or a name that is none of the author's."""
         known = {*self.interim, *_names_in(self.function.__code__)}
@@ -150,10 +158,8 @@ class Builder(abc.ABC):
         """The type of the instances of a record class."""
         resolver = self.shape.resolver
         count = len(resolver.records)
-        try:
+        with self.resolving(node):
             kind = resolver.record(cls)
-        except AnnotationError as error:
-            self.fail(Code.TYPE, error.message, node, error.advice)
         new = list(resolver.records.values())[count:] if self.in_function else []
         if any(has_identity(one) or own_method(one, "__call__") for one in new):
             self.sources.effects.clear()  # Effects and exceptions were sought without its methods.
@@ -162,10 +168,8 @@ class Builder(abc.ABC):
 
     def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
         value = self.written(node)
-        try:
+        with self.resolving(node):
             return self.shape.resolver.within(self.owner).resolve(value, unbounded=unbounded)
-        except AnnotationError as error:
-            self.fail(Code.TYPE, error.message, node, error.advice)
 
     def written(self, node: ast.expr) -> Any:
         """The Python object that an annotation evaluates to."""
@@ -370,12 +374,6 @@ class Builder(abc.ABC):
     @abc.abstractmethod
     def bind_local(self, name: str, expr: Expr, out: list[Stmt], node: ast.AST) -> Local:
         """Bind a fresh local to a value."""
-
-    @abc.abstractmethod
-    def translate_loop(
-        self, node: ast.For | ast.While, rest: Sequence[ast.stmt], result: str | None
-    ) -> tuple[list[Stmt], bool]:
-        """Translate a loop and the statements after it. True if every way through them jumps."""
 
     @abc.abstractmethod
     def pattern(self, node: ast.pattern, subject: Expr, source: ast.expr) -> context.PatternMatch:

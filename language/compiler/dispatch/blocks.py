@@ -51,6 +51,7 @@ class PureBlock:
         self.node = node
         self.span = span or body.span(node)
         self.out: list[Stmt] = []
+        self.binders: list[Binder] = []  # of an iterator: those before its innermost one
 
     def local(self, value: Expr) -> Local:
         """Bind a new local."""

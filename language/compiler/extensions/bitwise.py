@@ -35,12 +35,12 @@ def _binary(body: Builder, sign: ast.AST, left: Expr, right: Expr, node: ast.exp
     left = steps.held(left)
     right = steps.held(right)
     if kind in _BITWISE:
-        return steps.result((_logical if truths else _bitwise)(steps, kind, left, right))
-    count = steps.held(steps.within(right, 0, max(0, construct.ends(right)[1]), NEGATIVE))
+        return steps.done((_logical if truths else _bitwise)(steps, kind, left, right))
+    count = steps.held(steps.bounded(right, 0, max(0, construct.ends(right)[1]), NEGATIVE))
     if kind is ast.Pow:
-        return steps.result(_repeated(steps, construct.integer(1), Op.MUL, left, count))
+        return steps.done(_repeated(steps, construct.integer(1), Op.MUL, left, count))
     op = Op.MUL if kind is ast.LShift else Op.FLOORDIV
-    return steps.result(_repeated(steps, left, op, construct.integer(2), count))
+    return steps.done(_repeated(steps, left, op, construct.integer(2), count))
 
 
 def _repeated(steps: IntExprBuilder, start: Expr, op: Op, factor: Expr, count: Expr) -> Expr:
@@ -67,9 +67,9 @@ def _repeated(steps: IntExprBuilder, start: Expr, op: Op, factor: Expr, count: E
     value = Local(IntType(low, high), name)
     at = Local(IntType(0, max(0, most - 1)), index)
     rounds = Apply(SetType(at.type), Op.RANGE, (construct.integer(0), count))
-    step = Bind(name, value.type, steps.within(steps.apply(op, value, factor), low, high))
+    step = Bind(name, value.type, steps.bounded(steps.apply(op, value, factor), low, high))
     binder = Binder(index, at.type, rounds)
-    steps.statements += [Bind(name, value.type, start), For(binder, (step,), steps.span)]
+    steps.out += [Bind(name, value.type, start), For(binder, (step,), steps.span)]
     return value
 
 
@@ -94,7 +94,7 @@ def _bitwise(steps: IntExprBuilder, kind: type, left: Expr, right: Expr) -> Expr
         value = steps.apply(Op.ADD, first, steps.apply(Op.SUB, right, both))
     limit = 2 ** max(_width(left), _width(right))
     signed = min(construct.ends(left) + construct.ends(right)) < 0
-    return steps.within(value, -limit if signed else 0, limit - 1)
+    return steps.bounded(value, -limit if signed else 0, limit - 1)
 
 
 def _width(number: Expr) -> int:
@@ -126,7 +126,7 @@ def _common_bits(steps: IntExprBuilder, left: Expr, right: Expr) -> Expr:
     in_both = construct.junction(Op.AND, [steps.apply(Op.EQ, digit, 1) for digit in digits])
     binder = Binder(bit.name, bit.type, Apply(SeqType(bit.type, width), Op.SEQ, powers), in_both)
     added = Comprehension(IntType(0, width * top), Fold.SUM, (binder,), bit, span=steps.span)
-    total = steps.within(construct.checked(added), 0, 2 * top - 1)
+    total = steps.bounded(construct.checked(added), 0, 2 * top - 1)
     if unsigned:
         return total
     negative = construct.junction(Op.AND, [steps.apply(Op.LT, one, 0) for one in pair])

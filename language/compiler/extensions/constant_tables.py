@@ -12,7 +12,6 @@ from typing import Any
 
 from ...base.diagnostics import Code
 from ...declare.dict_families import family_of
-from ...declare.members import AnnotationError
 from ...ir import dicts
 from ...ir.nodes import Apply, Expr, Op
 from ...ir.types import (
@@ -96,10 +95,8 @@ def _single(body: Builder, value: Any, node: ast.expr) -> Type:
         return body.constant(value, node).type
     if isinstance(value, COLLECTIONS) and not hasattr(value, "_fields"):
         return _collection(body, [value], node, None)
-    try:
+    with body.resolving(node):
         return body.shape.resolver.resolve(type(value))
-    except AnnotationError as error:
-        body.fail(Code.TYPE, error.message, node, error.advice)
 
 
 def _collection(body: Builder, values: Sequence[Any], node: ast.expr, hint: Type | None) -> Type:

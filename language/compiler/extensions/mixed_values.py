@@ -8,7 +8,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ...base.diagnostics import Code
-from ...declare.members import AnnotationError
 from ...evaluation.traps import OTHER_TYPE
 from ...ir.nodes import Expr, Op
 from ...ir.types import (
@@ -68,13 +67,11 @@ def admit(body: Builder, kind: Type, target: Type, node: ast.AST) -> None:
                 if is_mixed(target) and not variant_for(target, one):
                     admit(body, one, target, node)
         case _, UnionType() if is_mixed(target):
-            try:
+            with body.resolving(node):
                 if (box := variant_for(target, kind)) is None:
                     union_annotations.widen(resolver, target, kind)
                 elif family(kind):
                     payloads.admit(resolver, payloads.path_of(box), kind)
-            except AnnotationError as error:
-                body.fail(Code.TYPE, error.message, node, error.advice)
         case RecordType("tuple", fields), SeqType(element):
             for _, item in fields:
                 admit(body, item, element, node)
@@ -200,7 +197,7 @@ def common(
 ) -> Type | None:
     """A type for the values of some types that have no `join`; None if they cannot mix."""
     tuples = [one for one in kinds if is_tuple(one) or (is_tagged(one) and one.spelled == "tuple")]
-    try:
+    with body.resolving(node):
         if len(tuples) < len(kinds):
             if not items and any(family(getattr(one, "inner", one)) for one in kinds):
                 return None
@@ -216,8 +213,6 @@ def common(
         if all(isinstance(one, IntType) for one in every):
             return None
         item = union_annotations.of_items(body.shape.resolver, every)
-    except AnnotationError as error:
-        body.fail(Code.TYPE, error.message, node, error.advice)
     if item and is_mixed(without_none(item)):
         return SeqType(item, max(map(len, rows)), "tuple")
     return None

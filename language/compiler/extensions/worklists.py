@@ -108,7 +108,7 @@ class _ReturnRewriter(ast.NodeTransformer):
 def _rehearsal(body: Builder, loop: ast.For | ast.While, grown: set[str]) -> list[Stmt]:
     """A search on copies and without its `return`, which may hide a failure of another order."""
     unit = body.unit
-    made = tuple(body.translate_loop(_ReturnRewriter().visit(cloned(loop)), (), None)[0])
+    made = tuple(body.statement(_ReturnRewriter().visit(cloned(loop))))
     names = {name: unit.fresh(name) for name in sorted(locals_bound(made))}
     out: list[Stmt] = []
     for name in sorted(grown):

@@ -146,9 +146,7 @@ def _sum(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
     return _folded(body, Fold.SUM, node)
 
 
-@FUNCTIONS.entry(next)
-def _next(body: Builder, node: ast.Call, expected: types.Type | None) -> Expr:
-    return selection.first(body, node)
+FUNCTIONS.add(next, selection.first)
 
 
 @FUNCTIONS.entry(min, max)

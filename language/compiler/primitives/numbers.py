@@ -43,7 +43,7 @@ def _abs(body: Builder, node: ast.Call, number: Expr) -> Expr:
     steps = IntExprBuilder(body, node)
     number = steps.held(number)
     larger = steps.apply(Op.MAX, number, steps.apply(Op.NEG, number))
-    return steps.result(steps.apply(Op.MAX, larger, 0))  # tells the type that it is not negative
+    return steps.done(steps.apply(Op.MAX, larger, 0))  # tells the type that it is not negative
 
 
 @primitive(pow, IntType, IntType)
@@ -56,4 +56,4 @@ def _divmod(body: Builder, node: ast.Call, *numbers: Expr) -> Expr:
     steps = IntExprBuilder(body, node)
     operands = [steps.held(one) for one in numbers]
     both = [steps.apply(op, *operands) for op in (Op.FLOORDIV, Op.MOD)]
-    return steps.result(construct.tuple_display(both, steps.span))
+    return steps.done(construct.tuple_display(both, steps.span))

@@ -65,6 +65,4 @@ def _stepped(body: Builder, node: ast.Call) -> Expr:
     return aliases.copy_of(body, block.done(made), node, frozenset({FROZEN}))
 
 
-@FUNCTIONS.entry(sorted)
-def _sorted(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
-    return selection.sorted_call(body, node)
+FUNCTIONS.add(sorted, selection.sorted_call)

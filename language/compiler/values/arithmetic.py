@@ -4,26 +4,22 @@ from __future__ import annotations
 
 import ast
 
-from ...ir.nodes import Apply, Bind, Const, Do, Expr, Local, Op, Stmt, Var
+from ...ir.nodes import Apply, Bind, Const, Expr, Local, Op, Var
 from ...ir.types import INT, BoolType, IntType, is_subtype
 from ..core import construct
 from ..core.builder import Builder
+from ..dispatch.blocks import PureBlock
 
 
-class IntExprBuilder:
+class IntExprBuilder(PureBlock):
     """Builds an int expression whose operands are evaluated once, in order."""
-
-    def __init__(self, body: Builder, node: ast.expr) -> None:
-        self.body = body
-        self.span = body.span(node)
-        self.statements: list[Stmt] = []
 
     def held(self, value: Expr) -> Expr:
         """Evaluate now; the result may be used any number of times."""
         if isinstance(value, Const | Local | Var):
             return value
         name = self.body.unit.fresh("operand")
-        self.statements.append(Bind(name, value.type, value, self.span))
+        self.out.append(Bind(name, value.type, value, self.span))
         return Local(value.type, name)
 
     def apply(self, op: Op, *operands: Expr | int) -> Expr:
@@ -37,18 +33,12 @@ class IntExprBuilder:
             return construct.comparison(op, args[0], args[1], self.span)
         return construct.arithmetic(op, args, self.span)
 
-    def within(self, value: Expr, low: int, high: int, label: str = "") -> Expr:
+    def bounded(self, value: Expr, low: int, high: int, label: str = "") -> Expr:
         """A value with tighter bounds than interval arithmetic finds."""
         kind = IntType(max(low, INT.low), min(high, INT.high))
         if is_subtype(value.type, kind):
             return value
         return Apply(kind, Op.COERCE, (value,), label=label, span=self.span)
-
-    def result(self, value: Expr) -> Expr:
-        """The whole expression."""
-        if not self.statements:
-            return value
-        return Do(value.type, tuple(self.statements), value, self.span)
 
 
 def is_number(value: Expr) -> bool:

@@ -6,7 +6,6 @@ import ast
 import math
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from typing import Any
 
 from ...base.diagnostics import Code
@@ -17,7 +16,7 @@ from ...evaluation.traps import TIE
 from ...ir import dicts
 from ...ir.analysis.commutativity import is_key_of
 from ...ir.capacity import exceeds, has_built_strings, is_open, parts
-from ...ir.nodes import Apply, Bind, Binder, Do, Expr, For, If, Local, Op, Stmt
+from ...ir.nodes import Apply, Bind, Binder, Expr, Local, Op, Stmt
 from ...ir.types import INT, DictType, IntType, MapType, OptionType, Type, cardinality, is_subtype
 from ...ir.unions import variant_for
 from ...ir.walk import locals_read
@@ -119,7 +118,8 @@ def gathered(
     node: ast.expr,
 ) -> Expr:  # fmt: skip
     """A dict with an item stored for each binding. Without a value, the keys are counted."""
-    span = body.span(node)
+    block = blocks.PureBlock(body, node)
+    span = block.span
     stored = value.type if value else INT
     kind = dict_reads.widened(body, dicts.type_of(start), key.type, stored, node)
     result = Local(kind, body.unit.fresh("items"))
@@ -129,12 +129,9 @@ def gathered(
     gains = aliases.repeated(body.unit, value)
     body.unit[AliasTable].facts[result.name] = aliases.elements_of(body.unit, start) | gains
     value = body.coerce(value, kind.value, node)
-    step: Stmt = Bind(result.name, kind, dicts.stored(result, key, value, span), span)
-    for binder in reversed(binders):
-        step = step if binder.condition is None else If(binder.condition, (step,), span=span)
-        step = For(replace(binder, condition=None), (step,), span)
-    first = Bind(result.name, kind, body.coerce(start, kind, node), span)
-    return dicts.copy(Do(kind, (first, step), result, span))
+    block.out.append(Bind(result.name, kind, body.coerce(start, kind, node), span))
+    block.loop(binders, Bind(result.name, kind, dicts.stored(result, key, value, span), span))
+    return dicts.copy(block.done(result))
 
 
 def comprehended(

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from enum import Enum, Flag, IntEnum, IntFlag
 
 from ...base.diagnostics import Code
-from ...declare.members import AnnotationError
 from ...ir.nodes import Apply, Const, Expr, Op, SourceSpan
 from ...ir.types import BOOL, EnumType, IntType, SeqType, Type, UnionType, is_string
 from ...ir.unions import INFINITY, NUMBERS, is_mixed, is_tagged
@@ -27,10 +26,8 @@ def listed(body: Builder, members: type[Enum], node: ast.expr) -> Expr:
 
 
 def _type_of(body: Builder, members: type[Enum], node: ast.expr) -> Type:
-    try:
+    with body.resolving(node):
         return body.shape.resolver.resolve(members)
-    except AnnotationError as error:
-        body.fail(Code.TYPE, error.message, node, error.advice)
 
 
 def literal(body: Builder, member: Enum, node: ast.expr) -> Expr:

@@ -5,16 +5,17 @@ from __future__ import annotations
 import ast
 import inspect
 from enum import Enum
+from functools import partial
 from types import FunctionType
 from typing import Any
 
 from ...base.diagnostics import Code
 from ...declare.records import options_of, own_method
-from ...ir.nodes import Apply, Expr, Op
-from ...ir.types import BOOL, RecordType, Type, UnionType
+from ...ir.nodes import Expr
+from ...ir.types import RecordType, Type, UnionType
 from ...syntax.facts import SyntaxFact
 from ...syntax.templates import substitute_for
-from ..core import construct, symbols
+from ..core import symbols
 from ..core.builder import Builder, InlineTarget
 from ..core.context import LoadTimeConstant
 from ..core.typing_rules import without_none
@@ -42,27 +43,20 @@ def use(
     body: Builder, base: Expr, node: ast.Attribute, call: ast.Call | None = None
 ) -> Expr | None:
     """The value of a property or of a method's call; None if the class has no such member."""
+    of_one = partial(_of_one, body, node=node, call=call)
     kind = without_none(base.type)
     kinds = kind.variants if isinstance(kind, UnionType) else (kind,)
     if any(defined(body, one, node.attr) is None for one in kinds):
         if call and isinstance(base.type, UnionType):
             able = [v for v in base.type.variants if defined(body, v, node.attr) is not None]
             if only_in(body, base.type, able, node.attr):
-                return none_checks.by_variant(
-                    body, base, able, lambda v: _of_one(body, v, node, call), node.value, node.attr
-                )
+                return none_checks.by_variant(body, base, able, of_one, node.value, node.attr)
         return None
     if kind is not base.type:
         body.fail(Code.NONE, "this may be None here", node.value, "guard it: `if x is not None`")
     if not isinstance(kind, UnionType):
-        return eager_operands.after(body, [base], _of_one(body, base, node, call))
-    span = body.span(node)
-    arms = [_of_one(body, Apply(v, Op.NARROW, (base,), span=span), node, call) for v in kinds]
-    result = arms.pop()
-    for variant, arm in zip(kind.variants, arms, strict=False):
-        test = Apply(BOOL, Op.IS, (base,), name=variant.name, span=span)
-        result = construct.conditional(test, *body.unify(arm, result, node), span)
-    return result
+        return eager_operands.after(body, [base], of_one(base))
+    return none_checks.by_variant(body, base, kind.variants, of_one, node, node.attr)
 
 
 def only_in(body: Builder, union: UnionType, able: list[RecordType], name: str) -> bool:

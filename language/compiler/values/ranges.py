@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import math
 from dataclasses import replace
 
 from ...base.diagnostics import Code
@@ -43,7 +42,7 @@ def span_of(body: Builder, first: Expr, last: Expr, node: ast.expr) -> Expr:
     number = steps.apply(Op.ADD, first, offset)
     kind = SetType(number.type, most_elements(offsets.type))
     binder = Binder(offset.name, offset.type, offsets)
-    return steps.result(Comprehension(kind, Fold.SET, (binder,), number, span=steps.span))
+    return steps.done(Comprehension(kind, Fold.SET, (binder,), number, span=steps.span))
 
 
 def _range(steps: IntExprBuilder, first: Expr, last: Expr) -> Expr:
@@ -75,7 +74,7 @@ def sized(body: Builder, value: Expr) -> Expr:
         case Apply(op=Op.SET, args=items) if kind.capacity is None:
             return replace(value, type=replace(kind, capacity=len(items)))
         case Comprehension(binders=binders) if kind.capacity is None:
-            count = math.prod(most_elements(binder.source.type) for binder in binders)
+            count = construct.rounds_of(binders)
             return replace(value, type=replace(kind, capacity=count))
         case Apply(op=Op.UNION):  # or the capacity of a local would double in each round of a loop
             roomy = replace(kind, capacity=body.shape.resolver.capacity("set", kind.element))

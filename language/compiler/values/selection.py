@@ -109,7 +109,7 @@ def _has_no_first(body: Builder, elements: LazyIterable) -> bool:
     return ordering.any_loose(body.unit, binders) or any(map(unordered, binders))
 
 
-def sorted_call(body: Builder, node: ast.Call) -> Expr:
+def sorted_call(body: Builder, node: ast.Call, _: types.Type | None) -> Expr:
     """`sorted(items, key=..., reverse=...)`."""
     block = blocks.PureBlock(body, node)
     source = arguments.given(body, node, "iterable", "*", "key=", "reverse=")["iterable"]
@@ -256,7 +256,7 @@ def _by_method(block: blocks.PureBlock, elements: LazyIterable, *, largest: bool
     return found
 
 
-def first(body: Builder, node: ast.Call) -> Expr:
+def first(body: Builder, node: ast.Call, _: types.Type | None) -> Expr:
     """`next(iterator, default)`."""
     given = arguments.given(body, node, "iterator", "default=")
     block = blocks.PureBlock(body, node)

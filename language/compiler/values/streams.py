@@ -171,8 +171,8 @@ def counting(block: blocks.PureBlock, count: Expr) -> tuple[Binder, Local]:
     return block.below(count)
 
 
-def once(block: blocks.PureBlock, value: Expr, binders: list[Binder]) -> Expr:
-    """Evaluate a value before the binders that follow."""
+def once(block: blocks.PureBlock, value: Expr) -> Expr:
+    """Evaluate an argument of an iterator, by a further one of the block's binders."""
     root = value
     while isinstance(root, Apply) and root.op in (Op.GET, Op.FIELD, Op.TAKE, Op.DROP):
         root = root.args[0]
@@ -181,21 +181,21 @@ def once(block: blocks.PureBlock, value: Expr, binders: list[Binder]) -> Expr:
         return value
     binder, local = block.each(block.listed(value))
     ordering.note_local(block.body.unit, local.name, value)
-    binders.append(binder)
+    block.binders.append(binder)
     return local
 
 
 @ITERATORS.entry(enumerate)
 def _enumerate(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     given = arguments.given(block.body, node, "iterable", "start=")
-    binders: list[Binder] = []
-    items = once(block, sequence(block.body, given["iterable"]), binders)
+    items = once(block, sequence(block.body, given["iterable"]))
     binder, at = block.below(size(items))
     number: Expr = at
     if "start" in given:
-        start = once(block, block.body.int_expression(given["start"]), binders)
+        start = once(block, block.body.int_expression(given["start"]))
         number = construct.calculated(Op.ADD, at, start)
-    return LazyIterable((*binders, binder), construct.tuple_display([number, block.at(items, at)]))
+    pair = construct.tuple_display([number, block.at(items, at)])
+    return LazyIterable((*block.binders, binder), pair)
 
 
 def may_fail(elements: LazyIterable) -> bool:
@@ -227,7 +227,7 @@ def refuse_listing(body: Builder, node: ast.expr) -> None:
         refuse_listing(body, node.generators[0].iter)
 
 
-def items_of(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> Expr:
+def items_of(block: blocks.PureBlock, node: ast.expr) -> Expr:
     """The elements of an iterable that Python may read only in part."""
     body = block.body
     refuse_listing(body, node)
@@ -241,7 +241,7 @@ def items_of(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> 
     if not safe and is_lazy(body, node) and may_fail(stream(body, node)):
         message = "an element of this iterator may fail, and it may not be read to its end"
         body.fail(Code.SUBSET, message, node, f"write `list({ast.unparse(node)})`")
-    return once(block, sequence(body, node), binders)
+    return once(block, sequence(body, node))
 
 
 MOST_FOLDED = 128

@@ -13,7 +13,7 @@ from quorate.language.declare.records import ORDERS, own_method
 from quorate.language.declare.strings import syntax_of
 from quorate.language.evaluation.traps import PAIR_ORDER
 from quorate.language.ir.capacity import parts
-from quorate.language.ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Op
+from quorate.language.ir.nodes import Apply, Comprehension, Const, Expr, Fold, Op
 from quorate.language.ir.types import BOOL, IntType, RecordType, SeqType, SetType, Type
 from quorate.language.syntax import idioms
 from quorate.language.syntax.templates import BUILTIN, edited, written
@@ -168,10 +168,9 @@ def _selections(
     block: blocks.PureBlock, items: Expr, count: Expr | None, *, rising: bool
 ) -> LazyIterable:
     """Selections of `count` elements at different positions, which may have to rise."""
-    binders: list[Binder] = []
-    items = streams.once(block, items, binders)
+    items = streams.once(block, items)
     if not _length(count):
-        return _tabled(block, binders, items, count or size(items), rising)
+        return _tabled(block, items, count or size(items), rising)
     indexed = isinstance(items.type, SeqType)
     taken: list[Expr] = []
     for _ in range(_length(count)):
@@ -180,15 +179,13 @@ def _selections(
             apart = construct.negation(block.equal(other, at))
             test = construct.comparison(Op.LT, other, at) if rising else apart
             binder = construct.where(binder, test)
-        binders.append(binder)
+        block.binders.append(binder)
         taken.append(at)
     values = [block.at(items, at) for at in taken] if indexed else taken
-    return LazyIterable(tuple(binders), construct.tuple_display(values))
+    return LazyIterable(tuple(block.binders), construct.tuple_display(values))
 
 
-def _tabled(
-    block: blocks.PureBlock, binders: list[Binder], items: Expr, count: Expr, rising: bool
-) -> LazyIterable:
+def _tabled(block: blocks.PureBlock, items: Expr, count: Expr, rising: bool) -> LazyIterable:
     """Selections of a length that varies, by a table of all lists of positions."""
     most = most_elements(items.type)
     whole = count == size(items) and not rising
@@ -207,7 +204,7 @@ def _tabled(
     )
     if construct.bounds(count).low < 0:
         block.require(construct.calculated(Op.LE, 0, count), "a negative length")
-        count = streams.once(block, block.done(count), binders)
+        count = streams.once(block, block.done(count))
     table = Apply(SeqType(SeqType(index, most), len(rows)), Op.SEQ, rows, span=block.span)
     binder, row = block.each(table)
     inner = blocks.PureBlock(block.body, block.node)
@@ -215,4 +212,4 @@ def _tabled(
     inside = Comprehension(BOOL, Fold.ALL, (each,), construct.calculated(Op.LT, at, size(items)))
     binder = construct.where(construct.where(binder, block.equal(size(row), count)), inside)
     made = inner.done(inner.collected([each], inner.at(items, at)))
-    return LazyIterable((*binders, binder), streams.as_tuple(block.body, made, block.node))
+    return LazyIterable((*block.binders, binder), streams.as_tuple(block.body, made, block.node))

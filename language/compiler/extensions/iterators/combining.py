@@ -7,9 +7,9 @@ import itertools
 from functools import partial, reduce
 
 from quorate.language.base.diagnostics import Code
-from quorate.language.ir.nodes import Binder, Const, Expr, Op
+from quorate.language.ir.nodes import Const, Expr, Op
 from quorate.language.syntax import scopes
-from quorate.language.syntax.templates import edited, located
+from quorate.language.syntax.templates import edited, located, written
 
 from ...core import construct, symbols
 from ...core.construct import integer, size
@@ -23,8 +23,7 @@ from . import endless, positional
 def _zipped(
     block: blocks.PureBlock, sources: list[Expr], strict: Expr | None = None
 ) -> LazyIterable:
-    binders: list[Binder] = []
-    sources = [streams.once(block, one, binders) for one in sources]
+    sources = [streams.once(block, one) for one in sources]
     # The first index that only some of the sequences have is the error of a strict zip.
     least = most = size(sources[0])
     for one in sources[1:]:
@@ -32,24 +31,23 @@ def _zipped(
         most = construct.calculated(Op.MAX, most, size(one))
     binder, at = block.below(least if strict is None else block.either(strict, most, least))
     items = construct.tuple_display([block.at(one, at) for one in sources])
-    return LazyIterable((*binders, binder), items)
+    return LazyIterable((*block.binders, binder), items)
 
 
 def _side_by_side(block: blocks.PureBlock, nodes: list[ast.expr]) -> LazyIterable:
     """`zip` of iterables of which some may be endless."""
     body = block.body
-    binders = list[Binder]()
     finite = [one for one in nodes if not symbols.endless_function(body, one)]
     if len(finite) in (0, len(nodes)):
         return _zipped(block, [streams.sequence(body, one) for one in nodes])
-    lists = {one: streams.once(block, streams.sequence(body, one), binders) for one in finite}
-    others = {one: endless.indexed(block, one, binders) for one in nodes if one not in lists}
+    lists = {one: streams.once(block, streams.sequence(body, one)) for one in finite}
+    others = {one: endless.indexed(block, one) for one in nodes if one not in lists}
     count = reduce(partial(construct.calculated, Op.MIN), map(size, lists.values()))
     for other in others.values():
         count = other.among(count)
     binder, at = block.below(count)
     items = [block.at(lists[one], at) if one in lists else others[one].at(at) for one in nodes]
-    return LazyIterable((*binders, binder), construct.tuple_display(items))
+    return LazyIterable((*block.binders, binder), construct.tuple_display(items))
 
 
 @ITERATORS.entry(zip)
@@ -76,14 +74,15 @@ def _pairwise(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 @ITERATORS.entry(reversed)
 def _reversed(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    binders = list[Binder]()
     given = arguments.given(body, node, "sequence")["sequence"]
     if body.is_lazy(given):
         advice = f"write `reversed(list({ast.unparse(given)}))`"
         body.fail(Code.TYPE, "an iterator cannot be reversed", given, advice)
-    items = streams.once(block, streams.sequence(body, given), binders)
+    items = streams.once(block, streams.sequence(body, given))
     binder, at = block.below(size(items))
-    return LazyIterable((*binders, binder), block.at(items, construct.calculated(Op.SUB, -1, at)))
+    return LazyIterable(
+        (*block.binders, binder), block.at(items, construct.calculated(Op.SUB, -1, at))
+    )
 
 
 @ITERATORS.entry(iter)
@@ -103,23 +102,25 @@ def _map(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     return LazyIterable(binders, arguments.applied(body, function, *construct.fields_of(row)))
 
 
-@ITERATORS.entry(filter)
+@ITERATORS.entry(filter, itertools.filterfalse)
 def _filter(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    given = arguments.given(body, node, "function", "iterable")
-    if scopes.is_none(given["function"]):
+    keeps = body.called(node) is filter
+    function, source = arguments.given(body, node, "function", "iterable").values()
+    if keeps and scopes.is_none(function):
         name = ast.Name("element", ast.Load())
-        part = ast.comprehension(ast.Name(name.id, ast.Store()), given["iterable"], [name], 0)
+        part = ast.comprehension(ast.Name(name.id, ast.Store()), source, [name], 0)
         return body.stream(located(ast.GeneratorExp(name, [part]), node))
-    (*outer, last), value = streams.evaluated(body, given["iterable"])
-    test = arguments.applied(body, given["function"], value, tested=True)
-    return LazyIterable((*outer, construct.where(last, test)), value)
+    function = written("bool", function) if scopes.is_none(function) else function
+    (*outer, last), value = streams.evaluated(body, source)
+    test = arguments.applied(body, function, value, tested=True)
+    last = construct.where(last, test if keeps else construct.negation(test))
+    return LazyIterable((*outer, last), value)
 
 
 @ITERATORS.entry(itertools.product)
 def _product(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    binders = list[Binder]()
     match node:
         case ast.Call(args=[ast.Starred(rows)], keywords=[]):
             return positional.one_of_each(block, rows)
@@ -128,10 +129,10 @@ def _product(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     if not (isinstance(times, Const) and isinstance(times.value, int) and times.value > 0):
         advice = "use a number or a parameter"
         body.fail(Code.CALL, "`repeat` must be a positive constant", given["repeat"], advice)
-    sources = [streams.once(block, body.source_of(one), binders) for one in node.args]
+    sources = [streams.once(block, body.source_of(one)) for one in node.args]
     each = [block.each(one) for one in sources * times.value]
     items = construct.tuple_display([one for _, one in each])
-    return LazyIterable((*binders, *(one for one, _ in each)), items)
+    return LazyIterable((*block.binders, *(one for one, _ in each)), items)
 
 
 @ITERATORS.entry(itertools.chain)

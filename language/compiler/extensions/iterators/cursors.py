@@ -64,7 +64,7 @@ def revise(body: Builder, source: ast.expr) -> None:
     else:
         if kind or body.is_call_of(source, iter):
             source = arguments.given(body, cast(ast.Call, source), "iterable")["iterable"]
-        listed = streams.items_of(blocks.PureBlock(body, source), source, [])
+        listed = streams.items_of(blocks.PureBlock(body, source), source)
         items = written("[*S]", source, S=source)
         live = aliases.holds_live(element_type(listed.type))
         if live or not streams.is_stable(body, source, body.peek(items), later):

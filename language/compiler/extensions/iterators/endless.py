@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from quorate.language.base.diagnostics import Code
 from quorate.language.evaluation.traps import ENDLESS
-from quorate.language.ir.nodes import Binder, Expr, Op
+from quorate.language.ir.nodes import Expr, Op
 from quorate.language.syntax.templates import edited, located, written
 
 from ...analysis import aliases
@@ -40,22 +40,22 @@ def progression(body: Builder, node: ast.Call) -> list[ast.expr]:
     return [given.get(name) or located(ast.Constant(one), node) for name, one in defaults.items()]
 
 
-def indexed(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> InfiniteIterator:
-    """An endless iterator. The binders evaluate its arguments."""
+def indexed(block: blocks.PureBlock, node: ast.expr) -> InfiniteIterator:
+    """An endless iterator. The block's binders evaluate its arguments."""
     assert isinstance(node, ast.Call)
     body = block.body
     calculated = construct.calculated
     function = symbols.endless_function(body, node)
     if function is itertools.count:
         given = progression(body, node)
-        start, step = (streams.once(block, body.int_expression(one), binders) for one in given)
+        start, step = (streams.once(block, body.int_expression(one)) for one in given)
         return InfiniteIterator(
             lambda at: calculated(Op.ADD, start, calculated(Op.MUL, at, step)), lambda most: most
         )
     source = arguments.given(body, node, "iterable")["iterable"]
     if function is itertools.repeat:
         source = located(ast.List([source], ast.Load()), node)
-    items = streams.items_of(block, source, binders)
+    items = streams.items_of(block, source)
     size = construct.size(items)
     if aliases.holds_live(block.at(items, size).type):  # An element comes up several times.
         facts = aliases.facts_of(body.unit, items) | {UNKNOWN}
@@ -70,16 +70,15 @@ def indexed(block: blocks.PureBlock, node: ast.expr, binders: list[Binder]) -> I
 def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """The first `while_limit` elements, and then a trap."""
     body = block.body
-    binders = list[Binder]()
     if symbols.endless_function(body, node) is None:
         given = arguments.given(body, node, "object", "times=")
         return body.stream(written("[object] * times", node, **given))
-    source = indexed(block, node, binders)
+    source = indexed(block, node)
     limit = symbols.limit_of(body, node, symbols.WHILE_LIMIT)
     binder, at = block.below(source.among(construct.integer(limit + 1)))
     block.require(construct.calculated(Op.LT, at, limit), ENDLESS)
     binder = construct.where(binder, block.done(construct.truth(True)))
-    return LazyIterable((*binders, binder), source.at(at))
+    return LazyIterable((*block.binders, binder), source.at(at))
 
 
 def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> ast.stmt:

@@ -6,7 +6,7 @@ import ast
 import itertools
 
 from quorate.language.base.diagnostics import Code
-from quorate.language.ir.nodes import Binder, Comprehension, Expr, Fold, Op
+from quorate.language.ir.nodes import Comprehension, Expr, Fold, Op
 from quorate.language.ir.types import BOOL
 from quorate.language.syntax import scopes
 from quorate.language.syntax.scopes import parents_in
@@ -25,13 +25,12 @@ from ...values import arguments, streams
 def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     """A pair of the key and a list for each run of elements with equal keys."""
     body = block.body
-    binders = list[Binder]()
     calculated = construct.calculated
     given = arguments.given(body, node, "iterable", "key=")
     if not _is_read_in_turn(body, node):
         advice = f"make lists first: `[(k, list(g)) for k, g in {ast.unparse(node)}]`"
         body.fail(Code.SUBSET, "a group can be read only once, and before the next", node, advice)
-    items = streams.items_of(block, given["iterable"], binders)
+    items = streams.items_of(block, given["iterable"])
 
     def key(item: Expr) -> Expr:
         plain = "key" not in given or scopes.is_none(given["key"])
@@ -49,7 +48,7 @@ def stream(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     alike = Comprehension(BOOL, Fold.ALL, (each,), block.equal(key(item), key(own)))
     group = block.take(rest, block.count([construct.where(ends, alike)]))
     pair = construct.tuple_display([key(own), group])
-    return LazyIterable((*binders, construct.where(binder, begins)), pair)
+    return LazyIterable((*block.binders, construct.where(binder, begins)), pair)
 
 
 def _is_read_in_turn(body: Builder, call: ast.Call) -> bool:

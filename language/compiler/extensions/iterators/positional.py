@@ -8,7 +8,7 @@ from functools import partial
 
 from quorate.language.base.diagnostics import Code
 from quorate.language.evaluation.traps import NO_NUMBER
-from quorate.language.ir.nodes import Binder, Comprehension, Const, Expr, Fold, Op
+from quorate.language.ir.nodes import Comprehension, Const, Expr, Fold, Op
 from quorate.language.ir.signatures import element_type
 from quorate.language.ir.types import BOOL, IntType, OptionType
 from quorate.language.syntax import scopes
@@ -31,9 +31,8 @@ MOST_FACTORS = 8
 def transposed(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     """`zip(*rows)`."""
     body = block.body
-    binders = list[Binder]()
     free = arrangements.ignores_inner_order(body, block.node)
-    rows = streams.once(block, body.listed(node) if free else streams.sequence(body, node), binders)
+    rows = streams.once(block, body.listed(node) if free else streams.sequence(body, node))
     each, row = block.each(rows)
     row_items = streams.sequence(body, symbols.named(body, row, node))
     binder, at = block.below(construct.integer(most_elements(row_items.type)))
@@ -42,16 +41,15 @@ def transposed(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     inside = Comprehension(BOOL, Fold.ALL, (other,), construct.calculated(Op.LT, at, length))
     binder = construct.where(binder, construct.calculated(Op.LT, 0, construct.size(rows)))
     column = block.done(block.collected([each], block.at(row_items, at)))
-    binders.append(construct.where(binder, inside))
-    return LazyIterable(tuple(binders), streams.as_tuple(body, column, node))
+    block.binders.append(construct.where(binder, inside))
+    return LazyIterable(tuple(block.binders), streams.as_tuple(body, column, node))
 
 
 def one_of_each(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
     """`product(*rows)`: a binder for each row that there may be."""
     body = block.body
-    binders = list[Binder]()
     lists = written("[[*_row] for _row in R]", node, R=node)
-    rows = streams.once(block, streams.sequence(body, lists), binders)
+    rows = streams.once(block, streams.sequence(body, lists))
     if (most := most_elements(rows.type)) > MOST_FACTORS:
         message = f"this is a product of up to {most} iterables, and {MOST_FACTORS} is the limit"
         body.fail(Code.SIZE, message, node, "bound their list with `at_most(...)`")
@@ -60,12 +58,12 @@ def one_of_each(block: blocks.PureBlock, node: ast.expr) -> LazyIterable:
         present = construct.calculated(Op.LT, number, construct.size(rows))
         length = block.either(present, construct.size(block.at(rows, number)), construct.integer(1))
         binder, at = block.below(length)
-        binders.append(binder)
+        block.binders.append(binder)
         positions.append(block.listed(at))
     each, row = block.below(construct.size(rows))
     item = block.at(block.at(rows, row), block.at(block.joined(*positions), row))
     made = block.done(block.collected([each], item))
-    return LazyIterable(tuple(binders), streams.as_tuple(body, made, node))
+    return LazyIterable(tuple(block.binders), streams.as_tuple(body, made, node))
 
 
 @hooks.unzipped.register
@@ -91,9 +89,8 @@ def unzipped(body: Builder, node: ast.expr) -> Expr | None:
 @ITERATORS.entry(itertools.combinations_with_replacement)
 def _with_replacement(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    binders = list[Binder]()
     given = arguments.given(body, node, "iterable", "r")
-    items = streams.once(block, streams.sequence(body, given["iterable"]), binders)
+    items = streams.once(block, streams.sequence(body, given["iterable"]))
     count = body.int_expression(given["r"])
     if not (isinstance(count, Const) and isinstance(count.value, int) and count.value > 0):
         advice = "use a number or a parameter"
@@ -101,21 +98,20 @@ def _with_replacement(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     taken: list[Expr] = [construct.integer(0)]
     for _ in range(count.value):
         binder, at = block.below(construct.size(items))
-        binders.append(construct.where(binder, construct.calculated(Op.LE, taken[-1], at)))
+        block.binders.append(construct.where(binder, construct.calculated(Op.LE, taken[-1], at)))
         taken.append(at)
     selected = construct.tuple_display([block.at(items, at) for at in taken[1:]])
-    return LazyIterable(tuple(binders), selected)
+    return LazyIterable(tuple(block.binders), selected)
 
 
 @ITERATORS.entry(itertools.accumulate)
 def _accumulate(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    binders = list[Binder]()
     given = arguments.given(body, node, "iterable", "func=", "*", "initial=")
-    items = streams.items_of(block, given["iterable"], binders)
+    items = streams.items_of(block, given["iterable"])
     if "initial" in given and not scopes.is_none(given["initial"]):
         first = body.expression(given["initial"])
-        items = streams.once(block, block.joined(block.listed(first), items), binders)
+        items = streams.once(block, block.joined(block.listed(first), items))
     binder, at = block.below(construct.size(items))
     prefix = block.take(items, construct.calculated(Op.ADD, at, 1))
     if isinstance(element_type(items.type), OptionType):
@@ -123,27 +119,26 @@ def _accumulate(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     if "func" in given:
         step = partial(arguments.applied, body, given["func"])
         value = streams.folded(block, prefix, block.at(items, construct.integer(0)), step, 1)
-        return LazyIterable((*binders, binder), value)
+        return LazyIterable((*block.binders, binder), value)
     if not isinstance(element_type(items.type), IntType):
         body.fail(Code.TYPE, "accumulate() adds up ints", node, "give it a function")
     adding = symbols.named(body, prefix, node)
     total = body.expression(written("sum(A)", node, A=adding))
-    return LazyIterable((*binders, binder), total)
+    return LazyIterable((*block.binders, binder), total)
 
 
 @ITERATORS.entry(itertools.takewhile, itertools.dropwhile)
 def _takewhile(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    binders = list[Binder]()
     given = arguments.given(body, node, "predicate", "iterable")
-    items = streams.items_of(block, given["iterable"], binders)
+    items = streams.items_of(block, given["iterable"])
     binder, at = block.below(construct.size(items))
     each, item = block.each(block.take(items, construct.calculated(Op.ADD, at, 1)))
     test = arguments.applied(body, given["predicate"], item, tested=True)
     kept: Expr = Comprehension(BOOL, Fold.ALL, (each,), test, span=block.span)
     if body.meaning(node.func) == LoadTimeConstant(itertools.dropwhile):
         kept = construct.negation(kept)
-    return LazyIterable((*binders, construct.where(binder, kept)), block.at(items, at))
+    return LazyIterable((*block.binders, construct.where(binder, kept)), block.at(items, at))
 
 
 _BEYOND_ANY_LIST = 2**30
@@ -152,7 +147,6 @@ _BEYOND_ANY_LIST = 2**30
 @ITERATORS.entry(itertools.islice)
 def _islice(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    binders = list[Binder]()
     names = ["start", "stop", "step="] if len(node.args) > 2 else ["stop"]
     given = arguments.given(body, node, "iterable", *names)
     calculated = construct.calculated
@@ -171,22 +165,22 @@ def _islice(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
                 end = body.end_expression(one)
             if construct.bounds(end).low < least:
                 inner.require(calculated(Op.LE, least, end), NO_NUMBER)
-            ends[name] = streams.once(block, inner.done(end), binders)
+            ends[name] = streams.once(block, inner.done(end))
     start = ends.get("start", construct.integer(0))
     if "stop" in ends and symbols.endless_function(body, source):
-        elements = endless.indexed(block, source, binders)
+        elements = endless.indexed(block, source)
         count = elements.among(calculated(Op.SUB, ends["stop"], start))
         binder, at = streams.counting(block, count)
         item = elements.at(calculated(Op.ADD, start, at))
     else:
-        items = streams.items_of(block, source, binders)
+        items = streams.items_of(block, source)
         items = block.take(items, ends["stop"]) if "stop" in ends else items
         items = block.drop(items, start) if "start" in ends else items
         binder, at = block.below(construct.size(items)) if "step" in ends else block.each(items)
         item = block.at(items, at) if "step" in ends else at
     if "step" in ends:
         binder = construct.where(binder, calculated(Op.EQ, calculated(Op.MOD, at, ends["step"]), 0))
-    return LazyIterable((*binders, binder), item)
+    return LazyIterable((*block.binders, binder), item)
 
 
 @ITERATORS.entry(itertools.compress)
@@ -194,16 +188,6 @@ def _compress(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     given = arguments.given(block.body, node, "data", "selectors")
     form = "(_item for _item, _kept in zip(data, selectors) if _kept)"
     return block.body.stream(written(form, node, **given))
-
-
-@ITERATORS.entry(itertools.filterfalse)
-def _filterfalse(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
-    body = block.body
-    test, source = arguments.given(body, node, "function", "iterable").values()
-    test = written("bool", test) if scopes.is_none(test) else test
-    (*outer, last), value = streams.evaluated(body, source)
-    passes = arguments.applied(body, test, value, tested=True)
-    return LazyIterable((*outer, construct.where(last, construct.negation(passes))), value)
 
 
 @ITERATORS.entry(itertools.starmap)
@@ -220,9 +204,8 @@ def _starmap(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
 @ITERATORS.entry(itertools.zip_longest)
 def _zip_longest(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     body = block.body
-    binders = list[Binder]()
     given = arguments.given(body, node, "iterable", "...", "fillvalue=")
-    sources = [streams.items_of(block, one, binders) for one in node.args]
+    sources = [streams.items_of(block, one) for one in node.args]
     fill = given.get("fillvalue") or written("None", node)
     if not isinstance(fill, ast.Constant):
         value = body.expression(fill)
@@ -239,4 +222,4 @@ def _zip_longest(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
         item, inside = (symbols.named(body, part, node) for part in parts)
         either = written("A if C else F", node, A=item, C=inside, F=fill)
         items.append(body.expression(either))
-    return LazyIterable((*binders, binder), construct.tuple_display(items))
+    return LazyIterable((*block.binders, binder), construct.tuple_display(items))

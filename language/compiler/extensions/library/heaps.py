@@ -8,7 +8,7 @@ from typing import Any, cast
 
 from quorate.language.base.diagnostics import Code
 from quorate.language.evaluation.traps import EMPTY_HEAP
-from quorate.language.ir.nodes import Binder, Const, Expr, If, Local, Op
+from quorate.language.ir.nodes import Const, Expr, If, Local, Op
 from quorate.language.ir.signatures import element_type
 from quorate.language.ir.types import (
     IntType,
@@ -139,7 +139,6 @@ def merged(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     largest key that the element's input has had so far, and ties stay in the order of the inputs.
     """
     body = block.body
-    binders = list[Binder]()
     given = arguments.given(body, edited(node, args=[]), "*", "key=", "reverse=")
     down = body.condition(given["reverse"]) if "reverse" in given else None
     if down is not None and not isinstance(down, Const):
@@ -148,11 +147,11 @@ def merged(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     rows: list[ast.expr] = [
         one
         if isinstance(one, ast.Starred)
-        else symbols.named(body, streams.items_of(block, one, binders), one)
+        else symbols.named(body, streams.items_of(block, one), one)
         for one in node.args
     ]
     listed = streams.sequence(body, located(ast.List(rows, ast.Load()), node))
-    outer, row = block.each(streams.once(block, listed, binders))
+    outer, row = block.each(streams.once(block, listed))
     items = streams.sequence(body, symbols.named(body, row, node))
     each, item = block.each(items)
     keyed = "key" in given and not scopes.is_none(given["key"])
@@ -169,7 +168,7 @@ def merged(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     order = written(f"f(key=lambda pair: pair[0], reverse={backwards})", node)
     sorting = blocks.PureBlock(body, node)
     last, pair = block.each(sorting.done(selection.in_order(sorting, ranked, order)))
-    return LazyIterable((*binders, last), construct.fields_of(pair)[1])
+    return LazyIterable((*block.binders, last), construct.fields_of(pair)[1])
 
 
 def _is_plain_key(kind: Type) -> bool:
