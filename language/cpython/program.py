@@ -37,6 +37,7 @@ from ..declare.members import (
     spec_classes,
     value_of,
 )
+from ..declare.records import field_default
 from ..declare.temporal import FairnessDeclaration
 from ..values.core import Node, State
 from ..values.labels import Trapped
@@ -198,9 +199,7 @@ class SpecProgram:
         given = {}
         for one in (self.variables[name] for name in names):
             value = one.initial
-            if isinstance(value, dataclasses.Field):
-                made = value.default_factory
-                value = value.default if made is dataclasses.MISSING else made()
+            value = field_default(value) if isinstance(value, dataclasses.Field) else value
             if value is not MISSING and value is not dataclasses.MISSING:
                 given[one.name] = value
         store = self._constants.copy()

@@ -176,11 +176,6 @@ def overridden(spec: type[Any]) -> Iterable[DeclarationError]:
                 yield DeclarationError(message, owner, name, advice)
 
 
-def _own_init(owner: type) -> bool:
-    """True for a class of the author's with an `__init__`."""
-    return "__init__" in vars(owner) and own_method(owner, "__init__") is not None
-
-
 def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[DeclaredMethod]:
     """Methods with a role, bases first, in order of definition; overriding keeps the place.
 
@@ -192,7 +187,8 @@ def methods_of(spec: type[Any], errors: list[DeclarationError]) -> Iterable[Decl
             names.update(dict.fromkeys(owner.__dict__))
             continue
         ignored = [name for name, value in vars(owner).items() if mark_of(value)]
-        for name in ignored + ["__init__"] * bool(_own_init(owner)):
+        has_init = "__init__" in vars(owner) and own_method(owner, "__init__") is not None
+        for name in ignored + ["__init__"] * has_init:
             message = f"{name} would be ignored: {owner.__name__} does not derive from Spec"
             errors.append(DeclarationError(message, owner, name, f"write {owner.__name__}(Spec)"))
     specs = list(filter(_is_spec, spec.__mro__))

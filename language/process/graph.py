@@ -20,6 +20,7 @@ from ..declare.class_tests import has_other_method
 from ..declare.members import MISSING
 from ..declare.parts import members_of
 from ..declare.processes import CURSOR, FAILURE, UNWINDING, InlinedHelper
+from ..syntax.wrappers import generator_of
 from . import loops, managers
 from .awaits import AwaitHoister, assignment, has_effects, limit, waits
 from .call_graph import descendants, overriding
@@ -349,7 +350,7 @@ class ControlFlowGraph:
         if isinstance(manager, ast.Call):
             if self.names.value(manager.func) is contextlib.suppress and not is_async:
                 return self.block(managers.suppressing(manager, body), then, context)
-            if managers.generator_of(self._callee(manager, context)[0], is_async=is_async):
+            if generator_of(self._callee(manager, context)[0], is_async=is_async):
                 single = standing_for(type(node)([item], body), node)
                 return self._dispatched(
                     manager, context, partial(self._managed, single, then, context)
@@ -374,31 +375,19 @@ class ControlFlowGraph:
     def _managed(
         self, node: Any, then: FlowNode, context: JumpTargets, call: ast.Call, cls: type | None
     ) -> FlowNode:
-        """A `with` of one call of a function under `@contextmanager` or its like."""
+        """A `with` of one call of a function under `@contextmanager` or its like.
+
+        The block takes the place of the `yield`. Each way out of it resumes a copy of the manager
+        that ends where this way leads.
+        """
         called, owner, given = self._callee(call, context, cls)
-        generator = managers.generator_of(called, is_async=isinstance(node, ast.AsyncWith))
+        generator = generator_of(called, is_async=isinstance(node, ast.AsyncWith))
         if generator is None:
             raise Untranslatable(call, "a subclass has no such manager", "decorate its method too")
         function = ParsedFunction.read(generator, owner, call)
-        use = ast.withitem(call, node.items[0].optional_vars)
         arguments = _arguments(generator, call, given)
-        return self._generated(function, arguments, use, node.body, then, context)
-
-    def _generated(
-        self,
-        function: ParsedFunction,
-        arguments: dict[str, Any],
-        use: ast.withitem,
-        body: list[ast.stmt],
-        then: FlowNode,
-        context: JumpTargets,
-    ) -> FlowNode:
-        """A block in the place of the `yield` of a manager.
-
-        Each way out of the block resumes a copy of the manager that ends where this way leads.
-        """
-        call = use.context_expr
-        assigned = set().union(*map(bound_in, body))
+        target = node.items[0].optional_vars
+        assigned = set().union(*map(bound_in, node.body))
 
         own = self._leaving(call, context)
 
@@ -428,10 +417,10 @@ class ControlFlowGraph:
                 jumps[name] = (resumed(getattr(context, name), pause) or [None])[0]
             value = pause.value or ast.Constant(None)
             stores: list[ast.stmt] = [ast.Expr(value)] * isinstance(value, ast.Call)
-            if use.optional_vars:
-                stores = [ast.Assign([use.optional_vars], value, lineno=0)]
+            if target:
+                stores = [ast.Assign([target], value, lineno=0)]
             inner = replace(context, handlers=handlers, suspended=(*at.suspended, function.python))
-            return self.block([*stores, *body], after, replace(inner, **jumps))
+            return self.block([*stores, *node.body], after, replace(inner, **jumps))
 
         return copy(failure("generator didn't yield", context), block)
 

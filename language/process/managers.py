@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import contextlib
 import inspect
 from typing import Any
 
@@ -16,16 +15,6 @@ _ADVICE = (
     "`@asynccontextmanager` or `@contextmanager`, or `try` with `finally`"
 )
 _LOCKS = {"Lock": "Lock", "Semaphore": "Semaphore", "BoundedSemaphore": "Semaphore"}
-_WRAPPERS = {
-    False: contextlib.contextmanager(iter).__code__,
-    True: contextlib.asynccontextmanager(aiter).__code__,
-}
-
-
-def generator_of(function: Any, *, is_async: bool) -> Any:
-    """The function under `@asynccontextmanager`, or under `@contextmanager`; else None."""
-    is_wrapper = getattr(function, "__code__", None) is _WRAPPERS[is_async]
-    return function.__wrapped__ if is_wrapper else None
 
 
 def suppressing(call: ast.Call, body: list[ast.stmt]) -> list[ast.stmt]:

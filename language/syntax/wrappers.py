@@ -76,12 +76,14 @@ def is_helper(value: object) -> bool:
 _LIBRARIES = LANGUAGE_FOLDER, ast.__file__.removesuffix("ast.py"), "<frozen"
 
 
-_WRAPPER = contextlib.contextmanager(lambda: (one for one in [0])).__code__
+_PLAIN = contextlib.contextmanager(iter).__code__
+_ASYNC = contextlib.asynccontextmanager(aiter).__code__
 
 
-def generator_of(method: Any) -> Any:
-    """The function under `@contextmanager`, or None."""
-    return method.__wrapped__ if getattr(method, "__code__", None) is _WRAPPER else None
+def generator_of(method: Any, *, is_async: bool = False) -> Any:
+    """The function under `@contextmanager`, or under `@asynccontextmanager`; else None."""
+    wrapper = _ASYNC if is_async else _PLAIN
+    return method.__wrapped__ if getattr(method, "__code__", None) is wrapper else None
 
 
 def owner_of(spec: type, path: str, node: ast.AST) -> Any:

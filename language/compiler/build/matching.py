@@ -132,7 +132,9 @@ def _singleton(
     body: Builder, node: ast.MatchSingleton, subject: Expr, source: ast.expr
 ) -> PatternMatch:
     if node.value is None:
-        return _none(body, node, subject)
+        absent = Apply(BOOL, Op.IS_NONE, (subject,), span=body.span(node))
+        is_optional = isinstance(subject.type, OptionType)
+        return PatternMatch([absent if is_optional else construct.truth(False)], {})
     unions.wrapped(body, construct.truth(node.value), subject.type, source)
     hooks.require_exact(body, subject.type, node)
     return _equal(body, construct.truth(node.value), subject, node, source)
@@ -141,12 +143,6 @@ def _singleton(
 @PATTERNS.entry(ast.MatchValue)
 def _value(body: Builder, node: ast.MatchValue, subject: Expr, source: ast.expr) -> PatternMatch:
     return _equal(body, body.expression(node.value), subject, node, source)
-
-
-def _none(body: Builder, node: ast.pattern, subject: Expr) -> PatternMatch:
-    if not isinstance(subject.type, OptionType):
-        return PatternMatch([construct.truth(False)], {})
-    return PatternMatch([Apply(BOOL, Op.IS_NONE, (subject,), span=body.span(node))], {})
 
 
 def _equal(

@@ -146,8 +146,10 @@ def conditional(body: Builder, node: ast.IfExp, expected: Type | None) -> Expr:
         return then if test.value else orelse
     if (made := _item_by_item(body, test, then, orelse, node)) is not None:
         return made
-    if is_none(node.body) or is_none(node.orelse):
-        then, orelse = _with_none(body, then, orelse, node)
+    if is_none(node.body):
+        then = construct.none(with_none(orelse.type), body.span(node))
+    elif is_none(node.orelse):
+        orelse = construct.none(with_none(then.type), body.span(node))
     if join(then.type, orelse.type) is None and (
         kind := hooks.mixed_type(body, [then.type, orelse.type], node)
     ):
@@ -179,12 +181,6 @@ def _item_by_item(
         items.append(construct.conditional(test, a, b, body.span(node)))
     made = construct.tuple_display(items, body.span(node))
     return eager_operands.after(body, [test] * all(a == b for a, b in pairs), made)
-
-
-def _with_none(body: Builder, then: Expr, orelse: Expr, node: ast.IfExp) -> tuple[Expr, Expr]:
-    other = orelse if is_none(node.body) else then
-    none = construct.none(with_none(other.type), body.span(node))
-    return (none, orelse) if is_none(node.body) else (then, none)
 
 
 def _signed(body: Builder, node: ast.UnaryOp) -> Expr:

@@ -170,8 +170,6 @@ def _assign(body: Builder, target: ast.expr, value: ast.expr, annotated: Type | 
     if made := sequencing.valued(body, value):
         before, taken = made
         return [*before, *_store(body, target, taken, value)]
-    if isinstance(target, ast.Tuple | ast.List):
-        return _store(body, target, _unpacked(body, target, value), value)
     if isinstance(target, ast.Name):
         if (computed := hooks.name_float(body, target, value)) is not None:
             return computed

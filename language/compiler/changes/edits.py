@@ -25,7 +25,7 @@ from ..core.builder import Builder
 from ..core.typing_rules import describe
 from ..dispatch import blocks, hooks
 from ..values import arguments, constants, none_checks
-from . import in_place, path_aliases, places, stores
+from . import dict_changes, in_place, path_aliases, places, stores
 
 Plain = Callable[[Builder, ast.stmt], list[Stmt]]
 
@@ -81,14 +81,15 @@ def statement(body: Builder, node: ast.stmt, plain: Plain) -> list[Stmt]:
     return plain(body, node)
 
 
-def valued(
-    body: Builder,
-    node: ast.Call,
-    plain: Callable[[Builder, ast.Call], tuple[list[Stmt], Expr] | None],
-) -> tuple[list[Stmt], Expr] | None:
+def _popped(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
+    """Translate a method that takes something out of a dict, or of a sequence in the state."""
+    return dict_changes.valued(body, node) or places.popped(body, node)
+
+
+def valued(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
     """Translate a method that changes a collection and has a value, such as `pop`."""
     if not isinstance(node.func, ast.Attribute) or node.func.attr not in CHANGING:
-        return plain(body, node)
+        return _popped(body, node)
     constants.refuse_change(body, node.func.value)
     at = path_aliases.followed(body, none_checks.with_named_keys(body, node.func.value))
     call = templates.edited(node, func=templates.edited(node.func, value=at))
@@ -104,7 +105,7 @@ def valued(
     with _writing(body, at, RESIZES):
         done = in_place.change(body, call, valued=True)
         if done is None:
-            other = plain(body, call)
+            other = _popped(body, call)
             if other is None and first:
                 none_checks.refuse(body, node.func.value)
             return other and ([*first, *other[0]], other[1])

@@ -39,7 +39,7 @@ from ..dispatch import hooks
 from ..functions import assertions
 from ..functions.inlining import inline_effects
 from ..values import none_checks
-from . import dict_changes, dict_loops, edits, loop_sources, path_aliases, places, references
+from . import dict_loops, edits, loop_sources, path_aliases, references
 
 
 def valued(body: Builder, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
@@ -49,12 +49,7 @@ def valued(body: Builder, node: ast.expr) -> tuple[list[Stmt], Expr] | None:
     node = hooks.heap_method(body, node) or node
     if target := helper_of(body, node.func):
         return inline_effects(body, target, node)
-    return edits.valued(body, node, _method)
-
-
-def _method(body: Builder, node: ast.Call) -> tuple[list[Stmt], Expr] | None:
-    """Translate a method that changes a collection and returns a value."""
-    return dict_changes.valued(body, node) or places.popped(body, node)
+    return edits.valued(body, node)
 
 
 def sequenced(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:

@@ -278,26 +278,21 @@ def _watched(action: Action, stores: _Stores, kind: nodes.TrapKind) -> Action:
 def _all_trapping(
     body: tuple[Stmt, ...], stores: _Stores, kind: nodes.TrapKind
 ) -> tuple[Stmt, ...]:
-    for number, (store, (single, when)) in enumerate(stores.items()):
-        own = [] if store.initial else _stores_at(body, store.variable, store.span, single)
-        flag = nodes.Local(types.BOOL, f"unsafe_store_{number}")
-        body = _trapping(body, store, own, when, kind, flag)
+    for number, (store, exempt) in enumerate(stores.items()):
+        body = _trapping(body, store, exempt, kind, number)
     return body
 
 
 def _trapping(
-    body: tuple[Stmt, ...],
-    store: UnsafeStore,
-    own: list[Stmt],
-    when: Sequence[nodes.Expr],
-    kind: nodes.TrapKind,
-    flag: nodes.Local,
+    body: tuple[Stmt, ...], store: UnsafeStore, exempt: _Exemptions, kind: nodes.TrapKind, nth: int
 ) -> tuple[Stmt, ...]:
     """A step that traps if a store has run. It does so at its end: a false guard undoes a store."""
+    own = [] if store.initial else _stores_at(body, store.variable, store.span, exempt.single)
     if not (own or store.initial):
         return body  # These parameters rule it out.
+    flag = nodes.Local(types.BOOL, f"unsafe_store_{nth}")
     ran = Bind(flag.name, flag.type, construct.truth(True), store.span)
-    tests: list[Stmt] = [nodes.If(one, (ran,)) for one in when]
+    tests: list[Stmt] = [nodes.If(one, (ran,)) for one in exempt.tests]
 
     def noting(stmt: Assign | Mutate) -> Stmt | tuple[Stmt, ...]:
         return (*tests, stmt, *(tests or [ran])) if any(one is stmt for one in own) else stmt

@@ -84,9 +84,11 @@ def may_trap(expr: Expr) -> bool:
 
 def arithmetic(op: Op, args: Sequence[Expr], span: SourceSpan | None = None) -> Expr:
     """An int operator, with the interval of its result."""
-    if all(isinstance(arg, Const) for arg in args):
-        folded = _folded(op, [arg.value for arg in args if isinstance(arg, Const)])
-        if folded is not None and abs(folded) <= LIMIT:
+    known = [arg.value for arg in args if isinstance(arg, Const) and isinstance(arg.value, int)]
+    divides_by_zero = op in (Op.FLOORDIV, Op.MOD) and known[1:] == [0]
+    if len(known) == len(args) and not divides_by_zero:
+        folded = _FOLDED[op](*known)
+        if abs(folded) <= LIMIT:
             return integer(folded, span)
     ranges = [(arg.type.low, arg.type.high) for arg in args if isinstance(arg.type, types.IntType)]
     low, high = _interval(op, ranges)
@@ -100,14 +102,6 @@ def checked(expr: Expr) -> Expr:
         return expr
     low, high = (max(-LIMIT, min(LIMIT, end)) for end in (expr.type.low, expr.type.high))
     return Apply(types.IntType(low, high), Op.COERCE, (expr,), span=expr.span)
-
-
-def _folded(op: Op, values: Sequence[object]) -> int | None:
-    """The value of an operator on literals; None where it has none."""
-    numbers = [value for value in values if isinstance(value, int)]
-    if op in (Op.FLOORDIV, Op.MOD) and numbers[1] == 0:
-        return None
-    return _FOLDED[op](*numbers)
 
 
 _FOLDED: dict[Op, Callable[..., int]] = {

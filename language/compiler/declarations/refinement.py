@@ -22,14 +22,12 @@ def refinement_mapping(body: Builder, abstract: type) -> tuple[dict[str, Any], M
     """The abstract spec's parameters, and a function from its shape to its variables' values."""
     *statements, last = without_docstring(body.node)
     match last:
-        case ast.Return(value=ast.Call(func=function, args=[], keywords=keywords) as call):
-            found = body.meaning(function)
-            if isinstance(found, LoadTimeConstant) and found.value is abstract:
+        case ast.Return(value=ast.Call(args=[], keywords=keywords) as call):
+            if body.is_call_of(call, abstract):
                 given = {k.arg: k.value for k in keywords if k.arg}
                 if len(given) < len(keywords):
-                    message = "a mapping names each variable"
-                    advice = "write them out"
-                    body.fail(Code.SUBSET, f"{message}, without `**`", call, advice)
+                    message = "a mapping names each variable, without `**`"
+                    body.fail(Code.SUBSET, message, call, "write them out")
                 _require_one_return(body, statements, abstract.__name__)
                 leading, _ = body.block(statements, None)
                 return _parameters(body, abstract, given), _values(body, call, given, leading)

@@ -10,7 +10,6 @@ from typing import Any, NoReturn, TypeVar
 
 from ...base.hooks import hook
 from ...ir.analysis.commutativity import LoopOrderAnalysis
-from ...ir.analysis.definedness import KnownFacts
 from ...ir.nodes import Assign, Binder, Expr, Fold, For, Local, Op, SourceSpan, Stmt, Var
 from ...ir.types import RecordType, Type, UnionType
 from ...ir.unions import family, is_mixed, variant_for
@@ -695,12 +694,7 @@ def check_dict_loops(body: Builder, root: object) -> None:
 
 @hook("loop_ties")
 def judge_ties(
-    body: Builder,
-    loop: For,
-    rounds: LoopOrderAnalysis,
-    carried: frozenset[str],
-    known: KnownFacts,
-    verdicts: context.LoopOrderVerdicts,
+    body: Builder, loop: For, rounds: LoopOrderAnalysis, verdicts: context.LoopOrderVerdicts
 ) -> None:
     """Judge a loop over a set whose rounds may not commute, or may hide each other's failures."""
 

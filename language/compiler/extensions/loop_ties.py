@@ -16,7 +16,6 @@ from ...base.diagnostics import Code
 from ...evaluation.traps import TIE
 from ...ir import walk
 from ...ir.analysis.commutativity import IterationAccesses, LoopOrderAnalysis, is_key_of
-from ...ir.analysis.definedness import KnownFacts
 from ...ir.analysis.order_conditions import CommuteCondition, commute_condition
 from ...ir.nodes import Apply, Assign, Bind, Change, Do, Expr, For, If, Local, Mutate, Op, Stmt
 from ...ir.types import SeqType
@@ -30,38 +29,26 @@ from ..passes import set_loops
 
 
 @hooks.judge_ties.register
-def judge(
-    body: Builder,
-    loop: For,
-    rounds: LoopOrderAnalysis,
-    carried: frozenset[str],
-    known: KnownFacts,
-    verdicts: LoopOrderVerdicts,
-) -> None:
+def judge(body: Builder, loop: For, rounds: LoopOrderAnalysis, verdicts: LoopOrderVerdicts) -> None:
     """Give a loop its checks for ties, leave it to the trials of order, or refuse it."""
-    found = _judge(body, loop, rounds, carried, known, verdicts.doubts)
+    found = _judge(body, loop, rounds, verdicts.doubts)
     for stmt, before in found or ():
         verdicts.checks[id(stmt)] += before
     if found is None:
         verdicts.doubts.orders.add(loop_key(loop))
-        if (claim := commute_condition(loop, carried, known)) and claim.tests:
+        if (claim := commute_condition(loop, rounds.carried, rounds.known)) and claim.tests:
             test = construct.junction(Op.AND, claim.tests)
             verdicts.filters[id(loop)] = _preparing(body, claim)(test)
 
 
 def _judge(
-    body: Builder,
-    loop: For,
-    rounds: LoopOrderAnalysis,
-    carried: frozenset[str],
-    known: KnownFacts,
-    doubts: OrderRiskLoops,
+    body: Builder, loop: For, rounds: LoopOrderAnalysis, doubts: OrderRiskLoops
 ) -> list[tuple[Stmt, list[Stmt]]] | None:
     """The checks to put before statements of a loop. None if it has to be tried in every order."""
     source, _ = body.unit[OrderTracker].loose_loops[loop_key(loop)]
     trouble = rounds.trouble()
-    claim = commute_condition(loop, carried, known) if trouble and trouble.name else None
-    if claim is not None and _picks(loop, claim, rounds):
+    claim = trouble and trouble.name and commute_condition(loop, rounds.carried, rounds.known)
+    if claim and _picks(loop, claim, rounds):
         return [(loop, _watched(body, loop, claim, source))]
     checks: list[tuple[Stmt, list[Stmt]]] = []
     while trouble is not None and trouble.name:
@@ -72,7 +59,7 @@ def _judge(
             return None
         checks += _agreeing(body, loop, trouble.name, source)
         trouble = rounds.trouble()
-    if not set_loops.may_hide(loop, carried, known):
+    if not set_loops.may_hide(loop, rounds.carried, rounds.known):
         return checks
     if any(_wears_out(one, rounds) for one in rounds.touched.values()):
         if not set_loops.can_try(loop):

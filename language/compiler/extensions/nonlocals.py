@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 
+from ...declare.late_guards import names_read
 from ...syntax import rewrites
 from ...syntax.forms import keep_text
 from ...syntax.scopes import assigned_in, own_statements
@@ -13,11 +14,11 @@ from ...syntax.templates import cloned
 @rewrites.box_nonlocal.register
 def box(function: ast.FunctionDef, name: str) -> None:
     """Turn `name` into `name[0]`, if it is one variable that is first set at the top level."""
-    first = next((one for one in function.body if _mentions(one, name)), None)
+    first = next((one for one in function.body if name in names_read(one)), None)
     if not isinstance(first, ast.Assign | ast.AnnAssign) or first.value is None:
         return
     targets = first.targets if isinstance(first, ast.Assign) else [first.target]
-    if [getattr(one, "id", "") for one in targets] != [name] or _mentions(first.value, name):
+    if [getattr(one, "id", "") for one in targets] != [name] or name in names_read(first.value):
         return
     if isinstance(first, ast.Assign) and ast.unparse(first.value) == "None":
         return
@@ -34,15 +35,11 @@ def box(function: ast.FunctionDef, name: str) -> None:
     ast.fix_missing_locations(function)
 
 
-def _mentions(node: ast.AST, name: str) -> bool:
-    return any(isinstance(one, ast.Name) and one.id == name for one in ast.walk(node))
-
-
 def _binds(node: ast.AST, name: str) -> bool:
     """True if a node binds a name in a scope of its own, or where no subscript can stand."""
     match node:
         case ast.For() | ast.comprehension() | ast.NamedExpr():
-            return _mentions(node.target, name)
+            return name in names_read(node.target)
         case ast.FunctionDef() if node.name != name:
             node = cloned(node)  # The answers below are cached, and the original may change.
             shared = (one for one in own_statements(node) if isinstance(one, ast.Nonlocal))

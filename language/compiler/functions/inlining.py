@@ -110,13 +110,12 @@ def bind_arguments(
     for name, argument in arguments.items():
         if name == getattr(child.node.args.kwarg, "arg", None):
             child.names[name] = hooks.gathered_keywords(body, argument, binds)
-            continue
-        if items := escaping_iterators.iterator(body, argument, child, name, node):
+        elif items := escaping_iterators.iterator(body, argument, child, name, node):
             child.names[name] = child.bind_local(name, items, binds, node)
-            continue
-        child.names[name] = _argument(
-            body, child, name, argument, binds, by_value=by_value, node=node
-        )
+        else:
+            child.names[name] = _argument(
+                body, child, name, argument, binds, by_value=by_value, node=node
+            )
     return binds
 
 

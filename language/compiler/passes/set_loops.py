@@ -65,7 +65,7 @@ def judged(body: Builder, root: N, doubts: OrderRiskLoops) -> N:
             rounds.touched = dict(part for one in accesses for part in _by_field(*one))
             trouble = rounds.trouble()
             if (trouble and trouble.name) or may_hide(loop, carried, known):
-                hooks.judge_ties(body, loop, rounds, carried, known, verdicts)
+                hooks.judge_ties(body, loop, rounds, verdicts)
     _, checks, filters = verdicts
 
     def visit(node: Any) -> Any:

@@ -131,6 +131,7 @@ class LoopOrderAnalysis:
         self.loop = loop
         self.element = Local(loop.binder.type, loop.binder.name)
         self.carried = carried
+        self.known = known
         self.inner = locals_bound(loop.body) | {loop.binder.name}
         self._changed = state_written(loop.body)
         self.touched: dict[str, IterationAccesses] = {}
