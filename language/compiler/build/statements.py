@@ -48,7 +48,7 @@ def block(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> tuple[lis
     structured.
     """
     out: list[Stmt] = []
-    released = body.states[retyping.RetypedLocals].names
+    released = body.states[retyping.RetypedLocals]
     dead = body.unit.dead
     count = len(released)
     try:
@@ -170,8 +170,6 @@ def _assign(body: Builder, target: ast.expr, value: ast.expr, annotated: Type | 
     if made := sequencing.valued(body, value):
         before, taken = made
         return [*before, *_store(body, target, taken, value)]
-    if isinstance(target, ast.Tuple | ast.List):
-        return _store(body, target, _unpacked(body, target, value), value)
     if isinstance(target, ast.Name):
         if (computed := hooks.name_float(body, target, value)) is not None:
             return computed
