@@ -244,13 +244,8 @@ def is_truth(term: Term) -> bool:
 
 def chosen(condition: Term, then: Term, orelse: Term) -> Term:
     """One of two values of any type. With an option of a truth, `c /\\ x` would ask for a truth."""
-    if then == orelse or (is_truth(then) and is_truth(orelse)):
+    if condition in (TRUE, FALSE) or then == orelse or (is_truth(then) and is_truth(orelse)):
         return either(condition, then, orelse)
-    match condition:
-        case TlaName("TRUE"):
-            return then
-        case TlaName("FALSE"):
-            return orelse
     return IfThenElse(condition, then, orelse)
 
 

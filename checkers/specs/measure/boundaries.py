@@ -60,13 +60,12 @@ def has_budget(action: Action) -> bool:
 
 def dying(chain: MarkovChain, process: MarkovProcess, ir: SpecIR) -> list[tuple[Action, Flags]]:
     """The actions that happen only for a while, each with the lasting parts that lack it."""
-    effects = chain.mover.effects.items
     found = []
     moving = (chain.source != chain.target) & process.reachable[chain.source]
     early = {one.action for one in chain.effects(moving & ~process.lasting[chain.source])}
     for action in sorted(ir.actions, key=lambda one: not one.kind.is_fault):
         if action.name in early and not chain.mover.rates.is_start_up(action):
-            own = moving & np.array([one.action == action.name for one in effects])[chain.effect]
+            own = moving & steps_of(chain, {action.name})
             lacking = process.lasting & ~np.isin(process.part, process.part[chain.source[own]])
             found += [(action, lacking)] if (lacking & ~chain.bound).any() else []
     return found

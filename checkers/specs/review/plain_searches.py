@@ -1,25 +1,15 @@
-"""The searches of a review by the plain engine, for a spec whose own language makes its mutants."""
+"""The search of a review by the plain engine, for a spec whose own language makes its mutants."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.support.limits import Limit, LimitReached
 
 from ..cpython.search import CPythonStateSearch, PythonSearchLimits
-from ..mutation.past_errors import machine_of, violated_claims
-from .violations import CheckBudget, KillReport
-
-
-def violations_in(
-    mutant: Instance, claims: Sequence[str], effort: CheckBudget, *, symmetry: bool
-) -> KillReport:
-    """The claims that a mutant violates, and those that it keeps."""
-    limits = PythonSearchLimits(effort.states, seconds=effort.seconds)
-    violated, kept = violated_claims(mutant, claims, limits, symmetry=symmetry)
-    return KillReport(violated=violated, kept=kept)
+from ..mutation.past_errors import machine_of
 
 
 def reachable_states(instance: Instance, *, symmetry: bool) -> Iterator[State]:

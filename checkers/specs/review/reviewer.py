@@ -32,13 +32,14 @@ from ..explorer import explore_compiled
 from ..explorer.compiled import CompiledCheck
 from ..explorer.queries.variants import ReachableStates
 from ..mutation.extremes import ExtremeMutation, extreme_mutations
+from ..mutation.past_errors import violated_claims
 from ..mutation.schema import MutantSchema
 from ..mutation.specs import SpecMutation, mutations, mutations_at
 from ..second_opinion.aliasing import may_differ, store_that_ran
 from ..second_opinion.plain_search import search_under_cpython
 from .coverage import CoverageProbes
 from .inputs import DEADLOCK, TOGETHER, Parameters, ReviewedInstance, ReviewedModel
-from .plain_searches import reachable_states, violations_in
+from .plain_searches import reachable_states
 from .premises import premise_of
 from .violations import (
     CheckBudget,
@@ -331,7 +332,9 @@ class InstanceReviewer:
         if self._variants and isinstance(version, MutantName):
             mutant = self._flawed.get(version) or self._variants.mutant(version)
             self._flawed[version] = mutant
-            return violations_in(mutant, claims, effort, symmetry=self._case.symmetry)
+            limits = PythonSearchLimits(effort.states, seconds=effort.seconds)
+            violated, kept = violated_claims(mutant, claims, limits, symmetry=self._case.symmetry)
+            return KillReport(violated, kept)
         mistake = self._mistakes.get(version) if isinstance(version, MutantName) else None
         number = mistake and self._schema.numbers.get(mistake)
         if number and (finder := self._finder(kind)):
@@ -421,11 +424,8 @@ class InstanceReviewer:
 
         def verdict(*unfair: str) -> PropertyVerdict:
             own = self._instance
-            own = (
-                own
-                if own.compiled
-                else self._subject.build(self._case.parameters, self._case.flaws)
-            )
+            if not own.compiled:
+                own = self._subject.build(self._case.parameters, self._case.flaws)
             return self._checked(_without_fairness(own, unfair), [claim], effort).properties[claim]
 
         if (answer := verdict(*faults)) is not PropertyVerdict.VIOLATED:
@@ -579,13 +579,9 @@ def _without_fairness(instance: Instance, steps: Sequence[str]) -> Instance:
     return instance.edited(lambda ir: replace(ir, fairness=fairness))
 
 
-def _premises(ir: nodes.SpecIR, claims: Sequence[str]) -> dict[str, nodes.Property]:
-    found = {one.name: premise_of(one) for one in ir.properties if one.name in claims}
-    return {name: one for name, one in found.items() if one is not None}
-
-
 def _with_premises(ir: nodes.SpecIR, claims: Sequence[str]) -> nodes.SpecIR:
-    return replace(ir, properties=(*ir.properties, *_premises(ir, claims).values()))
+    premises = (premise_of(one) for one in ir.properties if one.name in claims)
+    return replace(ir, properties=(*ir.properties, *filter(None, premises)))
 
 
 def _plain(ir: nodes.SpecIR) -> nodes.SpecIR:

@@ -138,16 +138,12 @@ class _IterativeRefinement:
         return float(2 * self._cut.size * _DIGIT * (2 + (self._sizes / self.visits).max()))
 
 
-def _steps(rates: Matrix) -> tuple[Matrix, Floats]:
-    out = rates.sum(axis=1)
-    return sparse.diags_array(1 / out) @ rates, out
-
-
 def stationary(rates: Matrix) -> StationaryDistribution:
     """Solve an irreducible chain. Raises UnsolvableChain."""
     if rates.shape[0] == 1:
         return StationaryDistribution(np.ones(1), np.zeros(1), 0)
-    steps, out = _steps(rates)
+    out = rates.sum(axis=1)
+    steps = sparse.diags_array(1 / out) @ rates
     visits = np.ones(len(out))
     for _ in range(30):
         visits += steps.T @ visits
