@@ -328,19 +328,12 @@ class LogicValueComparer(FreshSymbolFactory):
         self, condition: Bit, then: LogicUnion, otherwise: LogicUnion
     ) -> LogicUnion:
         cases: dict[int, tuple[Bit, LogicRecord]] = {}
-        opposite = bits.negation(condition)
         for place in {*then.cases, *otherwise.cases}:
-            if place not in otherwise.cases:
-                is_it, record = then.cases[place]
-                cases[place] = bits.both(condition, is_it), record
-            elif place not in then.cases:
-                is_it, record = otherwise.cases[place]
-                cases[place] = bits.both(opposite, is_it), record
-            else:
-                one, first = then.cases[place]
-                two, second = otherwise.cases[place]
-                merged = self._chosen_tuple(condition, first, second)
-                cases[place] = bits.chosen(condition, one, two), merged
+            # Where only one side has the variant, its record stands for both.
+            one, first = then.cases.get(place) or (False, otherwise.cases[place][1])
+            two, second = otherwise.cases.get(place) or (False, first)
+            merged = self._chosen_tuple(condition, first, second)
+            cases[place] = bits.chosen(condition, one, two), merged
         return LogicUnion(cases)
 
 

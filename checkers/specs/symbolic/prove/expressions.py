@@ -216,10 +216,8 @@ class LogicExpressionEncoder:
 
     def _apply(self, expr: Apply, frame: LogicScope) -> Meaning:
         match expr.op:
-            case Op.AND:
-                return self._junction(expr, frame, bits.every, deciding=False)
-            case Op.OR:
-                return self._junction(expr, frame, bits.some, deciding=True)
+            case Op.AND | Op.OR:
+                return self._junction(expr, frame)
             case Op.IF:
                 condition = self.bit(expr.args[0], frame)
                 if isinstance(condition, bool):
@@ -247,15 +245,14 @@ class LogicExpressionEncoder:
             raise NotFirstOrder(f"the operator {expr.op.value}")
         return apply(self, expr, args)
 
-    def _junction(
-        self, expr: Apply, frame: LogicScope, join: Callable[[list[Bit]], Bit], *, deciding: bool
-    ) -> Bit:
+    def _junction(self, expr: Apply, frame: LogicScope) -> Bit:
+        deciding = expr.op is Op.OR
         found: list[Bit] = []
         for arg in expr.args:
             found.append(self.bit(arg, frame))
             if found[-1] is deciding:
                 return deciding
-        return join(found)
+        return bits.some(found) if deciding else bits.every(found)
 
     def equality(self, _: Apply, args: list[Meaning]) -> Meaning:
         """EQ."""
@@ -264,11 +261,7 @@ class LogicExpressionEncoder:
     def comparison(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """LT, LE."""
         first, second = args if expr.op is Op.LT else reversed(args)
-        kind = expr.args[0].type
-        if isinstance(kind, types.EnumType):
-            less = self._earlier(kind, first, second)
-        else:
-            less = self.meanings.less(first, second)
+        less = self.meanings.less(first, second)
         return less if expr.op is Op.LT else bits.negation(less)
 
     def _below(self, first: Expr, one: LogicScope, second: Expr, other: LogicScope) -> Bit:
@@ -298,34 +291,19 @@ class LogicExpressionEncoder:
         there = self._some(expr.binders, frame, lambda _: True)
         return bits.chosen(there, found, test(expr.default, frame))
 
-    def _earlier(self, kind: types.EnumType, first: Meaning, second: Meaning) -> Bit:
-        """The formula that one member is defined before another."""
-        members = [self._literal(kind, name) for name in kind.members]
-        is_first = [self.meanings.equal(first, member) for member in members]
-        is_second = [self.meanings.equal(second, member) for member in members]
-        return bits.some(
-            bits.both(bits.some(is_first[:place]), later) for place, later in enumerate(is_second)
-        )
-
     def sum_of(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """ADD, SUB of a known number."""
-        match expr.op, args[0], args[1]:
-            case Op.ADD, OrdinalValue(parameter, low, term, offset), KnownInt(value):
-                return OrdinalValue(parameter, low, term, offset + value)
-            case Op.ADD, KnownInt(value), OrdinalValue(parameter, low, term, offset):
-                return OrdinalValue(parameter, low, term, offset + value)
-            case Op.SUB, OrdinalValue(parameter, low, term, offset), KnownInt(value):
-                return OrdinalValue(parameter, low, term, offset - value)
-            case Op.ADD, ParamOffset() as size, KnownInt(value):
-                return replace(size, above=size.above + value)
-            case Op.ADD, KnownInt(value), ParamOffset() as size:
-                return replace(size, above=size.above + value)
-            case Op.SUB, ParamOffset() as size, KnownInt(value):
-                return replace(size, above=size.above - value)
-            case Op.ADD, KnownInt(value), KnownInt(other):
-                return KnownInt(value + other)
-            case Op.SUB, KnownInt(value), KnownInt(other):
-                return KnownInt(value - other)
+        first, second = args
+        if expr.op is Op.ADD and isinstance(first, KnownInt):
+            first, second = second, first
+        sign = 1 if expr.op is Op.ADD else -1
+        match first, second:
+            case OrdinalValue(), KnownInt(value):
+                return replace(first, offset=first.offset + sign * value)
+            case ParamOffset(), KnownInt(value):
+                return replace(first, above=first.above + sign * value)
+            case KnownInt(), KnownInt(value):
+                return KnownInt(first.value + sign * value)
         raise NotFirstOrder("arithmetic")
 
     def part(self, expr: Apply, args: list[Meaning]) -> Meaning:

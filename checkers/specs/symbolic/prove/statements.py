@@ -78,11 +78,6 @@ class LogicStatementEncoder:
         self._path: list[Bit] = []
         self._unknowns = 0
 
-    def run(self, body: tuple[nodes.Stmt, ...], made: LogicActionEffect) -> LogicActionEffect:
-        """Run a body from where another one has ended; raises `NotFirstOrder`."""
-        self._run(body, made)
-        return made
-
     def initial(self, value: nodes.Expr, kind: Any, made: LogicActionEffect) -> Meaning:
         """A value that a variable of a type starts with; raises `NotFirstOrder`."""
         return self._kept(self._expressions.value(value, made.frame), kind, made)
@@ -97,7 +92,8 @@ class LogicStatementEncoder:
         made.enabled.append(bits.implies(bits.every(self._path), fits))
         return self._expressions.fitted(value, kind)
 
-    def _run(self, body: tuple[nodes.Stmt, ...], made: LogicActionEffect) -> None:
+    def run(self, body: tuple[nodes.Stmt, ...], made: LogicActionEffect) -> None:
+        """Run a body from where another one has ended; raises `NotFirstOrder`."""
         for stmt in body:
             try:
                 self._statement(stmt, made)
@@ -137,7 +133,7 @@ class LogicStatementEncoder:
             self._guarded_loop(stmt, made)
             return
         if isinstance(stmt, nodes.For) and len(copying := on_locals(stmt, self._types)) > 1:
-            self._run(copying, made)
+            self.run(copying, made)
             return
         self._assert(stmt, made)
         self._exceptions(stmt, made)
@@ -161,7 +157,7 @@ class LogicStatementEncoder:
         for local in choices:
             unknown = self._meanings.unknown(local.type, self._fresh(local.name))
             made.frame = made.frame.binding(local.name, unknown)
-        self._run(body, made)
+        self.run(body, made)
 
     def _require(self, condition: nodes.Expr, made: LogicActionEffect) -> None:
         try:
@@ -220,14 +216,14 @@ class LogicStatementEncoder:
 
     def _branch(self, condition: Bit, stmt: nodes.If, made: LogicActionEffect) -> None:
         if isinstance(condition, bool):
-            self._run(stmt.then if condition else stmt.orelse, made)
+            self.run(stmt.then if condition else stmt.orelse, made)
             return
         before = made.frame
         ends = []
         for arm, taken in ((stmt.then, condition), (stmt.orelse, bits.negation(condition))):
             made.frame = before
             self._path.append(taken)
-            self._run(arm, made)
+            self.run(arm, made)
             self._path.pop()
             ends.append(made.frame)
         one, other = ends

@@ -73,8 +73,8 @@ class LogicTransitionSystem:
         made = LogicActionEffect(LogicScope({}))
         for v in self.lifted.ir.variables:
             made.frame = made.frame.storing(v.name, statements.initial(v.initial, v.type, made))
-        body = statements.run(self.lifted.ir.start, made)
-        return self._move("the initial states", None, {}, body, [])
+        statements.run(self.lifted.ir.start, made)
+        return self._move("the initial states", None, {}, made, [])
 
     def moves(self, before: LogicState) -> Iterator[LogicTransition]:
         """Every action out of a world; raises `NotFirstOrder`."""
@@ -86,9 +86,9 @@ class LogicTransitionSystem:
         made = {p.name: self._any(p, f"{action.name}.", action.span) for p in action.parameters}
         parameters = {name: value for name, (value, _) in made.items()}
         fits = [fits for _, fits in made.values()]
-        frame = LogicScope(before.variables, None, parameters)
+        body = LogicActionEffect(LogicScope(before.variables, None, parameters))
         statements = LogicStatementEncoder(self.meanings, action.name, self.lifted.ir.variables)
-        body = statements.run(action.body, LogicActionEffect(frame))
+        statements.run(action.body, body)
         return self._move(action.name, action, parameters, body, fits)
 
     def _move(
