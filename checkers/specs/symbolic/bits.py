@@ -109,3 +109,10 @@ def parts(bit: Bit) -> list[Bit]:
 def term(bit: Bit) -> z3.BoolRef:
     """A bit as a term of Z3."""
     return z3.BoolVal(bit) if isinstance(bit, bool) else bit
+
+
+def holds(bit: Bit, model: z3.ModelRef) -> bool:
+    """Evaluate a bit in a model."""
+    if isinstance(bit, bool):
+        return bit
+    return bool(z3.is_true(model.eval(bit, model_completion=True)))

@@ -46,7 +46,7 @@ from ...result import (
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..confirmation import ReferenceRun, TraceConfirmer
-from ..second_opinion.entry_points import entry_point
+from ..second_opinion.entry_points import engine_alone, entry_point
 from ..string_coverage import untried_strings
 from ..translated.results import machine_run
 from . import bits
@@ -55,6 +55,7 @@ from .crosscheck import cross_checked
 from .lassos import LassoSearch
 from .queries import SmtSolver, SolverGaveUp, without_flattening
 from .selection import PropertySelection, select
+from .steps import any_trap, with_value
 from .system import SmtPredicate
 from .unrolling import TransitionUnrolling
 
@@ -103,6 +104,15 @@ def search(
     with without_flattening() if instance.is_translation else nullcontext():
         result = _BoundedModelChecker(instance, selection, max_depth, deadline, progress).run()
     return cross_checked(instance, result, deadline) if cross_check else result
+
+
+def search_levels(
+    instance: Instance, names: Sequence[str], levels: int, seconds: float | None
+) -> CheckResult:
+    """Search the first levels as a part of a proof, which asks for second opinions itself."""
+    return engine_alone(search)(
+        instance, properties=names, max_depth=levels, time_limit=seconds, cross_check=False
+    )
 
 
 @dataclass(frozen=True)
@@ -248,28 +258,24 @@ class _BoundedModelChecker:
         wanted = [(item, p) for item, p in self.judged if not item.kind.of_steps]
         constraint = (None, self.formulas.constraint)
         for item, predicate in (*wanted, constraint):
-            traps = bits.some(condition for condition, _ in predicate.traps)
             if item is not None:
                 shown = self._shown(item, predicate)
                 yield from self._goal(item, False, level, shown, given, level)
-            yield from self._goal(item, True, level, traps, given, level)
+            yield from self._goal(item, True, level, any_trap(predicate.traps), given, level)
 
     def _goals_of_steps(self, level: int, steps: z3.BoolRef) -> Iterator[_BmcGoal]:
         """The violations and witnesses to look for in a step out of a level."""
-        failing = bits.some(condition for condition, _ in self.formulas.endings)
-        yield from self._goal(None, False, level, failing, (), level)
+        yield from self._goal(None, False, level, any_trap(self.formulas.endings), (), level)
         for item, predicate in self.judged:
             if item.kind.of_steps:
-                traps = bits.some(condition for condition, _ in predicate.traps)
+                traps = any_trap(predicate.traps)
                 shown = self._shown(item, predicate)
                 yield from self._goal(item, False, level, shown, (steps,), level + 1)
                 yield from self._goal(item, True, level, traps, (steps,), level + 1)
 
     def _shown(self, item: Property, predicate: SmtPredicate) -> Bit:
-        holds = predicate.holds
-        traps = predicate.traps
-        wanted = holds if item.kind in _WITNESSES else bits.negation(holds)
-        return bits.every((wanted, *(bits.negation(condition) for condition, _ in traps)))
+        wanted = predicate.holds if item.kind in _WITNESSES else bits.negation(predicate.holds)
+        return with_value(SmtPredicate(wanted, predicate.traps))
 
     def _goal(
         self,
@@ -318,7 +324,7 @@ class _BoundedModelChecker:
             if not self.solver.finds(f"{what} in {counted(length, 'state')}", some):
                 return
             model = self.solver.model()
-            shown = [g for g in left if z3.is_true(model.eval(g.literal, model_completion=True))]
+            shown = [g for g in left if bits.holds(g.literal, model)]
             for goal in shown:
                 left.remove(goal)
                 yield goal

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TypeVar, cast
 
 import z3
 
@@ -22,6 +23,8 @@ from .shapes import (
     SparseSet,
     Symbolic,
 )
+
+_Part = TypeVar("_Part", bound=Symbolic)
 
 
 def equal(first: Symbolic, second: Symbolic) -> Bit:
@@ -54,11 +57,6 @@ def equal(first: Symbolic, second: Symbolic) -> Bit:
                 if there is not False and parts[0] is not False:
                     parts.append(bits.implies(there, equal(one, other)))
             return bits.every(parts)
-    return _equal_collections(first, second)
-
-
-def _equal_collections(first: Symbolic, second: Symbolic) -> Bit:
-    match first, second:
         case DenseSet(_, members), DenseSet(_, others):
             return bits.every(bits.same(a, b) for a, b in zip(members, others, strict=True))
         case DenseBag(_, copies), DenseBag(_, others):
@@ -118,7 +116,15 @@ def less(first: Symbolic, second: Symbolic) -> Bit:
             shorter = numbers.less(length, other_length)
             same_length = numbers.equal(length, other_length)
             return bits.either(shorter, bits.both(same_length, _less_items(length, items, others)))
-    return _less_collections(first, second)
+        case DenseSet(_, members), DenseSet(_, others):
+            return _less_in_order(members[::-1], others[::-1])
+        case DenseBag(_, copies), DenseBag(_, others):
+            return _less_in_order(copies[::-1], others[::-1])
+        case (SparseSet(slots), SparseSet(others)) | (SparseBag(slots), SparseBag(others)):
+            return _less_slots(slots, others)
+    if isinstance(first, bool | z3.BoolRef) and isinstance(second, bool | z3.BoolRef):
+        return bits.both(bits.negation(first), second)
+    raise AssertionError(f"not values of one type: {first!r}, {second!r}")
 
 
 def _less_in_order(first: Sequence[Symbolic], second: Sequence[Symbolic]) -> Bit:
@@ -138,19 +144,6 @@ def _less_items(length: SmtInt, first: Sequence[Symbolic], second: Sequence[Symb
             here = bits.either(less(one, other), bits.both(equal(one, other), found))
             found = bits.both(there, here)
     return found
-
-
-def _less_collections(first: Symbolic, second: Symbolic) -> Bit:
-    match first, second:
-        case DenseSet(_, members), DenseSet(_, others):
-            return _less_in_order(members[::-1], others[::-1])
-        case DenseBag(_, copies), DenseBag(_, others):
-            return _less_in_order(copies[::-1], others[::-1])
-        case (SparseSet(slots), SparseSet(others)) | (SparseBag(slots), SparseBag(others)):
-            return _less_slots(slots, others)
-    if isinstance(first, bool | z3.BoolRef) and isinstance(second, bool | z3.BoolRef):
-        return bits.both(bits.negation(first), second)
-    raise AssertionError(f"not values of one type: {first!r}, {second!r}")
 
 
 def _less_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit:
@@ -198,8 +191,8 @@ def chosen(condition: Bit, then: Symbolic, otherwise: Symbolic) -> Symbolic:
         case SmtRecord(), SmtRecord():
             return SmtRecord(_chosen_all(condition, then.fields, otherwise.fields))
         case SmtUnion(tag, records), SmtUnion(other_tag, others):
-            pairs = zip(records, others, strict=True)
-            merged = tuple(_chosen_variant(condition, a, b) for a, b in pairs)
+            variants = zip(records, others, strict=True)
+            merged = tuple(_chosen_part(condition, a, b) for a, b in variants)
             return SmtUnion(numbers.chosen(condition, tag, other_tag), merged)
         case SmtMap(domain, values), SmtMap(_, others):
             return SmtMap(domain, _chosen_all(condition, values, others))
@@ -208,11 +201,6 @@ def chosen(condition: Bit, then: Symbolic, otherwise: Symbolic) -> Symbolic:
             merged_items = _chosen_all(condition, items[:common], others[:common])
             merged_length = numbers.chosen(condition, length, other_length)
             return SmtSequence(merged_length, (*merged_items, *items[common:], *others[common:]))
-    return _chosen_collection(condition, then, otherwise)
-
-
-def _chosen_collection(condition: Bit, then: Symbolic, otherwise: Symbolic) -> Symbolic:
-    match then, otherwise:
         case DenseSet(domain, members), DenseSet(_, others):
             pairs = zip(members, others, strict=True)
             return DenseSet(domain, tuple(bits.chosen(condition, a, b) for a, b in pairs))
@@ -228,20 +216,10 @@ def _chosen_collection(condition: Bit, then: Symbolic, otherwise: Symbolic) -> S
     raise AssertionError(f"not values of one type: {then!r}, {otherwise!r}")
 
 
-def _chosen_part(
-    condition: Bit, then: Symbolic | None, otherwise: Symbolic | None
-) -> Symbolic | None:
+def _chosen_part(condition: Bit, then: _Part | None, otherwise: _Part | None) -> _Part | None:
     if then is None or otherwise is None:
         return otherwise if then is None else then
-    return chosen(condition, then, otherwise)
-
-
-def _chosen_variant(
-    condition: Bit, then: SmtRecord | None, otherwise: SmtRecord | None
-) -> SmtRecord | None:
-    if then is None or otherwise is None:
-        return otherwise if then is None else then
-    return SmtRecord(_chosen_all(condition, then.fields, otherwise.fields))
+    return cast(_Part, chosen(condition, then, otherwise))
 
 
 def _chosen_all(

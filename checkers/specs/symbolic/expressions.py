@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
-from typing import assert_never
+from typing import NamedTuple, assert_never
 
 from quorate.language.evaluation.traps import trap_at
 from quorate.language.ir.nodes import (
@@ -58,8 +58,7 @@ class SmtScope:
         return SmtScope(self.variables, self.after, dict(self.locals))
 
 
-@dataclass(frozen=True, eq=False)
-class SmtErrorCondition:
+class SmtErrorCondition(NamedTuple):
     """A trap, and when it is run into: where nothing before it ended the run."""
 
     condition: Bit
@@ -175,7 +174,10 @@ class ExpressionEncoder:
                     self._branch(self.bit(condition, frame), then, orelse, frame)
                 case For(binder, inner):
                     for there, element in self.elements(binder.source, frame):
-                        self._round(there, element, binder, inner, frame)
+                        frame.locals[binder.name] = element
+                        with self.path.under(there):
+                            admitted = self.admitted(binder, element, frame)
+                        self._branch(bits.both(there, admitted), inner, (), frame)
                     frame.locals.pop(binder.name, None)
                 case _:
                     raise AssertionError(f"not a pure statement: {stmt!r}")
@@ -193,19 +195,6 @@ class ExpressionEncoder:
                 self.run(arm, inner)
             ends.append(inner.locals)
         frame.locals = merged(condition, *ends)
-
-    def _round(
-        self, there: Bit, element: Symbolic, binder: Binder, body: tuple[Stmt, ...], frame: SmtScope
-    ) -> None:
-        """A loop's body for one element that may be there."""
-        with self.path.under(there):
-            runs = bits.both(there, self.admitted(binder, element, frame))
-        if runs is False:
-            return
-        inner = SmtScope(frame.variables, frame.after, {**frame.locals, binder.name: element})
-        with self.path.under(runs):
-            self.run(body, inner)
-        frame.locals = merged(runs, inner.locals, frame.locals)
 
     def _apply(self, expr: Apply, frame: SmtScope) -> Symbolic:
         match expr.op:

@@ -11,8 +11,8 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 
 from ..translated.cache import NoTranslations
-from . import bits
 from .bits import Bit
+from .steps import any_trap
 from .unrolling import TransitionUnrolling
 
 
@@ -32,8 +32,7 @@ def for_solvers(
 
 def leaves_types(formulas: TransitionUnrolling) -> Bit:
     """The condition that the constraint or a step traps in the state `x`."""
-    traps = (*formulas.endings, *formulas.constraint.traps)
-    return bits.some(condition for condition, _ in traps)
+    return any_trap((*formulas.endings, *formulas.constraint.traps))
 
 
 def widen(compiled: TranslatedInstance, state: State) -> bool:

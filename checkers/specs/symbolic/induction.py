@@ -38,7 +38,7 @@ from ...result import (
 from .. import assertions
 from ..capacity import retries_with_capacity
 from ..confirmation import TraceConfirmer
-from ..second_opinion.entry_points import engine_alone, entry_point
+from ..second_opinion.entry_points import entry_point
 from ..string_coverage import untried_strings
 from . import bits, bmc, reach
 from .conjuncts import PropertyConjunct, conjuncts
@@ -149,13 +149,7 @@ class _InductionProof:
             broken = solver.literal(fails)
             self._note("", part, solver.ask(f"the start: {part.text}", broken))
         names = [item.name for item in self.selection.chosen]
-        found = engine_alone(bmc.search)(
-            self.instance,
-            properties=names,
-            max_depth=self.k,
-            time_limit=self.deadline.check(),
-            cross_check=False,
-        )
+        found = bmc.search_levels(self.instance, names, self.k, self.deadline.check())
         self.queries += found.proof.queries
         self.depth = found.depth
         self.violations += found.violations

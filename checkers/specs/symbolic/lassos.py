@@ -129,7 +129,7 @@ class LassoSearch:
                 return None
             model = solver.model()
             run = confirmed.run([self._formulas.read(level, model) for level in self._in_loop])
-            loop = [z3.is_true(model.eval(one, True)) for one in self._in_loop.values()].index(True)
+            loop = [bits.holds(one, model) for one in self._in_loop.values()].index(True)
             trace = replace(confirmed.trace(run, item.name, item.kind.value), loop=loop)
             told = judge_lasso(trace, confirmed.evaluator, self._ir, confirmed.instance.universe)
             if told.answer:

@@ -12,6 +12,7 @@ from dataclasses import replace
 from quorate.language.instance import Instance
 from quorate.language.ir import types
 from quorate.language.ir.types import Type, cardinality
+from quorate.language.ir.walk import inner_types
 from quorate.language.translated import TranslatedInstance
 from quorate.support.system import peak_memory
 
@@ -103,23 +104,10 @@ def after_time_limit(instance: Instance) -> tuple[str, ...]:
     return (f"bounds, since {reason}", *INSTEAD) if reason else ()
 
 
-def _parts(kind: Type) -> Iterable[Type]:
-    match kind:
-        case types.OptionType(inner) | types.MapType(_, inner):
-            return (inner,)
-        case types.SeqType(inner) | types.SetType(inner) | types.BagType(inner):
-            return (inner,)
-        case types.RecordType(_, fields):
-            return [field for _, field in fields]
-        case types.UnionType(variants):
-            return variants
-    return ()
-
-
 def _within(kind: Type) -> Iterator[Type]:
-    """A type and all its parts."""
+    """A type and all its parts, except for the keys of maps."""
     yield kind
-    for part in _parts(kind):
+    for part in (kind.value,) if isinstance(kind, types.MapType) else inner_types(kind):
         yield from _within(part)
 
 
@@ -145,5 +133,5 @@ def _bits(kind: Type) -> int:
         case types.MapType(key, value):
             return cardinality(key) * _bits(value)
         case types.OptionType() | types.RecordType() | types.UnionType():
-            return sum(map(_bits, _parts(kind)))
+            return sum(map(_bits, inner_types(kind)))
     return (cardinality(kind) - 1).bit_length()

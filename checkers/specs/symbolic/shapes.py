@@ -137,7 +137,6 @@ class TypeDomain:
 
     values: tuple[Value, ...]
     constants: tuple[Symbolic, ...]
-    positions: dict[Value, int]
 
     @cached_property
     def _by_key(self) -> dict[Hashable, int]:

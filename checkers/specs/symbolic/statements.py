@@ -24,11 +24,10 @@ from quorate.language.ir.nodes import (
     TrapKind,
 )
 from quorate.language.ir.types import BagType, SeqType, SetType, Type
-from quorate.language.values.labels import Trap
 
 from . import bits, collections, numbers, sequences
 from .bits import Bit
-from .expressions import ExpressionEncoder, SmtScope, merged
+from .expressions import ExpressionEncoder, SmtErrorCondition, SmtScope, merged
 from .names import added, numbered
 from .operators import as_collection, as_number, looked_up, with_value
 from .shapes import SmtMap, SmtSequence, Symbolic
@@ -44,15 +43,6 @@ class SmtChoice:
     element: Symbolic
 
 
-@dataclass(frozen=True, eq=False)
-class SmtActionError:
-    """A trap that ends a body where `condition` holds, after so many of the choices."""
-
-    condition: Bit
-    trap: Trap
-    choices: int
-
-
 @dataclass
 class SmtActionEffect:
     """The result of executing a body: the new state and its preconditions.
@@ -66,7 +56,7 @@ class SmtActionEffect:
     enabled: Bit = True
     fits: list[Bit] = field(default_factory=list)
     choices: list[SmtChoice] = field(default_factory=list)
-    endings: list[SmtActionError] = field(default_factory=list)
+    endings: list[SmtErrorCondition] = field(default_factory=list)
     cuts: list[tuple[Bit, Bit]] = field(default_factory=list)
 
 
@@ -117,7 +107,7 @@ class StatementEncoder:
         for failure in self._expressions.failures:
             condition = bits.both(made.enabled, failure.condition)
             if condition is not False:
-                made.endings.append(SmtActionError(condition, failure.trap, len(made.choices)))
+                made.endings.append(SmtErrorCondition(condition, failure.trap))
                 made.enabled = bits.both(made.enabled, bits.negation(failure.condition))
         self._expressions.failures.clear()
 

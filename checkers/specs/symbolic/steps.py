@@ -28,6 +28,7 @@ from ..confirmation import ReferenceRun, TraceConfirmer
 from . import bits
 from .bits import Bit
 from .conjuncts import PropertyConjunct
+from .crosscheck import explore_within
 from .queries import SmtSolver, SolverAnswer
 from .system import SmtPredicate
 from .unrolling import TransitionUnrolling
@@ -92,7 +93,7 @@ class InductionQueries:
         kept = list(goals)
         for likeness in () if start is None else self._likenesses(start):
             alike = solver.literal(likeness)
-            if z3.is_true(model.eval(bits.term(likeness), model_completion=True)):
+            if bits.holds(likeness, model):
                 kept.append(alike)
                 continue
             try:
@@ -202,18 +203,8 @@ def any_trap(traps: Sequence[tuple[Bit, Trap]]) -> Bit:
 
 def left_bounds(instance: Instance, deadline: Deadline) -> list[Violation] | None:
     """Look for a run that leaves a declared bound. None means unknown."""
-    from ..explorer import explore_compiled
-
     try:
-        with allowing_interrupts():
-            found = explore_compiled(
-                instance,
-                workers=1,
-                properties=(),
-                max_states=REACH_STATES,
-                time_limit=_seconds(deadline),
-                once=True,
-            ).ended()
+        found = explore_within(instance, (), _seconds(deadline), REACH_STATES)
     except SpecErrors:  # too large for the explorer
         return None
     violations = [violation for violation in found.violations if violation.kind in TRAP_KINDS]

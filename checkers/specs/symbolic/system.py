@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import cast
 
 import z3
@@ -70,7 +70,6 @@ class SmtTransitionSystem:
 
     ir: SpecIR
     types: TypeEncoder
-    _names: dict[str, int] = field(default_factory=dict)
 
     @classmethod
     def of(cls, instance: Instance, deadline: Deadline | None = None) -> SmtTransitionSystem:
@@ -96,10 +95,10 @@ class SmtTransitionSystem:
         expressions = ExpressionEncoder(self.types)
         frame = SmtScope({}, None, {})
         variables = {v.name: expressions.value(v.initial, frame) for v in self.ir.variables}
-        failures = tuple((t.condition, t.trap) for t in expressions.failures)
         body = StatementEncoder(self.types, name).run(self.ir.start, SmtScope(variables, None, {}))
-        made = self._step(None, {}, body, bits.every(bits.negation(c) for c, _ in failures))
-        return replace(made, endings=(*failures, *made.endings))
+        has_values = bits.every(bits.negation(condition) for condition, _ in expressions.failures)
+        made = self._step(None, {}, body, has_values)
+        return replace(made, endings=(*expressions.failures, *made.endings))
 
     def step(self, action: Action, before: SymbolicState, name: str) -> SmtTransition:
         """An action out of a state; names of its unknowns begin with `name`."""
@@ -128,8 +127,7 @@ class SmtTransitionSystem:
         expressions = ExpressionEncoder(self.types)
         later = None if after is None else dict(after.variables)
         holds = expressions.bit(expr, SmtScope(dict(before.variables), later, {}))
-        traps = tuple((failure.condition, failure.trap) for failure in expressions.failures)
-        return SmtPredicate(holds, traps)
+        return SmtPredicate(holds, tuple(expressions.failures))
 
     def is_state(self, target: Mapping[str, Symbolic], state: SymbolicState) -> Bit:
         """The formula that two states are equal."""
@@ -157,10 +155,3 @@ class SmtTransitionSystem:
     def read_state(self, variables: Mapping[str, Symbolic], model: z3.ModelRef) -> State:
         """The frozen state that formulas have in a model."""
         return tuple(self.types.read(variables[v.name], v.type, model) for v in self.ir.variables)
-
-
-def holds(bit: Bit, model: z3.ModelRef) -> bool:
-    """Evaluate a bit in a model."""
-    if isinstance(bit, bool):
-        return bit
-    return bool(z3.is_true(model.eval(bit, model_completion=True)))

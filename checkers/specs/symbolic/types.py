@@ -70,8 +70,7 @@ class TypeEncoder:
                 )
             values = tuple(values_of(kind, self.universe))
             constants = tuple(self.constant(value, kind) for value in values)
-            positions = {value: position for position, value in enumerate(values)}
-            self._domains[kind] = TypeDomain(values, constants, positions)
+            self._domains[kind] = TypeDomain(values, constants)
         return self._domains[kind]
 
     def constant(self, value: Value, kind: Type) -> Symbolic:
@@ -103,10 +102,6 @@ class TypeEncoder:
             case SeqType(element):
                 items = tuple(self.constant(item, element) for item in value)
                 return SmtSequence(numbers.known(len(items)), items)
-        return self._constant_collection(value, kind)
-
-    def _constant_collection(self, value: Value, kind: Type) -> Symbolic:
-        match kind:
             case SetType(element) if is_dense(kind):
                 domain = self.domain(element)
                 return DenseSet(domain, tuple(item in value for item in domain.values))
@@ -184,11 +179,11 @@ class TypeEncoder:
                 there = [numbers.less(numbers.known(0), count) for count in counts]
                 fine = bits.every((*(fits for _, fits in made), _few(there, capacity)))
                 return DenseBag(domain, counts), fine
-            case SetType(element, capacity):
-                slots, fits = self._fresh_slots(element, _slots(kind, capacity), 1, name)
+            case SetType(element):
+                slots, fits = self._fresh_slots(element, _slots(kind), 1, name)
                 return SparseSet(slots), fits
-            case BagType(element, copies, capacity):
-                slots, fits = self._fresh_slots(element, _slots(kind, capacity), copies, name)
+            case BagType(element, copies):
+                slots, fits = self._fresh_slots(element, _slots(kind), copies, name)
                 return SparseBag(slots), fits
         raise AssertionError(f"not a type: {kind!r}")
 
@@ -214,8 +209,8 @@ class TypeEncoder:
     def read(self, value: Symbolic, kind: Type, model: z3.ModelRef) -> Value:
         """The frozen value that something of a type has in a model."""
         match kind, value:
-            case BoolType(), _:
-                return _bit(value, model)
+            case BoolType(), bool() | z3.BoolRef():
+                return bits.holds(value, model)
             case IntType(), SmtInt():
                 return _number(value, model)
             case EnumType(name, members), SmtInt():
@@ -223,7 +218,7 @@ class TypeEncoder:
             case NodeType(sort), SmtInt():
                 return self.universe.nodes[sort.name][_number(value, model)]
             case OptionType(inner), SmtOption(present, content):
-                if not _bit(present, model):
+                if not bits.holds(present, model):
                     return None
                 assert content is not None
                 return self.read(content, inner, model)
@@ -239,24 +234,20 @@ class TypeEncoder:
                 pairs = zip(domain.values, parts, strict=True)
                 return FrozenMap((k, self.read(v, inner, model)) for k, v in pairs)
             case SeqType(element), SmtSequence(length, items):
-                there = items[: _number(length, model)]
-                return tuple(self.read(item, element, model) for item in there)
-        return self._read_collection(value, kind, model)
-
-    def _read_collection(self, value: Symbolic, kind: Type, model: z3.ModelRef) -> Value:
-        match kind, value:
+                used = items[: _number(length, model)]
+                return tuple(self.read(item, element, model) for item in used)
             case SetType(), DenseSet(domain, members):
                 pairs = zip(domain.values, members, strict=True)
-                return frozenset(item for item, member in pairs if _bit(member, model))
+                return frozenset(item for item, member in pairs if bits.holds(member, model))
             case SetType(element), SparseSet(slots):
-                there = [slot for slot in slots if _bit(slot.present, model)]
+                there = [slot for slot in slots if bits.holds(slot.present, model)]
                 return frozenset(self.read(slot.element, element, model) for slot in there)
             case BagType(), DenseBag(domain, copies):
                 counts = [_number(count, model) for count in copies]
-                pairs = zip(domain.values, counts, strict=True)
-                return FrozenBag((item, count) for item, count in pairs if count)
+                counted = zip(domain.values, counts, strict=True)
+                return FrozenBag((item, count) for item, count in counted if count)
             case BagType(element), SparseBag(slots):
-                there = [slot for slot in slots if _bit(slot.present, model)]
+                there = [slot for slot in slots if bits.holds(slot.present, model)]
                 return FrozenBag(
                     (self.read(slot.element, element, model), _number(slot.copies, model))
                     for slot in there
@@ -270,13 +261,13 @@ def of_variant(record: SmtRecord, tag: int, count: int) -> SmtUnion:
     return SmtUnion(numbers.known(tag), variants)
 
 
-def _slots(kind: SetType | BagType, capacity: int | None) -> int:
-    if capacity is None:
+def _slots(kind: SetType | BagType) -> int:
+    if kind.capacity is None:
         raise TooLargeForFormulas(
             f"a collection over {cardinality(kind.element):,} possible elements without a capacity"
             f" is too large for a formula (at most {LARGEST:,}): bound it"
         )
-    return capacity
+    return kind.capacity
 
 
 def _few(members: tuple[Bit, ...] | list[Bit], capacity: int | None) -> Bit:
@@ -284,13 +275,6 @@ def _few(members: tuple[Bit, ...] | list[Bit], capacity: int | None) -> Bit:
         return True
     count = numbers.total([numbers.of_bit(member) for member in members])
     return numbers.no_more(count, numbers.known(capacity))
-
-
-def _bit(bit: Symbolic, model: z3.ModelRef) -> bool:
-    if isinstance(bit, bool):
-        return bit
-    assert isinstance(bit, z3.BoolRef)
-    return bool(z3.is_true(model.eval(bit, model_completion=True)))
 
 
 def _number(number: SmtInt, model: z3.ModelRef) -> int:

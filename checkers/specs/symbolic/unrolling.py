@@ -21,7 +21,7 @@ from quorate.support.limits import Deadline
 from . import bits
 from .bits import Bit
 from .names import added, named
-from .system import SmtPredicate, SmtTransition, SmtTransitionSystem, SymbolicState, holds
+from .system import SmtPredicate, SmtTransition, SmtTransitionSystem, SymbolicState
 from .terms import applications
 
 Term = TypeVar("Term", bound=z3.ExprRef)
@@ -138,7 +138,7 @@ class TransitionUnrolling:
         """The numbers that a model chooses in the step out of a level."""
         found: set[int] = set()
         for step, taken in zip(self.steps, self.transitions, strict=True):
-            if step.body.choices and holds(self.at(taken, level), model):
+            if step.body.choices and bits.holds(self.at(taken, level), model):
                 found |= self.system.chosen_numbers(step, model, partial(self._moved, level=level))
         return found
 

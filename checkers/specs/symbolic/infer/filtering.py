@@ -18,7 +18,7 @@ from .. import bits
 from ..bits import Bit
 from ..conjuncts import conjuncts
 from ..queries import SmtSolver, SolverAnswer, SolverGaveUp
-from ..system import holds
+from ..steps import with_value
 from ..unrolling import TransitionUnrolling
 from .atoms import AtomGrammar, ClauseLiteral, NoValue, Positions
 from .clauses import CandidateClause
@@ -81,7 +81,8 @@ class InductiveClauseFilter:
         self._states = SmtSolver(deadline, queries)
         self._states.add(bits.both(formulas.before.fits, valid))
         self._solver = solver = SmtSolver(deadline, queries)
-        goal = bits.every(self._condition(item) for item in goals)
+        parts = (part.expr for item in goals for part in conjuncts(item))
+        goal = bits.every(with_value(formulas.predicate(part, steps=False)) for part in parts)
         solver.add(formulas.at(bits.every((formulas.before.fits, valid, goal)), 1))
         solver.add(formulas.state(2).fits)
         self._goal_after = formulas.at(goal, 2)
@@ -92,13 +93,6 @@ class InductiveClauseFilter:
         self._meanings: dict[int, list[Bit]] = {}
         self._atoms: dict[tuple[int, int], Bit] = {}
         self._names: dict[tuple[CandidateClause, int], z3.BoolRef] = {}
-
-    def _condition(self, item: Property) -> Bit:
-        found: list[Bit] = []
-        for part in conjuncts(item):
-            predicate = self._formulas.predicate(part.expr, steps=False)
-            found += [predicate.holds, *(bits.negation(c) for c, _ in predicate.traps)]
-        return bits.every(found)
 
     # --- Questions ---
 
@@ -129,7 +123,7 @@ class InductiveClauseFilter:
         if obligation is Goal.TYPES:
             return InductionCounterexample(before, None, True)
         after = self._formulas.read(2, model)
-        return InductionCounterexample(before, after, not holds(self._goal_after, model))
+        return InductionCounterexample(before, after, not bits.holds(self._goal_after, model))
 
     def false_start(self, clause: CandidateClause) -> State | None:
         """An initial state in which a clause is false."""

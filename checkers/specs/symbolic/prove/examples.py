@@ -20,7 +20,6 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, Limit
 
 from ...confirmation import TraceConfirmer
-from ...second_opinion.entry_points import engine_alone
 from .. import bmc
 from ..conjuncts import PropertyConjunct, conjuncts
 from ..queries import SolverAnswer
@@ -146,13 +145,7 @@ class SmallCounterexampleFinder:
         names = {claim.item.item.name for claim in claims}
         if not names:
             return
-        result = engine_alone(bmc.search)(
-            instance,
-            properties=sorted(names),
-            max_depth=1,
-            time_limit=deadline.check(),
-            cross_check=False,
-        ).ended()
+        result = bmc.search_levels(instance, sorted(names), 1, deadline.check()).ended()
         queries += result.proof.queries
         self.found |= {v.property: v for v in result.violations if v.property in names}
         self.shown |= {one for one in claims if one.item.item.name in self.found}

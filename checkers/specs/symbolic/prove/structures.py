@@ -20,8 +20,8 @@ from quorate.language.values.core import singular
 from quorate.support.limits import Deadline
 
 from .. import bits
+from ..bits import holds
 from ..queries import SmtSolver, SolverAnswer
-from ..system import holds
 from .obligations import ProofGoal, ProofGoals
 from .values import (
     LogicMap,

@@ -32,7 +32,6 @@ from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
 
-from ...second_opinion.entry_points import engine_alone
 from .. import bmc, crosscheck, reach
 from ..guessed_types import make_room
 from ..queries import SolverGaveUp, without_flattening
@@ -154,13 +153,7 @@ class TranslatedProof:
         return replace(result, depth=found.depth, stopped_by=found.stopped_by)
 
     def _bounded_search(self, levels: int, seconds: float | None) -> CheckResult:
-        found = engine_alone(bmc.search)(
-            self.instance,
-            properties=self._names,
-            max_depth=levels,
-            time_limit=seconds,
-            cross_check=False,
-        )
+        found = bmc.search_levels(self.instance, self._names, levels, seconds)
         self._queries += found.proof.queries
         return found
 

@@ -21,7 +21,6 @@ from quorate.checkers.specs.symbolic.system import (
     SmtTransition,
     SmtTransitionSystem,
     SymbolicState,
-    holds,
 )
 from quorate.language import (
     Instance,
@@ -99,7 +98,7 @@ class Formulas:
         given = tuple(
             (p.name, read(step.parameters[p.name], p.type, model)) for p in action.parameters
         )
-        taken = [choice for choice in step.body.choices if holds(choice.made, model)]
+        taken = [choice for choice in step.body.choices if bits.holds(choice.made, model)]
         choices = tuple(read(choice.element, choice.type, model) for choice in taken)
         return Label(action.name, action.kind, given, choices)
 

@@ -47,7 +47,7 @@ from .grammar import ModuleGrammar
 from .pasting import objection
 from .samples import STEPS, BrokenGoal, RandomSampler
 from .scope import ModuleScope
-from .source import ModuleLemmas, definitions, formulas_of
+from .source import definitions, formulas_of
 
 LEARNT = 1500
 """States that are learnt from."""
@@ -191,9 +191,8 @@ class _ModuleInference:
             )
         assert isinstance(compiled, CompiledModule)
         if not self.states:  # The proof says that there is no initial state.
-            return self._without_lemmas(
-                self.prove(self.instance, compiled, self.goals, self._left())
-            )
+            result = self.prove(self.instance, compiled, self.goals, self._deadline.check())
+            return self._without_lemmas(result)
         if not self.time_limit and (reason := reach.out_of_reach(compiled)):
             return self._refusal(reason)
         if not self.time_limit and self._keeps_growing(compiled):
@@ -279,7 +278,7 @@ class _ModuleInference:
         )
         names = (*self.goals, *formulas)
         proved = for_solvers(instance, names, like=compiled)
-        result = self.prove(instance, proved, names, self._left())
+        result = self.prove(instance, proved, names, self._deadline.check())
         if result.verdict is Verdict.INCONCLUSIVE:
             self._deadline.check()  # The proof only knows the time that was left to it.
         assert isinstance(proved, CompiledModule)
@@ -300,7 +299,7 @@ class _ModuleInference:
 
     def _written(
         self, compiled: CompiledModule, formulas: dict[str, list[str]], purpose: str
-    ) -> ModuleLemmas:
+    ) -> InferredInvariants:
         constants = ", ".join(compiled.proof_terms().constants())
         lines = [purpose, f"For: {constants}" if constants else "", f"Found by: {self.command}"]
         comment = "\n".join(filter(None, lines))
@@ -309,12 +308,12 @@ class _ModuleInference:
         return definitions(self._scope, compiled.translation.shapes, formulas, goals, comment)
 
     def _confirmed(
-        self, result: CheckResult, compiled: CompiledModule, lemmas: ModuleLemmas
+        self, result: CheckResult, compiled: CompiledModule, lemmas: InferredInvariants
     ) -> CheckResult:
         """A proof in terms of the printed text, unless the evaluator objects to that."""
         self._say("asking the evaluator")
         with allowing_interrupts():
-            why = objection(self.instance, lemmas.text, lemmas.inductive, self.states[:LEARNT])
+            why = objection(self.instance, lemmas.text, lemmas.conjunction, self.states[:LEARNT])
         if why:
             return replace(
                 result,
@@ -322,7 +321,7 @@ class _ModuleInference:
                 reason=f"the evaluator does not confirm the printed text: {why}",
                 properties=dict.fromkeys(result.properties, PropertyVerdict.INCONCLUSIVE),
             )
-        covered = f"{lemmas.inductive} is inductive"
+        covered = f"{lemmas.conjunction} is inductive"
         if compiled.ir.constraint is not None:
             covered += ", inside the constraint"
         if constants := compiled.proof_terms().constants():
@@ -342,7 +341,7 @@ class _ModuleInference:
         specification = replace(self.instance.specification, view=None)  # It may hide the state.
         instance = self.instance.with_specification(specification)
         with allowing_interrupts():
-            return self.search(instance, is_broken, self._left())
+            return self.search(instance, is_broken, self._deadline.check())
 
     def _refusal(self, reason: str, *first_advice: str) -> InferenceResult:
         refusal = reach.refusal(ENGINE, self.goals, reason)
@@ -376,23 +375,19 @@ class _ModuleInference:
         )
 
     def _finished(
-        self, result: CheckResult, instance: Instance, lemmas: ModuleLemmas
+        self, result: CheckResult, instance: Instance, lemmas: InferredInvariants
     ) -> InferenceResult:
         tried = len(self.strengthening.tried) if self.strengthening else 0
         learnt = (
             f"{counted(min(LEARNT, len(self.states)), 'state')} of random runs:"
-            f" {counted(tried, 'candidate')}, {len(lemmas.formulas)} chosen"
+            f" {counted(tried, 'candidate')}, {len(lemmas.names)} chosen"
         )
-        found = InferredInvariants(lemmas.text, tuple(lemmas.formulas), {}, lemmas.inductive)
-        return InferenceResult(found, self._whole(result), instance, learnt)
+        return InferenceResult(lemmas, self._whole(result), instance, learnt)
 
     def _whole(self, result: CheckResult) -> CheckResult:
         queries = (*self.queries, *result.proof.queries)
         proof = replace(result.proof, queries=queries)
         return replace(result, seconds=self._deadline.elapsed, proof=proof)
-
-    def _left(self) -> float | None:
-        return self._deadline.check()
 
     def _say(self, text: str) -> None:
         if self.progress is not None:

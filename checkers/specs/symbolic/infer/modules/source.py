@@ -6,13 +6,13 @@ import itertools
 import re
 import string
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 
 from quorate.language.tlaplus.translation.inference.notation import ShapeNotation, bare, operand
 from quorate.language.tlaplus.translation.inference.shapes import Shape
 
 from ..atoms import ClauseLiteral
 from ..clauses import CandidateClause
+from ..source import InferredInvariants
 from .grammar import ModuleGrammar
 from .scope import ModuleScope
 
@@ -20,18 +20,6 @@ _WIDTH = 100
 _INDENT = " " * 4
 _COMPARISON = re.compile(r'(?P<value>(/\\ |=> )?[\w.\[\]]+) (?P<relation>[=#]) (?P<string>"\w*")')
 _LETTERS = string.ascii_lowercase.replace("l", "").replace("o", "")
-
-
-@dataclass(frozen=True)
-class ModuleLemmas:
-    """Some definitions as `text`. `formulas` has each lemma by its name, on one line.
-
-    `inductive` names the conjunction of the types, the goals and the lemmas.
-    """
-
-    text: str
-    formulas: dict[str, str]
-    inductive: str
 
 
 def formulas_of(grammar: ModuleGrammar, clauses: Sequence[CandidateClause]) -> dict[str, list[str]]:
@@ -77,7 +65,7 @@ def definitions(
     formulas: dict[str, list[str]],
     goals: Sequence[str],
     comment: str,
-) -> ModuleLemmas:
+) -> InferredInvariants:
     """The lemmas with the types of their proof, and their conjunction with the goals."""
     types = scope.new_name("InferredTypes")
     inductive = scope.new_name("InferredInvariant")
@@ -89,8 +77,7 @@ def definitions(
     blocks.append(_conjunction(types, typed))
     blocks += [_definition(name, pieces) for name, pieces in formulas.items()]
     blocks.append(_conjunction(inductive, [types, *goals, *formulas]))
-    lines = {name: " ".join(pieces) for name, pieces in formulas.items()}
-    return ModuleLemmas("\n\n".join(blocks) + "\n", lines, inductive)
+    return InferredInvariants("\n\n".join(blocks) + "\n", tuple(formulas), {}, inductive)
 
 
 def _conjunction(name: str, parts: Sequence[str]) -> str:
