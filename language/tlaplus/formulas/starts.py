@@ -8,7 +8,21 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..core.terms import Binder, Binding, Bound, Builtin, Call, Let, Literal, Term, Variable
+from ..core.terms import (
+    Binder,
+    Binding,
+    Bound,
+    Builtin,
+    Call,
+    Let,
+    Literal,
+    Name,
+    Record,
+    Reference,
+    Term,
+    Variable,
+    subterms,
+)
 from ..core.uses import Uses, UseTable
 from ..core.values import TRUE
 from ..evaluation.errors import EvaluationError
@@ -54,10 +68,10 @@ class StartRewriter:
         match members:
             case Call(definition) if not (definition.is_recursive or definition.library):
                 return self._choice(target, unfolded(members))
-            case Binding(Binder.IMAGE, bounds, body) if any(
-                self._is_large(b.domain) for b in bounds
-            ):
-                return replace(members, binder=Binder.EXISTS, body=applied("=", target, body))
+            case Binding(Binder.IMAGE, bounds, body):
+                is_injective = all(_contains(body, name) for it in bounds for name in it.names)
+                if is_injective and any(self._is_large(bound.domain) for bound in bounds):
+                    return replace(members, binder=Binder.EXISTS, body=applied("=", target, body))
             case Binding(Binder.FILTER, (Bound((name,), domain, False),), body) if domain:
                 choice = self._choice(target, domain)
                 if choice or self._is_large(domain):
@@ -75,3 +89,13 @@ class StartRewriter:
         except EvaluationError as error:
             return error.is_limit
         return False
+
+
+def _contains(term: Term, name: Name) -> bool:
+    """True if a term only wraps the value of a name. Other images may have many duplicates."""
+    match term:
+        case Reference():
+            return term.name is name
+        case Builtin("tuple" | ":>" | "@@") | Record(is_set=False):
+            return any(_contains(part, name) for part in subterms(term))
+    return False
