@@ -10,7 +10,7 @@ from ...base.diagnostics import Code, Diagnostic
 from ...base.kinds import SourceSpan
 from ..core.values import Value
 
-LEAVE_OUT = "leave the formula out of the configuration, or replace its definition there with `<-`"
+LEAVE_OUT = "leave the formula out, or replace the operator in the configuration: `CONSTANT A <- B`"
 
 
 class CallSite(NamedTuple):

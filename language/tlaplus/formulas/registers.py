@@ -23,7 +23,7 @@ from ..core.terms import (
 )
 from ..core.uses import Level, UseTable
 from ..core.values import TRUE, Value
-from ..library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS
+from ..library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS, NAMED_REGISTER
 from .primitives import FIGURES, figure_of, primitives_in, refuse
 
 _ACCUMULATING = frozenset({"+", "-", "*", r"\div", "Append", r"\o", "Tail"})
@@ -50,9 +50,17 @@ def counts_evaluations(roots: Iterable[Term], reader: Term | None = None) -> boo
 
 def _keys(roots: Iterable[Term], operator: str) -> set[Value]:
     """The registers that an operator is used with. None stands for any."""
-    keys = (use.arguments[0] for use, _ in primitives_in(roots) if use.name == operator)
-    named = (key.value if isinstance(key, Literal) else None for key in keys)
-    return {None if key in (ALL_REGISTERS, ALL_NAMED_REGISTERS) else key for key in named}
+    return {_key_of(use) for use, _ in primitives_in(roots) if use.name == operator}
+
+
+def _key_of(use: Builtin) -> Value | None:
+    key = use.arguments[0]
+    while isinstance(key, Call) and not (key.arguments or key.definition.is_recursive):
+        key = key.definition.body
+    if not isinstance(key, Literal) or key.value in (ALL_REGISTERS, ALL_NAMED_REGISTERS):
+        return None
+    is_figure = isinstance(key.value, str) and not key.value.startswith(NAMED_REGISTER)
+    return None if is_figure and key is not use.arguments[0] else key.value
 
 
 def _are_apart(written: set[Value], read: set[Value]) -> bool:
@@ -79,15 +87,15 @@ def _feeds_back(part: object) -> TypeGuard[Term]:
 
 def is_constant_read(use: Builtin, module: ConfiguredModule) -> bool:
     """True for the read of a register that nothing writes during a search."""
+    key = _key_of(use) if _is_read(use) else None
     periodic = [module.periodic.body] if module.periodic else []
-    written = _keys([*module.formulas, *periodic], "TLCSet")
-    return _is_read(use) and (not written or _are_apart(written, _keys([use], "TLCGet")))
+    return _are_apart(_keys([*module.formulas, *periodic], "TLCSet"), {key})
 
 
 def refuse_deciding_reads(module: ConfiguredModule, sink: DiagnosticSink) -> None:
-    """Report each read on which the value of a formula may depend, unless it is a constant.
+    """Report each read on which the value of a formula may depend.
 
-    So is the clock, and a register that only an `ASSUME` writes.
+    The clock is exempt, since it is stopped, and so is a register that only an `ASSUME` writes.
     """
     for read in _deciding_reads(module.formulas):
         if is_constant_read(read, module):

@@ -68,13 +68,18 @@ class TlcUses:
         self._level = self._level or Definition('TLCGet("level")', (), read, span)
         return Call(self._level, (), span)
 
-    def _bound_by_level(self, constraints: Iterable[Definition]) -> None:
+    def _bound_by_level(self, module: ConfiguredModule) -> None:
         """When a constraint judges a state, the diameter is at least the level before that."""
-        for part in parts_of(tuple(constraints)):
+        others = replace(module, constraints=()).formulas, module.postconditions
+        shared = {id(part) for part in parts_of(others)}
+        for part in parts_of(module.constraints):
             match part:
-                case Builtin("TLCGet", (Literal("diameter"),)):
+                case Builtin("TLCGet", (Literal("diameter"),), span) if id(part) not in shared:
+                    level = self._level_at(span)
+                    one = Literal(1, span)
+                    is_first = Builtin("=", (level, one), span)
                     part.name = "-"
-                    part.arguments = self._level_at(part.span), Literal(1, part.span)
+                    part.arguments = level, terms.Case(((is_first, Literal(0, span)),), one, span)
 
     def configure(self, seed: int, check_deadlock: bool | None, more: Mapping[str, Value]) -> None:
         """Complete `TLCGet("config")`, before any term is evaluated."""
@@ -86,7 +91,7 @@ class TlcUses:
     def with_level(self, module: ConfiguredModule) -> ConfiguredModule:
         """The module with a further variable for the level, if a checked formula reads that."""
         if self._configuration["mode"] == "bfs":
-            self._bound_by_level(module.constraints)
+            self._bound_by_level(module)
         level = self._level
         if level is None or not module.variables or level not in parts_of(module.formulas):
             return module

@@ -51,6 +51,7 @@ Climbs == x' > x
 Early == TLCGet("level") < 3
 Talks == PrintT(<<"at", x>>)
 Narrow == TLCGet("diameter") < 2
+Ranged == TLCGet("diameter") \in 1..9
 Stamped == x = TLCGet("level") /\ f = [p \in P |-> [n |-> <<>>]]
 ASSUME TLCSet(7, 2)
 Registered == x < TLCGet(7)
@@ -183,6 +184,9 @@ CASES = {
     "refinement under a constraint": Case(f"{FAIR} PROPERTY Fair CONSTRAINT Small", 0, PASSED),
     "constraint": Case(f"{FAIR} PROPERTY Reaches CONSTRAINT Small", 0, PASSED),
     "bound on the diameter": Case(f"{SPEC} CONSTRAINT Narrow", 0, PASSED, members="a"),
+    "range of the diameter": Case(
+        f"{SPEC} CONSTRAINT Ranged INVARIANT Small", 12, "Error: Invariant Small is violated."
+    ),
     "level at the start": Case(
         "INIT Stamped NEXT Next INVARIANT Zero",
         12,
