@@ -347,7 +347,7 @@ def _limits(
     elif any(violation.kind == POSTCONDITION for violation in result.violations):
         pass  # and so are these
     elif not result.proof.any_value and any(violation.trace for violation in result.violations):
-        beyond = f"states beyond depth {result.depth}"
+        beyond = f"states beyond depth {result.depth}" if result.depth else "other states"
         why = "the search stops at the first violation"
         limit = OmissionKind.OUT_OF_SCOPE.of(beyond, why, cause=Cause.NEVER_REACHED)
         yield dataclasses.replace(limit, own_remedy="repair it, and check again")

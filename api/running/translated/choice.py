@@ -77,7 +77,7 @@ class OutlineCheck:
                 race = Race(
                     self._translator,
                     self._compiled,
-                    self._lines.of_compiled,
+                    self._lines,
                     on_loss,
                     self.limits,
                     meter,
@@ -107,7 +107,7 @@ class OutlineCheck:
                 with doing("translating the spec"):
                     compiled = self._translator.remembered() or self._translated(states)
                 on_translated()
-                return self._searched(compiled, on_searched, on_line or self._lines.of_compiled)
+                return self._searched(compiled, on_searched, on_line or self._lines.of_search())
         except SpecErrors as errors:
             return _obstacle_of(errors.diagnostics[0])
         except (UsageError, OSError):
@@ -167,7 +167,7 @@ class OutlineCheck:
 
     def _plain(self, meter: ProgressMeter, watch: Watch | None = None) -> CheckResult:
         limits = in_place_of(self.engine, self.limits)
-        with self._printer.redirected(self._lines.of_plain):
+        with self._printer.redirected(self._lines.of_search()):
             return plain_answer(self.model, self.instance, self.settings, limits, meter, watch)
 
     def _explained(self, result: CheckResult) -> CheckResult:

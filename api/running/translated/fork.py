@@ -9,6 +9,7 @@ import multiprocessing
 import os
 import signal
 import sys
+import threading
 from collections.abc import Callable
 from functools import partial
 from multiprocessing.connection import Connection
@@ -166,11 +167,13 @@ class CompilerFork(Generic[R]):
 
 def _serve(work: Work[Any], pipe: Connection[Any, Any], *, postpones: bool) -> NoReturn:
     """The fork's side. Whatever happens, it never returns into the search that has made it."""
+    lock = threading.Lock()
 
     def send(kind: str, value: object) -> None:
         if kind in ("provisional", "outcome", "failure"):  # A long message must not be cut.
             signal.signal(_INTERRUPT, signal.SIG_IGN)
-        pipe.send((kind, value))
+        with lock:  # Lines come from all threads of a search.
+            pipe.send((kind, value))
 
     try:
         _detach(send)

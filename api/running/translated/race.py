@@ -20,6 +20,7 @@ from quorate.checkers.specs.cpython.check import DEEPEST
 from quorate.checkers.specs.cpython.search import NO_MEMORY, CPythonStateSearch
 from quorate.checkers.specs.explorer.jit.background import has_spare_core
 from quorate.checkers.specs.translated.pilot import Pace, Pilot, sample_of
+from quorate.checkers.specs.translated.printing import MergedLines
 from quorate.language.base.diagnostics import Code, CompilerObstacle
 from quorate.language.machine import MachineState
 from quorate.language.translated import Translator
@@ -33,7 +34,7 @@ from quorate.support.limits import (
 from quorate.support.memory import free_memory
 from quorate.support.plurals import counted
 
-from ...observer import ProgressMeter
+from ...observer import ProgressMeter, notify
 from ..engines import EXPLORE, CheckLimits
 
 if TYPE_CHECKING:
@@ -50,6 +51,8 @@ _CROWDED = 0.8  # seconds after a translation, in which its second opinion takes
 _PATIENCE = 2.0  # seconds for slow compiled code to be replaced by faster code
 _LAST_WORD = 1.0  # seconds for compiled code to answer after the time limit
 _MEMORY_SHARE = 0.6  # of what is free; claims of progress take more than the figures show
+_FEW_LINES = 100
+_PRINTING_SHARE = 0.3  # of the states
 _LEAST_BYTES = 300  # of a state of the plain engine
 
 
@@ -70,7 +73,7 @@ class Race:
 
     translator: Translator
     compiled: Callable[..., Outcome]
-    on_line: Callable[[str], None]
+    lines: MergedLines
     on_loss: Callable[[Outcome], None]
     limits: CheckLimits
     meter: ProgressMeter
@@ -119,8 +122,7 @@ class Race:
         if self._fork is not None:
             self._attend(search)
         elif self._pilot.is_long(search) or (search.expanded and self.translator.was_compiled()):
-            self._start(sample_of(search))
-            self._attend(search)
+            self._start_unless_printing(search)
         self._next_look = Deadline(_LOOK_EVERY)
 
     def _watch_within_call(self) -> None:
@@ -133,12 +135,22 @@ class Race:
         elif not search.generated and self._pilot.is_long(search):
             raise _SlowStart
 
+    def _start_unless_printing(self, search: CPythonStateSearch) -> None:
+        """Compiled code would only hand most states back."""
+        if self.lines.count > _FEW_LINES + _PRINTING_SHARE * len(search.states):
+            notify("note: not compiled: so many states print a line that it would gain nothing")
+        else:
+            self._start(sample_of(search))
+            self._attend(search)
+
     def _start(self, states: Collection[MachineState] | None) -> None:
         from .fork import CompilerFork  # A small search needs none of its imports.
 
         self._is_over = False
         self._shares_core = not has_spare_core()
-        self._fork = CompilerFork(partial(self.compiled, states), self.meter, self.on_line)
+        self._fork = CompilerFork(
+            partial(self.compiled, states), self.meter, self.lines.of_search()
+        )
         self._fork.start()
 
     def _attend(self, search: CPythonStateSearch) -> None:

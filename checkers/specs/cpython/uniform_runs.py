@@ -170,7 +170,7 @@ class UniformRuns(CPythonStateSearch):
             yield first
         order = self.alternatives
         for tried in range(len(order)):
-            drawn = self.chance.randrange(tried, len(order))
+            drawn = tried + int(self.chance.random() * (len(order) - tried))
             order[tried], order[drawn] = order[drawn], order[tried]
             if order[tried] is not first:
                 yield order[tried]

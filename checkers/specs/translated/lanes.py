@@ -82,8 +82,8 @@ class Lanes:
     def __init__(
         self, runs: UniformRuns, compiled: TranslatedInstance, starts: Sequence[MachineState]
     ) -> None:
-        self.is_at_effect = False
-        """True if the last beginning ends at a step that prints."""
+        self.may_lack_room = False
+        """True if the last beginning ends at a trap that another translation might not have."""
         self._runs = runs
         self._compiled = compiled
         self._alternatives = {_number(it): it for it in runs.alternatives}
@@ -141,7 +141,7 @@ class Lanes:
 
     def _beginning(self, lane: _Lane) -> Beginning:
         trap = lane[f.TRAP]
-        self.is_at_effect = bool(trap) and self._native.traps[trap - 1].subject == EFFECT
+        self.may_lack_room = bool(trap) and self._native.traps[trap - 1].subject != EFFECT
         run = lane.give_up_run()
         start, *states = (self._compiled.decoded(self._native.unpack(words)) for _, words in run)
         taken = (self._alternatives[number] for number, _ in run[1:])

@@ -19,24 +19,25 @@ Write = Callable[[str], object]
 
 
 class MergedLines:
-    """Writes each line of two searches of one spec as often as the one that has it more often."""
+    """Writes each line of several searches of a spec as often as the one that has it most often."""
 
     def __init__(self, write: Write) -> None:
+        self.count = 0
         self._write = write
-        self._lead: Counter[str] = Counter()
+        self._written: Counter[str] = Counter()
 
-    def of_plain(self, line: str) -> None:
-        """Take a line of the plain engine."""
-        self._take(line, 1)
+    def of_search(self) -> Callable[[str], None]:
+        """A function that takes the lines of one further search."""
+        own: Counter[str] = Counter()
 
-    def of_compiled(self, line: str) -> None:
-        """Take a line of compiled code."""
-        self._take(line, -1)
+        def take(line: str) -> None:
+            own[line] += 1
+            if own[line] > self._written[line]:
+                self._written[line] += 1
+                self.count += 1
+                self._write(line)
 
-    def _take(self, line: str, side: int) -> None:
-        if self._lead[line] * side >= 0:
-            self._write(line)
-        self._lead[line] += side
+        return take
 
 
 class StatePrinter:

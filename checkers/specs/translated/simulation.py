@@ -29,6 +29,7 @@ _PATIENCE = 2  # times as many as before
 _WORTHWHILE = 10  # times the first states, which have to be still to come
 _SPEEDUP = 50  # A smaller share of the states costs the plain engine little of the time.
 _LEAST_TIME = 3  # times that of a translation
+_FEW_RUNS = 100
 _MOST_TRANSLATIONS = 8
 _DEEPEST = 100_000  # steps of a run, all of whose states are kept
 
@@ -81,6 +82,7 @@ class CompiledSimulation:
             return "each run is judged for progress"
         if runs.plan.depth is None or runs.plan.depth > _DEEPEST:
             return f"a run may have more than {_DEEPEST:,} steps"
+        unavoidable = 0
         for translations in range(1, _MOST_TRANSLATIONS + 1):
             try:
                 lanes = self._lanes(starts)
@@ -92,8 +94,11 @@ class CompiledSimulation:
                 for beginning in handed:
                     count = len(self._seen)
                     yield beginning
-                    if lanes.is_at_effect:  # No other types would spare that run.
+                    if not lanes.may_lack_room:
                         del self._seen[count:]
+                        unavoidable += 1
+                    if unavoidable > max(_FEW_RUNS, runs.runs / 2):
+                        return "most runs print or fail"
                     if runs.has_strayed:
                         return "the translation differs from the evaluator"
                     if len(self._seen) > max(patience, (runs.generated - before) / _SPEEDUP):

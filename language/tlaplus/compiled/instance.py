@@ -221,7 +221,8 @@ class CompiledModule(TranslatedInstance):
     def remember(self, *, has_ended: bool) -> None:
         """See `TranslatedInstance`."""
         if self.translations:
-            sizes = replace(self, hints=replace(self.hints, warnings=frozenset())).capacities
+            lasting = replace(self.hints, warnings=frozenset(), has_slow_start=False)
+            sizes = replace(self, hints=lasting).capacities
             self.inputs.keep(self, json.dumps(sizes).encode() if has_ended else None)
 
     @property

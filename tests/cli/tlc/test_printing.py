@@ -20,6 +20,7 @@ Corner == Next /\ (x + y > 13 => PrintT(<<x, y>>))
 Skipped == Next /\ (x > 0 \/ (y = 8 /\ PrintT("skipped")) \/ TRUE)
 Failing == Next \/ (x = 7 /\ Print(y, FALSE) /\ UNCHANGED <<x, y>>)
 Column == x = 8 => PrintT("last")
+Each == PrintT(<<x, y>>)
 RECURSIVE Count(_)
 Count(n) == IF n = 0 THEN PrintT("done") ELSE Count(n - 1)
 Counting == x + y = 16 => Count(x)
@@ -65,3 +66,24 @@ def test_two_searches_in_a_race_print_no_line_twice(cfg, tmp_path, monkeypatch):
     monkeypatch.setattr("quorate.api.running.translated.race._LOOK_EVERY", 0)
     monkeypatch.setattr("quorate.api.running.translated.race.Race._yields", lambda *_: True)
     assert searched(cfg) == (expected, True)
+
+
+def test_an_error_of_the_caller_passes_through_compiled_code(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    searched(CONFIGURATIONS[1])
+    with pytest.raises(ZeroDivisionError):
+        api.run_module("M.tla", on_print=lambda _: 1 / 0)
+
+
+def test_a_search_whose_every_state_prints_is_left_to_the_evaluator(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(Pilot, "is_long", lambda _, search: search.expanded > 45)
+    monkeypatch.setattr("quorate.api.running.translated.race._LOOK_EVERY", 0)
+    monkeypatch.setattr("quorate.api.running.translated.race._FEW_LINES", 0)
+    notes = []
+    lines, is_compiled = searched(
+        "INIT Init NEXT Next INVARIANT Each", progress=lambda it: notes.append(it.text)
+    )
+    assert (lines.total(), is_compiled) == (81, False)
+    assert any("so many states print" in note for note in notes)

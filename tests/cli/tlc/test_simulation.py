@@ -20,9 +20,9 @@ Next == (\E n \in 1..4 : Up(n)) \/ Note \/ Wrap
 Short == Len(log) < 12
 Gentle == [][Len(log) = 11 => Len(log') # 12]_log
 Sound == Len(log) < 12 \/ <<>>[1] = 1
-Asserting == Next /\ Assert(Len(log) < 12, "long")
-Ending == Short /\ Next
-Typo == Next /\ (Short \/ [[a |-> x] EXCEPT !.b = 1].a = x)
+Asserting == Next \/ (~Short /\ Assert(Short, "long") /\ Note)
+Ending == (\E n \in 1..4 : Short /\ Up(n)) \/ (Short /\ Note) \/ (Short /\ Wrap)
+Typo == Next \/ (~Short /\ [[a |-> x] EXCEPT !.b = 1].a = x /\ Note)
 Talks == Short \/ PrintT("long")
 Low == x < 20
 Slowly == x' <= x + 2
@@ -128,8 +128,10 @@ def test_a_rare_warning_is_given():
 
 def test_a_rare_line_is_printed_and_costs_only_its_runs(compiled_runs):
     lines = []
-    simulate(BEHAVIOUR + "INVARIANT Talks", 20_000, on_print=lines.append)
-    assert set(lines) == {'"long"'}
+    body = WALK + r'Leap == Len(log) = 11 /\ PrintT("leap") /\ Note N == Next \/ Leap'
+    report = simulate("INIT Init NEXT N", 20_000, body=body, on_print=lines.append).evidence
+    (leaps,) = (steps for action, steps, _ in report.coverage if action.name == "Leap")
+    assert lines == ['"leap"'] * leaps != []
     assert compiled_runs["handed"] < 2000
 
 
@@ -177,3 +179,11 @@ def test_a_note_says_why_runs_are_not_compiled(cfg, depth, reason, compiled_runs
 
 def test_a_short_simulation_is_not_compiled(compiled_runs):
     assert (simulate(BEHAVIOUR, 5).evidence.runs, compiled_runs) == (5, {})
+
+
+def test_a_note_says_that_most_runs_print():
+    notes = []
+    body = WALK.replace("Talks == Short", "Talks == x < 9")
+    options = {"on_print": lambda _: None, "progress": lambda it: notes.append(it.text)}
+    assert simulate(BEHAVIOUR + "INVARIANT Talks", 900, body=body, **options).evidence.runs == 900
+    assert any("most runs print" in note for note in notes)

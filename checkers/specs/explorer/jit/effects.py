@@ -16,23 +16,35 @@ Listener = Callable[[State | None], bool]
 
 _CALLBACK = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.POINTER(ctypes.c_uint64))
 _listeners: list[Listener] = []
+_failures: list[BaseException] = []
 
 
 @contextmanager
 def heard_by(listener: Listener) -> Iterator[None]:
-    """Tell a listener of all effects within a block. Without one, code goes past them."""
+    """Tell a listener of all effects within a block. Without one, code goes past them.
+
+    If it raises an exception, the code traps, and the block ends with that exception.
+    """
     _listeners.append(listener)
     try:
         yield
     finally:
         _listeners.remove(listener)
+        if _failures:
+            failure = _failures[0]
+            _failures.clear()
+            raise failure
 
 
 def callback_for(codec: StateCodec) -> Any:
     """The C function that code calls with a packed state. The caller has to keep it alive."""
 
     def tell(words: Any) -> bool:
-        state = codec.unpack(words[: codec.layout.words]) if words and _listeners else None
-        return any(listener(state) for listener in _listeners)
+        try:
+            state = codec.unpack(words[: codec.layout.words]) if words and _listeners else None
+            return bool(_failures) or any(listener(state) for listener in _listeners)
+        except BaseException as failure:  # noqa: BLE001 - native code cannot pass it on
+            _failures.append(failure)
+            return True
 
     return _CALLBACK(tell)

@@ -40,6 +40,7 @@ from quorate.language.ir.types import (
     cardinality,
 )
 from quorate.language.ir.walk import locals_bound, locals_read, state_read, state_written
+from quorate.language.values.labels import Trap
 
 from ..states.layout import (
     DENSE_LIMIT,
@@ -241,7 +242,9 @@ def _predicate(cx: LoweringContext, expr: Apply) -> Bit | None:
         case Op.CHECK if expr.label == EFFECT:
             state = "null" if fn.name == "initial" else "%state"
             goes_on = fn.compare("eq", fn.call(EFFECT_SYMBOL, f"ptr {state}"), 0)
-            fn.unless(goes_on, cx.refuse(TrapKind(expr.name), expr))
+            fn.unless(
+                goes_on, cx.refuse_with(Trap(TrapKind.LIMIT, EFFECT, "the spec prints", None))
+            )
             return True
         case Op.CHECK:
             holds = condition(cx, expr.args[0])

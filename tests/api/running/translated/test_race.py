@@ -344,3 +344,16 @@ def test_compiled_code_finds_initial_states_for_which_the_evaluator_needs_long(
     result = checked(path, confirm=0.2)
     assert (result.engine, result.levels) == ("explore", expected.levels)
     assert result.second_opinion.lacks_starts
+
+
+@pytest.mark.parametrize(("confirm", "expected"), [(None, [0.3]), (0.1, [])])
+def test_only_the_default_opinion_is_shortened(confirm, expected, tmp_path, monkeypatch):
+    times = []
+    shorten = BackgroundComparison.shorten
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    monkeypatch.delenv("QUORATE_CONFIRM")
+    monkeypatch.setattr(
+        BackgroundComparison, "shorten", lambda it, time: times.append(time) or shorten(it, time)
+    )
+    assert checked(queue(tmp_path), confirm=confirm).second_opinion.states
+    assert times == expected
