@@ -68,9 +68,7 @@ def trace_figure(
     if len(trace) > MOST_STEPS:
         steps = enumerate(trace.labels, start=1)
         return Figure(title, [f"{number}. {step_text(label)}" for number, label in steps])
-    shown = counterexample(
-        trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
-    )
+    shown = counterexample(trace, instance, {})
     shown = replace(shown, lanes=(lane,) if lane else (), command="")
     blamed = None
     if cause and cause.lines:

@@ -9,13 +9,10 @@ from dataclasses import dataclass, replace
 from quorate.harness.judgement import ReplayVerdict, has_mistake
 from quorate.harness.replay import IMPLEMENTATION, PARTED, ReplayResult
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import SpecIR
-from quorate.language.semantics import Semantics
 from quorate.language.values.core import FrozenBag, Node, Value
 from quorate.language.values.frozen_dicts import OrderedItems
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaRecord, TlaValue
-from quorate.language.values.universe import Universe
 from quorate.support.omissions import limits_among
 from quorate.traces.claims.explanation import EXPLAINED, Explanation, explain, explain_violation
 from quorate.traces.claims.properties import PropertyOnTrace, property_values
@@ -134,24 +131,20 @@ class CounterexampleView:
 
 def counterexample(
     trace: Trace,
-    semantics: Semantics,
-    ir: SpecIR,
-    universe: Universe,
+    instance: Instance,
     replays: Mapping[str, ReplayResult],
     readings: Mapping[str, ReplayVerdict] | None = None,
-    *,
-    instance: Instance | None = None,
 ) -> CounterexampleView:
     """Prepare a trace for display. `replays` and `readings` are keyed by lane title.
 
-    With its `instance`, the rows say why a claim is false.
+    The rows say why a claim is false in the `instance`.
     """
     labels = list(trace.labels)
     if trace.meta.trap is not None:
         labels.append(trace.meta.trap.label)
     sent = copies_sent_in(trace, labels)
     found = events_of(trace)
-    properties = property_values(trace, semantics, ir, universe)
+    properties = property_values(trace, instance.evaluator(), instance.ir, instance.universe)
     nodes = dict.fromkeys(node for at in range(len(trace)) for node in _nodes(trace.shown(at)))
     rows = _steps(trace, labels, found, sent, properties)
     return CounterexampleView(
@@ -163,7 +156,7 @@ def counterexample(
         processes=tuple(lanes(found)) or (trace.meta.roles.get(ANY_STEP, SYSTEM),),
         nodes=tuple(nodes),
         properties=properties,
-        steps=tuple(_explained(rows, trace, properties, instance) if instance else rows),
+        steps=tuple(_explained(rows, trace, properties, instance)),
         lanes=tuple(
             replay_lane(name, replay, (readings or {}).get(name))
             for name, replay in replays.items()

@@ -65,9 +65,7 @@ def frame() -> tuple[str, str]:
 
 def run_part(navigator: StateNavigator, trace: Trace, glossary: SpecGlossary) -> str:
     """The steps of a path, as the stepper reads them."""
-    instance = navigator.instance
-    semantics = navigator.semantics
-    shown = counterexample(trace, semantics, navigator.ir, instance.universe, {}, instance=instance)
+    shown = counterexample(trace, navigator.instance, {})
     return template("walk.html").render(shown=shown, usual="", glossary=glossary)
 
 

@@ -329,9 +329,7 @@ class _AssumptionChecks:
             return replace(premise, told=f"{where}, {_without_run(result)}")
         meta = replace(violation.trace.meta, roles=self.model.roles)
         trace = replace(violation.trace, meta=meta)
-        shown = counterexample(
-            trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
-        )
+        shown = counterexample(trace, instance, {})
         return replace(premise, told=where, breaks=violation.property, shown=shown)
 
     def _harmless(self, premise: ModelAssumption, result: CheckResult) -> str:

@@ -245,16 +245,7 @@ def _shown(trace: Path | ItfDocument, implementation: str | None) -> Counterexam
             replays[title] = correct
             readings[title] = of_correct(about, correct, accepted=replay.accepted(loaded))
     replays = {title: result.along(loaded.trace) for title, result in replays.items()}
-    instance = loaded.instance
-    shown = counterexample(
-        loaded.trace,
-        instance.evaluator(),
-        instance.ir,
-        instance.universe,
-        replays,
-        readings=readings,
-        instance=instance,
-    )
+    shown = counterexample(loaded.trace, loaded.instance, replays, readings)
     return replace(shown, implementation=implementation or "")
 
 

@@ -72,15 +72,7 @@ def commit() -> ProtocolReport:
     about = loaded.trace.meta
     readings = {FLAWED: judge_replay(about, flawed, correct), CORRECT: of_correct(about, correct)}
     instance = loaded.instance
-    shown = counterexample(
-        loaded.trace,
-        instance.evaluator(),
-        instance.ir,
-        instance.universe,
-        {FLAWED: flawed, CORRECT: correct},
-        readings,
-        instance=instance,
-    )
+    shown = counterexample(loaded.trace, instance, {FLAWED: flawed, CORRECT: correct}, readings)
     judged = job_result("commit", "C07", Verdict.VIOLATED, {"AC1": "violated"}, violates="AC1")
     flaw = FlawDescription("C07", "yes_not_forced", "YES is sent too early", "")
     case = ReportedInstance(judged, (flaw,), shown=shown)

@@ -150,9 +150,7 @@ def _failure(report: CheckReport, violation: Violation) -> OldClaimResult:
     if ending := trace.meta.trap:
         trap = replace(ending.trap, message=_as_written(ending.trap.message), line=None, place=None)
         trace = replace(trace, meta=replace(trace.meta, trap=replace(ending, trap=trap)))
-    shown = counterexample(
-        trace, instance.evaluator(), instance.ir, instance.universe, {}, instance=instance
-    )
+    shown = counterexample(trace, instance, {})
     return OldClaimResult(
         OldClaimVerdict.FAILS,
         shown=shown,
