@@ -132,6 +132,15 @@ def one_or_many(given: object) -> list[Any]:
     return list(given) if isinstance(given, Iterable) and not isinstance(given, str) else [given]
 
 
+def option_words(**options: object) -> list[str]:
+    """The options of a command. A list repeats its option, and a false value leaves it out."""
+    words = []
+    for name, given in options.items():
+        for value in filter(None, one_or_many(given)):
+            words += [f"--{name.replace('_', '-')}", str(value)]
+    return words
+
+
 def optional_path(option: str, place: PathLike | None) -> Path | None:
     """The path that an option names, if it is given. Raises UsageError."""
     return None if place is None else path_of(option, place)

@@ -263,7 +263,5 @@ def _only(invariants: Sequence[str], instance: Instance) -> Sequence[str]:
 def _command(model: Model, settings: CheckSettings, template: ClauseTemplate | None) -> str:
     """The command that repeats this run."""
     words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
-    for name in settings.given.properties:
-        words += ["--property", name]
-    command = shlex.join(words)
+    command = shlex.join([*words, *arguments.option_words(property=settings.given.properties)])
     return command if template is None else f"{command} {template}"

@@ -128,16 +128,16 @@ def stress(
         )
         found, chosen, settings = _search(setup, folder, numbers, settings)
 
-    again = _command(
-        name,
-        seed=[str(seed)],
-        maelstrom=[maelstrom],
-        workload=[workload],
-        faults=[faults],
-        isolation=[isolation],
+    options = arguments.option_words(
+        seed=str(seed),
+        maelstrom=maelstrom,
+        workload=workload,
+        faults=faults,
+        isolation=isolation,
         set=settings,
         flaw=flaws,
     )
+    again = shlex.join(["quorate", "stress", *filter(None, [name]), *options])
     report = StressReport(
         found=found,
         target=chosen,
@@ -212,16 +212,6 @@ def _search(
     target = with_settings(setup.target, added, ())
     found = search(replace(setup, target=target), folder, only)
     return found, target, settings + added
-
-
-def _command(target: str | None, **options: Iterable[str | None]) -> str:
-    words = ["quorate", "stress"]
-    if target:
-        words.append(target)
-    for option, values in options.items():
-        for value in filter(None, values):
-            words += [f"--{option}", value]
-    return shlex.join(words)
 
 
 def _repetitions(command: str, only: str | None, found: StressSearchResult) -> dict[str, str]:

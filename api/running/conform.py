@@ -35,6 +35,7 @@ from quorate.traces.formatting import step_text
 from quorate.traces.statements import StatementRow
 from quorate.traces.trace import Outcome, Setting
 
+from ..arguments import option_words
 from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.model import Model
@@ -122,10 +123,15 @@ class ConformRequest:
         return self.workers or min(self.cores or usable_cores(), _CORES)
 
     @property
-    def flags(self) -> list[str]:
-        """The options without a value that change which runs are taken."""
+    def run_options(self) -> list[str]:
+        """The options of the command that change which runs are taken."""
+        seconds = self.seconds(None)
+        limit = seconds and f"{seconds:g}"
+        words = option_words(
+            runs=self.runs, time_limit=limit, schedules=self.schedules, seed=self.seed
+        )
         given = {"--fail-fast": self.fail_fast, "--quick": self.quick, "--soak": self.soak}
-        return [flag for flag, is_on in given.items() if is_on]
+        return [*words, *(flag for flag, is_on in given.items() if is_on)]
 
     @property
     def selected(self) -> tuple[CampaignStage, ...]:
@@ -637,8 +643,7 @@ def _command(
     is_whole = asked.listed and result.failed_stage is not CampaignStage.TRANSITIONS
     words = ["quorate", "conform", model.name]
     if is_whole:
-        for flaw in settings.given.flaws:
-            words += ["--flaw", flaw]
+        words += option_words(flaw=settings.given.flaws)
     else:
         words += instance_options(about.settings, stored(about.explored.graph.instance.parameters))
     words += ["--against", asked.against]
@@ -648,12 +653,4 @@ def _command(
         words += ["--stages", ",".join(stage.value for stage in asked.stages)]
     if asked.beyond:
         words.append("--beyond")
-    if asked.max_states:
-        words += ["--max-states", str(asked.max_states)]
-    if seconds := asked.seconds(None):
-        words += ["--time-limit", f"{seconds:g}"]
-    if asked.schedules:
-        words += ["--schedules", str(asked.schedules)]
-    if asked.seed:
-        words += ["--seed", str(asked.seed)]
-    return shlex.join([*words, *asked.flags])
+    return shlex.join([*words, *option_words(max_states=asked.max_states), *asked.run_options])

@@ -33,6 +33,7 @@ from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.printing import alias_lines
 from quorate.traces.trace import OF_RUNS, Setting, Trace
 
+from ..arguments import option_words
 from ..catalog.locations import located
 from ..catalog.manifest import DEADLOCK
 from ..catalog.model import Model
@@ -194,9 +195,7 @@ def _inference(
     if not is_shown or result.violations or engine == INFER or settings.given.flaws:
         return []
     words = ["quorate", INFER, model.name, *instance_options(settings, settings.parameters)]
-    for name in goals:
-        words += ["--property", name]
-    return [SuggestedCommand(shlex.join(words))]
+    return [SuggestedCommand(shlex.join([*words, *option_words(property=goals)]))]
 
 
 def _deadlock_switches(model: Model, settings: CheckSettings, result: CheckResult) -> list[str]:
@@ -229,9 +228,7 @@ def _random_runs(
         return []
     words = ["quorate", "check", model.name]
     words += instance_options(settings, stored(instance.parameters))
-    for name in claims:
-        words += ["--property", name]
-    return [SuggestedCommand(shlex.join([*words, "--engine", SWARM]))]
+    return [SuggestedCommand(shlex.join([*words, *option_words(property=claims, engine=SWARM)]))]
 
 
 def _lassos(result: CheckResult) -> list[Violation]:
@@ -276,8 +273,7 @@ def command_line(
     given = settings.given
     words = ["quorate", "check", model.name, *instance_options(settings, parameters)]
     words += model.options
-    for name in given.properties or settings.lent_properties:
-        words += ["--property", name]
+    words += option_words(property=given.properties or settings.lent_properties)
     if given.deadlock is not None:
         words.append("--deadlock" if given.deadlock else "--no-deadlock")
     if engine != EXPLORE:

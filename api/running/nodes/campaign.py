@@ -21,6 +21,7 @@ from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.traces.trace import Trace
 
+from ...arguments import option_words
 from ...folders import DEFAULT_TRACE_DIR
 from ...observer import ProgressMeter, progress_meter, running_user_code
 from ..conform import SECONDS, ConformRequest
@@ -222,16 +223,5 @@ def _left_out(guides: GuideTraces, result: NodeResult, asked: ConformRequest) ->
 
 def _command(plan: ClusterPlan, asked: ConformRequest) -> str:
     words = ["quorate", "conform", plan.named.name, "--against", plan.against]
-    if plan.instance:
-        words += ["--instance", plan.instance]
-    for assignment in plan.set_:
-        words += ["--set", assignment]
-    for flaw in plan.flaws:
-        words += ["--flaw", flaw]
-    if asked.runs:
-        words += ["--runs", str(asked.runs)]
-    if seconds := asked.seconds(None):
-        words += ["--time-limit", f"{seconds:g}"]
-    if asked.seed:
-        words += ["--seed", str(asked.seed)]
-    return shlex.join([*words, *asked.flags])
+    words += option_words(instance=plan.instance, set=plan.set_, flaw=plan.flaws)
+    return shlex.join([*words, *asked.run_options])
