@@ -27,7 +27,6 @@ from quorate.harness.outside import stall_doubts
 from quorate.harness.replay import ReplayResult, omitting
 from quorate.harness.servers.leases import without_setup
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.instance import Instance
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
@@ -62,6 +61,7 @@ from ..tested_code import files_of_implementation
 from .code_lines import lines_in, raced_lines
 
 REPLAY = "replay"
+_USUAL = conform.ConformRequest("", workers=None, cores=1)
 _DEFAULTS = InstanceEntry("defaults", {})
 """The instance of a manifest that lists none."""
 
@@ -81,25 +81,20 @@ class TypedJobResult(JobResult):
 class ConformanceJob:
     """An implementation to run a campaign on, or to replay `trace` on.
 
-    A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed`,
-    `fail_fast`, `quick`, `soak` and `cores` are its options. `strict` is the project's setting.
+    A campaign chooses its instances, and `entry` only names it until then. `asked` has the
+    options that all campaigns of the project share. `strict` is the project's setting.
     """
 
     manifest: Manifest
     entry: InstanceEntry
     code: ImplementationEntry
     trace: Path | ItfDocument | None = None
-    stages: tuple[CampaignStage, ...] | None = None
-    seed: int = 0
-    cores: int = 1
+    asked: conform.ConformRequest = _USUAL
     is_saved: bool = False
     """True for a `trace` that an earlier run has left, which `entry` only names."""
     strict: Strictness = False
     meter: SharedMeter | None = None
     """Receives the progress of a campaign that runs on this machine."""
-    fail_fast: bool = False
-    quick: bool = False
-    soak: bool = False
     failures: tuple[str, ...] = ()
     """The files that campaigns have saved. A new one outdates a pass, since it would run first."""
 
@@ -115,18 +110,8 @@ class ConformanceJob:
 
     def request(self, limits: CheckLimits) -> conform.ConformRequest:
         """The options of the campaign that adapters and free nodes have in common."""
-        return conform.ConformRequest(
-            self.code.name,
-            code_time=limits.time_limit or 0,
-            workers=None,
-            cores=self.cores,
-            seed=self.seed,
-            stages=self.stages,
-            fail_fast=self.fail_fast,
-            quick=self.quick,
-            soak=self.soak,
-            meter=self.meter,
-        )
+        seconds = limits.time_limit or 0
+        return replace(self.asked, against=self.code.name, code_time=seconds, meter=self.meter)
 
     def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
         """The result for a case that could not be run."""
@@ -272,7 +257,7 @@ def _source(model: Model, name: str) -> str | None:
 def _recalled(
     case: ConformanceJob, model: Model, limits: CheckLimits, source: str | None
 ) -> JobResult | None:
-    if case.soak and case.trace is None:  # Its purpose is to use the time.
+    if case.asked.soak and case.trace is None:  # Its purpose is to use the time.
         return None
     entry = None if source is None else read_entry(_key(case, model, limits, source), JobResult)
     if entry is None:
@@ -322,8 +307,8 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
     campaign: tuple[object, ...] = ()
     if not case.trace:
         counts = CampaignCounts.configured()
-        campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts)
-        campaign += case.quick, case.failures
+        campaign = (case.manifest.instances, code.instance, counts, case.failures)
+        campaign += case.asked.stages, case.asked.seed, case.asked.quick
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
     return hashlib.sha256(repr((source, facts, campaign, case.strict)).encode()).hexdigest()
 
@@ -362,7 +347,7 @@ def _driven(
             return found
         return replace(found, reason=_why_undecided(report))
     if verdict.status is not Status.HOLDS:
-        return _with_divergence(found, model, case, report, unsaved)
+        return _with_divergence(found, case, report, unsaved)
     if case.code.expected == "diverges":
         told = f"{case.code.name} conforms, but its manifest says that it diverges"
         return replace(found, surprises=(f"{told} ({case.code.because})",))
@@ -383,13 +368,10 @@ def _why_undecided(report: conform.ConformanceReport) -> str:
 
 
 def _with_divergence(
-    found: JobResult,
-    model: Model,
-    case: ConformanceJob,
-    report: conform.ConformanceReport,
-    unsaved: str,
+    found: JobResult, case: ConformanceJob, report: conform.ConformanceReport, unsaved: str
 ) -> JobResult:
     """Attach the decisive divergence of a campaign, with its trace and its lines of code."""
+    model = report.model
     instance = report.instance
     group = decisive(report.result)
     assert group is not None
@@ -407,7 +389,7 @@ def _with_divergence(
     )
     if group.guard is not None:
         return _with_cause(found, model, case, report.cause(group))
-    found = _with_lines(found, model, case, instance, group.trace)
+    found = _with_cause(found, model, case, cause_of(model, case.code.name, instance, group.trace))
     if group.race is None:
         return found
     code = raced_lines(group.race, group.trace, model.adapter_module(case.code.name))
@@ -468,7 +450,7 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
     )
     if not surprises:
         return found
-    return _with_lines(found, model, case, loaded.instance, loaded.trace)
+    return _with_cause(found, model, case, cause_of(model, name, loaded.instance, loaded.trace))
 
 
 def _surprises(
@@ -584,16 +566,10 @@ def _fixed_command(case: ConformanceJob, model: str) -> str:
 # -- both -----------------------------------------------------------------------------------------
 
 
-def _with_lines(
-    judged: JobResult, model: Model, case: ConformanceJob, instance: Instance, trace: Trace
-) -> JobResult:
-    """Attach the run's source lines, those to look at first, and the claims that break."""
-    return _with_cause(judged, model, case, cause_of(model, case.code.name, instance, trace))
-
-
 def _with_cause(
     judged: JobResult, model: Model, case: ConformanceJob, cause: DivergenceCause
 ) -> JobResult:
+    """Attach the run's source lines, those to look at first, and the claims that break."""
     return replace(
         judged,
         actions=actions(model),

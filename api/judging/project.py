@@ -27,7 +27,7 @@ from ..catalog.manifest import Manifest
 from ..catalog.projects import strictness
 from ..folders import DEFAULT_TRACE_DIR, as_warnings, require_writable
 from ..observer import SharedMeter, notify, progress_meter
-from ..running.conform import ENGINE
+from ..running.conform import ENGINE, ConformRequest
 from ..running.saving import say_unsaved
 from .implementations import REPLAY, ConformanceJob, code_cases
 from .parallel import AnyCase, CiLimits, judge_all
@@ -124,21 +124,24 @@ def judge_implementations(
     cases = code_cases(manifests, judged, slow=configuration.slow)
     driven = [case for case in cases if case.trace is None]
     elsewhere = [case for case in driven if case not in driven[part.number - 1 :: part.of]]
-    stages = None if configuration.stages is None else stages_named(configuration.stages)
     cores = (configuration.workers or usable_cores()) // max(len(driven) - len(elsewhere), 1)
-    cores = max(cores, 1) if cluster is None else 1
+    asked = ConformRequest(
+        against="",
+        workers=None,
+        cores=max(cores, 1) if cluster is None else 1,
+        stages=None if configuration.stages is None else stages_named(configuration.stages),
+        seed=configuration.seed,
+        fail_fast=configuration.fail_fast,
+        quick=configuration.quick,
+        soak=configuration.soak,
+    )
     folder = Path(configuration.trace_dir)
     earlier = write_times(folder)
     cases = [
         replace(
             case,
             failures=tuple(x.name for x in earlier if x.match(f"{case.manifest.name}.*{ENGINE}.*")),
-            stages=stages,
-            seed=configuration.seed,
-            fail_fast=configuration.fail_fast,
-            quick=configuration.quick,
-            soak=configuration.soak,
-            cores=cores,
+            asked=asked,
             strict=strictness(case.manifest, configuration),
             meter=SharedMeter() if cluster is None and case.trace is None else None,
         )

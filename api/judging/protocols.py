@@ -40,13 +40,7 @@ def contents_of(
     code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
     code += unchecked_specs(manifests)
     both = with_acceptances([*judged, *code], manifests, configuration)
-    judged = both[: len(cases)]
-    code = both[len(cases) :]
-    of_each: list[tuple[Manifest, list[JobResult]]] = [(manifest, []) for manifest in manifests]
-    for case, answer in zip(cases, judged, strict=True):
-        of_each[manifests.index(case.manifest)][1].append(answer)
-    for manifest, answers in of_each:
-        answers += [answer for answer in code if answer.model == manifest.name]
+    of_each = [(one, [job for job in both if job.model == one.name]) for one in manifests]
     work = functools.partial(_protocol, effort=effort or ReportLimits(), cache=cache)
     protocols: dict[int, ProtocolReport] = {}
     with progress_meter() as progress:
