@@ -9,8 +9,9 @@ import contextlib
 import os
 import pickle
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from quorate.language.base.diagnostics import SpecErrors
@@ -53,7 +54,8 @@ def project_at(
         paths = _manifests_then(copy, named, configuration, folder)
         if not paths:
             return EarlierProject()
-        return _ask(copy, paths, configuration, judges=judges, cache=cache)
+        configuration = replace(configuration, trace_dir=str(copy.root.with_name("traces")))
+        return _ask(copy, partial(_answer, paths, configuration, judges=judges, cache=cache))
 
 
 def _manifests_then(
@@ -70,21 +72,13 @@ def _manifests_then(
     return list(dict.fromkeys(found))
 
 
-def _ask(
-    copy: RevisionCheckout,
-    paths: list[Path],
-    configuration: CiConfiguration,
-    *,
-    judges: bool,
-    cache: bool,
-) -> EarlierProject:
+def _ask(copy: RevisionCheckout, request: Callable[[], EarlierProject | str]) -> EarlierProject:
     """Run this module as a program in the copy, and read its answer."""
     here = copy.of(Path())
     here.mkdir(parents=True, exist_ok=True)
     request_file = copy.root.with_name("request")
     answer_file = copy.root.with_name("answer")
-    configuration = replace(configuration, trace_dir=str(copy.root.with_name("traces")))
-    request_file.write_bytes(pickle.dumps((paths, configuration, judges, cache)))
+    request_file.write_bytes(pickle.dumps(request))
     ran = programs.run(
         [sys.executable, "-P", "-m", __name__],
         cwd=here,
@@ -131,9 +125,8 @@ def _answer(
 
 
 def _main(exchange: Path) -> None:
-    paths, configuration, judges, cache = pickle.loads((exchange / "request").read_bytes())
-    answer = _answer(paths, configuration, judges=judges, cache=cache)
-    (exchange / "answer").write_bytes(pickle.dumps(answer))
+    request = pickle.loads((exchange / "request").read_bytes())
+    (exchange / "answer").write_bytes(pickle.dumps(request()))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
@@ -25,13 +24,11 @@ from quorate.support.limits import Deadline, LimitReached
 from ...catalog.configuration import CiConfiguration
 from ...catalog.manifest import DEADLOCK, Manifest
 from ...catalog.modules import ModuleModel, module_model
-from ...catalog.settings import CheckSettings, CliOverrides
 from ...running.check import run
-from ...running.engines import CheckLimits
 from .differences import OutlineComparison
 from .outline import DesignOutline, InstanceOutline, instance_outline
 from .promises import beside_claims
-from .trials import results_of, undecided
+from .trials import results_of, trial_limits, trial_settings, undecided
 
 
 class _Formula(NamedTuple):
@@ -212,9 +209,7 @@ class _ModuleReview:
             return undecided("`total_time` is used up")
         try:
             return self._searched(claim, instance)
-        except SpecErrors as errors:
-            return undecided(errors.diagnostics[0].message)
-        except (UsageError, SpecProblem, LimitReached) as error:
+        except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
             return undecided(error)
 
     def _searched(self, claim: str, old: InstanceOutline) -> OldClaimResult:
@@ -228,26 +223,13 @@ class _ModuleReview:
         parameters = {**model.given, **old.parameters}
         instance = model.runnable(parameters, ())
         specification = _with_old(claim, self.old.readings[name], instance.specification)
-        settings = CheckSettings(
-            parameters=parameters,
-            flaws=(),
-            properties=tuple(kept.name for kept in specification.claims),
-            deadlock=claim == DEADLOCK,
-            symmetry=None,
-            entry=None,
-            given=CliOverrides({}, (), ()),
-        )
-        seconds = min(self.configuration.time_limit or math.inf, self.deadline.remaining)
-        limits = CheckLimits(
-            max_states=self.configuration.max_states,
-            time_limit=None if seconds == math.inf else seconds,
-        )
+        claims = (kept.name for kept in specification.claims)
         instance = instance.with_specification(specification)
         with tempfile.TemporaryDirectory(prefix="quorate-since-") as folder:
             report = run(
                 model,
-                settings,
-                limits=limits,
+                trial_settings(parameters, claims, deadlock=claim == DEADLOCK, symmetry=None),
+                limits=trial_limits(self.configuration, self.deadline),
                 trace_dir=Path(folder),
                 quiet=True,
                 instance=instance,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -59,9 +59,36 @@ def _as_written(message: str) -> str:
 
 def undecided(reason: object) -> OldClaimResult:
     """The result of a claim that could not be checked."""
-    return OldClaimResult(
-        OldClaimVerdict.UNDECIDED, reason=_as_written(str(reason)).partition("\n")[0]
+    text = reason.diagnostics[0].message if isinstance(reason, SpecErrors) else str(reason)
+    return OldClaimResult(OldClaimVerdict.UNDECIDED, reason=_as_written(text).partition("\n")[0])
+
+
+def trial_settings(
+    parameters: Mapping[str, Setting],
+    claims: Iterable[str],
+    *,
+    deadlock: bool,
+    symmetry: bool | None,
+) -> CheckSettings:
+    """The settings of a search for some claims, in no instance of the manifest."""
+    return CheckSettings(
+        parameters=parameters,
+        flaws=(),
+        properties=tuple(claims),
+        deadlock=deadlock,
+        symmetry=symmetry,
+        entry=None,
+        given=CliOverrides({}, (), ()),
     )
+
+
+def trial_limits(
+    configuration: CiConfiguration, deadline: Deadline, default: float = math.inf
+) -> CheckLimits:
+    """The limits of a search, with `default` seconds if the project sets none."""
+    seconds = min(configuration.time_limit or default, deadline.remaining)
+    time_limit = None if seconds == math.inf else seconds
+    return CheckLimits(max_states=configuration.max_states, time_limit=time_limit)
 
 
 @dataclass
@@ -93,29 +120,19 @@ class ClaimTrials:
             while left := [name for name in names if name not in found]:
                 found |= results_of(self._search(model, left, bounds), left)
         except (UsageError, SpecErrors, SpecProblem, LimitReached) as error:
-            reason = error.diagnostics[0].message if isinstance(error, SpecErrors) else error
-            found = dict.fromkeys(names, undecided(reason)) | found
+            found = dict.fromkeys(names, undecided(error)) | found
         return {name: replace(result, where=bounds.title) for name, result in found.items()}
 
     def _search(self, model: Model, names: Sequence[str], bounds: TrialBounds) -> CheckReport:
         if self.deadline.is_over:
             raise UsageError("`total_time` is used up")
-        settings = CheckSettings(
-            parameters=dict(bounds.parameters),
-            flaws=(),
-            properties=tuple(name for name in names if name not in (DEADLOCK, ASSERTIONS)),
-            deadlock=DEADLOCK in names,
-            symmetry=bounds.symmetry,
-            entry=None,
-            given=CliOverrides({}, (), ()),
+        claims = (name for name in names if name not in (DEADLOCK, ASSERTIONS))
+        settings = trial_settings(
+            dict(bounds.parameters), claims, deadlock=DEADLOCK in names, symmetry=bounds.symmetry
         )
         lifts_bounds = any(change.added for change in bounds.undone)
         default = _WITHOUT_BOUNDS if lifts_bounds else math.inf
-        seconds = min(self.configuration.time_limit or default, self.deadline.remaining)
-        limits = CheckLimits(
-            max_states=self.configuration.max_states,
-            time_limit=None if seconds == math.inf else seconds,
-        )
+        limits = trial_limits(self.configuration, self.deadline, default)
         return run(model, settings, limits=limits, trace_dir=self.folder, quiet=True)
 
 
