@@ -26,7 +26,7 @@ from functools import partial
 from quorate.api.catalog.registry import find
 from quorate.api.catalog.settings import resolve_settings
 from quorate.api.running.instances import build
-from quorate.api.running.seeds import simulate_in_parallel
+from quorate.api.running.seeds import SeedWorker, simulate_in_parallel
 from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.adapter import Adapter
 from quorate.harness.simulation import NO_FAULTS, Faults, simulate
@@ -80,7 +80,7 @@ def by_the_clock(workers: int, events: int, length: int) -> float:
     settings = resolve_settings(model, set_=[f"{key}={value}" for key, value in parameters.items()])
     seeds = itertools.count()
     pool = ProcessPool(workers)
-    runs = simulate_in_parallel(model, settings, against, seeds, events=length, pool=pool)
+    runs = simulate_in_parallel(SeedWorker(model, settings, against, length), seeds, pool)
     with closing(runs):
         for _ in itertools.islice(runs, 4 * workers):  # warm up
             pass

@@ -108,46 +108,31 @@ def judged(settings: CheckSettings, instance: Instance) -> list[str]:
 
 
 def simulate_in_parallel(
-    model: Model,
-    settings: CheckSettings,
-    against: str,
-    seeds: Iterator[int],
-    *,
-    events: int,
-    time_limit: float | None = None,
-    pool: ProcessPool,
-    operator: bool = False,
+    work: SeedWorker, seeds: Iterator[int], pool: ProcessPool
 ) -> Generator[SeedResult]:
     """Simulate seeds in parallel, and yield the results in the order of the seeds.
 
     Raises UsageError if a worker dies.
     """
-    work = _SeedWorker(
-        model=model,
-        settings=settings,
-        against=against,
-        events=events,
-        time_limit=time_limit,
-        operator=operator,
-    )
     try:
         with closing(replace(pool, ordered=True, reuse=True).run(work, seeds)) as run:
             for finished in run:
                 yield finished.result()
     except ProcessDied as error:
-        raise UsageError(f"{against}: a simulation worker exited unexpectedly ({error})") from None
+        problem = f"a simulation worker exited unexpectedly ({error})"
+        raise UsageError(f"{work.against}: {problem}") from None
 
 
 @dataclass(frozen=True)
-class _SeedWorker:
+class SeedWorker:
     """A worker's job. It can be pickled, and builds the rest with its first seed."""
 
     model: Model
     settings: CheckSettings
     against: str
     events: int
-    time_limit: float | None
-    operator: bool
+    time_limit: float | None = None
+    operator: bool = False
 
     @cached_property
     def _cluster(self) -> SimulatedSystem:

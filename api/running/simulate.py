@@ -46,7 +46,14 @@ from quorate.traces.trace import Trace, stored
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, integer_ranges
 from .instances import build
-from .seeds import SeedResult, SimulatedSystem, clients_saw, judged, simulate_in_parallel
+from .seeds import (
+    SeedResult,
+    SeedWorker,
+    SimulatedSystem,
+    clients_saw,
+    judged,
+    simulate_in_parallel,
+)
 
 EVENTS = 1000
 """Default number of events in a run."""
@@ -118,16 +125,10 @@ class SimulationRunner:
         if pool is None:
             tries = (cluster.tried(seed, length, time_limit) for seed in seeds)
         else:
-            tries = simulate_in_parallel(
-                self.model,
-                self.settings,
-                self.against,
-                seeds,
-                events=length,
-                time_limit=time_limit,
-                pool=pool,
-                operator=self.operator,
+            work = SeedWorker(
+                self.model, self.settings, self.against, length, time_limit, self.operator
             )
+            tries = simulate_in_parallel(work, seeds, pool)
         try:
             with closing(tries):
                 for latest in tries:
