@@ -7,7 +7,7 @@ import sys
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, Unpack
 
 from quorate import api
 from quorate.api import arguments
@@ -16,9 +16,9 @@ from quorate.api.arguments import AdapterLike
 from quorate.api.calls import library_call
 from quorate.api.catalog.named_code import replay_command
 from quorate.api.catalog.projects import code_time_of
+from quorate.api.functions.conform import ConformKeywords
 from quorate.api.judging.implementations import TypedJobResult
 from quorate.api.judging.specs import SpecCheckJob, judge
-from quorate.api.progress import ProgressCallback
 from quorate.api.running.campaign_verdict import cause_in, decisive, differs, further_details
 from quorate.api.running.conform import ConformRequest
 from quorate.api.running.engines import CheckLimits
@@ -126,43 +126,20 @@ def conformed(
     spec: type[Spec] | str,
     *,
     against: AdapterLike | None,
-    instance: str | None,
     parameters: Mapping[str, Setting],
-    flaws: Sequence[str],
-    time_limit: float | None,
-    trace_dir: Path,
     doubted: Doubted = lambda _: None,
-    stages: Iterable[str] | None = None,
-    seed: int = 0,
-    runs: int | None = None,
-    fail_fast: bool = False,
-    quick: bool = False,
-    soak: bool = False,
-    progress: ProgressCallback | None = None,
+    **options: Unpack[ConformKeywords],
 ) -> Conformance | NodeResult:
     """Run the campaign of an implementation, and require agreement with the spec.
 
     The other arguments are the options of `quorate conform`. Raises UnexpectedResult where it
     differs, or not all was driven; UsageError, SpecErrors.
     """
-    if time_limit is None:
+    if (time_limit := options.get("time_limit")) is None:
         time_limit, doubted = _under_code_time(spec, doubted)
+    options |= {"workers": 1, "time_limit": _positive(time_limit)}
     result: api.Result[api.ConformanceReport | api.NodeReport] = api.conform(
-        spec,
-        parameters,
-        against=against,
-        instance=instance,
-        flaws=flaws,
-        stages=stages,
-        seed=seed,
-        runs=runs,
-        workers=1,
-        time_limit=_positive(time_limit),
-        fail_fast=fail_fast,
-        quick=quick,
-        soak=soak,
-        trace_dir=trace_dir,
-        progress=progress,
+        spec, parameters, against=against, **options
     )
     report = _evidence(result, doubted)
     if not isinstance(report, api.ConformanceReport):

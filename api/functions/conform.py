@@ -85,7 +85,7 @@ class JudgedNodes(Result["NodeReport"]):
         return node_figures(report.summary, report.model, report.instance)
 
 
-class _ConformOptions(TypedDict, total=False):
+class ConformKeywords(TypedDict, total=False):
     """The keywords of `conform` on which the type of its result does not depend."""
 
     instance: str | None
@@ -113,7 +113,7 @@ def conform(  # type: ignore[overload-overlap]
     parameters: Parameters | None = None,
     *,
     against: type[FreeNode],
-    **options: Unpack[_ConformOptions],
+    **options: Unpack[ConformKeywords],
 ) -> Result[NodeReport]: ...
 @overload
 def conform(  # type: ignore[overload-overlap]
@@ -121,7 +121,7 @@ def conform(  # type: ignore[overload-overlap]
     parameters: Parameters | None = None,
     *,
     against: Program,
-    **options: Unpack[_ConformOptions],
+    **options: Unpack[ConformKeywords],
 ) -> Result[NodeReport | ConformanceReport]: ...
 @overload
 def conform(
@@ -129,7 +129,7 @@ def conform(
     parameters: Parameters | None = None,
     *,
     against: AdapterLike | None = None,
-    **options: Unpack[_ConformOptions],
+    **options: Unpack[ConformKeywords],
 ) -> Result[ConformanceReport]: ...
 @api_function
 @apart_if(lambda given: given["against"] is None or is_name(given["against"]))

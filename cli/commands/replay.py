@@ -21,6 +21,7 @@ from quorate.api.running.replay_verdict import (
     replay_document,
     unfinished,
 )
+from quorate.checkers.result import INTERRUPTED
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission
 from quorate.support.results import Status
@@ -44,20 +45,15 @@ from ..terminal.screen import present
 from ..terminal.status import guarded
 
 
-def _on_interrupt(
-    traces: Sequence[Path], against: str | None = None, json: str | None = None, **_: Any
-) -> None:
-    JsonOutput(json).write(replay_document(unfinished(traces), against, Status.INCONCLUSIVE))
-
-
 def _unanswered(
     traces: Sequence[Path],
     against: str | None,
     json: str | None,
-    reason: str,
-    doubts: Sequence[Omission],
+    reason: str = INTERRUPTED,
+    doubts: Sequence[Omission] = (),
+    **_: Any,
 ) -> None:
-    """Write the JSON object of replays whose process has hung or died."""
+    """Write the JSON object of replays that were interrupted, or whose process has hung or died."""
     outcomes = [replace(outcome, reason=reason) for outcome in unfinished(traces)]
     JsonOutput(json).write(replay_document(outcomes, against, Status.INCONCLUSIVE), doubts)
 
@@ -79,7 +75,7 @@ _FIXED_HELP = "Fail if the code has a trace's mistake. Flaws stay switched off."
 _AGAINST_HELP = f"{AGAINST_HELP} Default: none, or with --fixed the only one."
 
 
-@guarded(interrupted=_on_interrupt, doing="replaying")
+@guarded(interrupted=_unanswered, doing="replaying")
 def command(
     traces: Annotated[list[Path], path_argument("TRACE...", "Traces, folders or corpus:MODEL.")],
     against: Annotated[str | None, text_option("NAME", _AGAINST_HELP)] = None,
