@@ -104,17 +104,16 @@ def _reporting_to(progress: object) -> Iterator[None]:
         yield
         return
     if progress is None:
-        with observed_by(Observer()), _logging_as_notes():
-            yield
-        return
-    if not callable(progress) or inspect.iscoroutinefunction(progress):
+        observer = Observer()
+    elif callable(progress) and not inspect.iscoroutinefunction(progress):
+        observer = CallbackObserver(progress)
+    else:
         raise refusal("progress", progress, "a function of one argument that is not async")
-    observer = CallbackObserver(progress)
     try:
         with observed_by(observer), _logging_as_notes():
             yield
     finally:
-        if observer.error is not None:
+        if isinstance(observer, CallbackObserver) and observer.error is not None:
             raise observer.error from None
 
 

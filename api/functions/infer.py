@@ -130,9 +130,8 @@ def infer(
     invariants = inference.found
     is_written = out is not None and _write(out, inference)
     say_unsaved(proof.unsaved, trace_dir)
-    fields = {field.name: getattr(proof, field.name) for field in dataclasses.fields(proof)}
     report = InferenceReport(
-        **fields,
+        **vars(proof),
         lemmas=tuple(invariants.names),
         source=invariants.text,
         learnt=inference.learnt,

@@ -100,7 +100,7 @@ class ParameterTrials:
 
     def _allowing(self, action: str) -> Settings:
         """New values for one or two parameters with which an action is possible, or none."""
-        named = _words(_source(getattr(self._model.spec, action, None)))
+        named = re.findall(r"\w+", _source(getattr(self._model.spec, action, None)))
         likely = [name for name in self._model.parameters if name in named]
         for names in (likely, self._model.parameters):
             for changes in islice(self._changes(names), _MOST_TRIALS):
@@ -196,10 +196,6 @@ def _source(function: Any) -> str:
         return inspect.getsource(function)
     except (OSError, TypeError):
         return ""
-
-
-def _words(text: str) -> list[str]:
-    return re.findall(r"\w+", text)
 
 
 def _listed(values: Settings) -> str:

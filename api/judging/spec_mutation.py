@@ -132,23 +132,16 @@ def mutate_spec(
         elif options.workers:
             raise UsageError(ONLY_FOR_CODE)
         else:
-            findings.mutants.extend(_compiled_mutants(instances, deadline, meter, findings))
+            from quorate.checkers.specs.mutation.judging import judge_mutants
+
+            expected = [_compiled(one, deadline, findings) for one in instances]
+            elsewhere = inherited_files(instances[0].model)
+            findings.mutants.extend(
+                judge_mutants(expected, elsewhere=elsewhere, progress=meter.say, deadline=deadline)
+            )
     except Limit.TIME.reached() as late:
         findings.is_late = True
         findings.omissions.append(OmissionKind.UNJUDGED_MUTANTS.of(str(late)))
-
-
-def _compiled_mutants(
-    instances: Sequence[MutatedInstance],
-    deadline: Deadline,
-    meter: ProgressMeter,
-    findings: MutationFindings,
-) -> Iterator[MutantVerdict]:
-    from quorate.checkers.specs.mutation.judging import judge_mutants
-
-    expected = [_compiled(one, deadline, findings) for one in instances]
-    elsewhere = inherited_files(instances[0].model)
-    return judge_mutants(expected, elsewhere=elsewhere, progress=meter.say, deadline=deadline)
 
 
 def _judge_edits(

@@ -129,6 +129,7 @@ def finished(
         return dataclasses.replace(violation, trace=trace)
 
     result = with_kept_volatile(result, instance)
+    lassos = [found.property for found in result.violations if found.trace and found.trace.is_lasso]
     unproved = tuple(map(signed, result.proof.counterexamples))
     result = dataclasses.replace(
         result,
@@ -143,10 +144,7 @@ def finished(
         proof=dataclasses.replace(result.proof, counterexamples=unproved),
         claims=dataclasses.replace(
             result.claims,
-            fair_runs={
-                **result.claims.fair_runs,
-                **{lasso.property: True for lasso in _lassos(result)},
-            },
+            fair_runs={**result.claims.fair_runs, **dict.fromkeys(lassos, True)},
             progress_assumptions={
                 item.name: progress_assumptions(instance.ir, item)
                 for item in instance.ir.properties
@@ -229,14 +227,6 @@ def _random_runs(
     words = ["quorate", "check", model.name]
     words += instance_options(settings, stored(instance.parameters))
     return [SuggestedCommand(shlex.join([*words, *option_words(property=claims, engine=SWARM)]))]
-
-
-def _lassos(result: CheckResult) -> list[Violation]:
-    return [
-        violation
-        for violation in result.violations
-        if violation.trace is not None and violation.trace.is_lasso
-    ]
 
 
 def sign(

@@ -206,10 +206,7 @@ SoakOption = Annotated[bool, typer.Option("--soak", help=_SOAK)]
 _CLUSTER = "Run on a Ray cluster: HOST:PORT of its head, `auto`, or `local` to start one."
 ClusterOption = Annotated[str | None, text_option("ADDRESS", _CLUSTER)]
 MaxStatesOption = Annotated[int | None, int_option("Stop as inconclusive after N states.")]
-TimeLimitOption = Annotated[
-    float | None,
-    typer.Option(metavar="SECONDS", parser=_seconds, help="Stop as inconclusive after this time."),
-]
+TimeLimitOption = Annotated[float | None, seconds_option("Stop as inconclusive after this time.")]
 MaxMemoryOption = Annotated[int | None, size_option("Stop as inconclusive at this much memory.")]
 _CONFIRM = "Seconds in which CPython confirms the compiled spec. Default: QUORATE_CONFIRM, or 1."
 ConfirmOption = Annotated[
