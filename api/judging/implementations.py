@@ -32,7 +32,7 @@ from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
+from quorate.support.omissions import OmissionKind, SourceLine, bug_phrase, sentences
 from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
 from quorate.support.processes import was_task_interrupted
@@ -408,7 +408,7 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
     flawed = replay.run(loaded, name)
     correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
     if correct.finding is not None and correct.finding.may_be_accident:
-        return _doubted(case, loaded, correct, began, OmissionKind.WRONG_RESULT)
+        return _replayed_once(case, loaded, correct, began, OmissionKind.WRONG_RESULT)
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
     if about.flaws:
         readings.append(judge_replay(about, flawed, correct))
@@ -498,15 +498,15 @@ def _of_saved(case: ConformanceJob, model: Model) -> JobResult:
         unusable = OmissionKind.UNUSABLE_TRACE.of(str(path))
         return replace(skipped, doubts_without_evidence=(unusable,))
     if result.unfounded:
-        return replace(_replayed_once(case, loaded, result, began), verdict=FlawVerdict.DOUBTED)
+        return _replayed_once(case, loaded, result, began)
     reading = of_correct(loaded.trace.meta, result)
     is_wrong = reading.mark is CodeGrade.BAD and result.finding is not None
-    if reading.mark is CodeGrade.GOOD or (is_wrong and case.strict):
-        found = _replayed_once(case, loaded, result, began)
-    elif has_mistake(result):
-        return _doubted(case, loaded, result, began, OmissionKind.REPEATED_MISTAKE)
-    else:
-        return _doubted(case, loaded, result, began, OmissionKind.UNCLEARED_TRACE)
+    if reading.mark is not CodeGrade.GOOD and not (is_wrong and case.strict):
+        kind = (
+            OmissionKind.REPEATED_MISTAKE if has_mistake(result) else OmissionKind.UNCLEARED_TRACE
+        )
+        return _replayed_once(case, loaded, result, began, kind)
+    found = _replayed_once(case, loaded, result, began)
     if not is_wrong:
         return found
     verdict = FlawVerdict.MISTAKEN if has_mistake(result) else FlawVerdict.DIFFERS
@@ -519,48 +519,35 @@ def _replayed_once(
     loaded: replay.LoadedTrace,
     result: ReplayResult,
     began: float,
-    doubts: Sequence[Omission] = (),
+    doubt: OmissionKind | None = None,
 ) -> JobResult:
-    """The result of a replay without flaws, as one that passes with some doubts."""
+    """The result of a replay without flaws, as one that passes.
+
+    Code that the replay has not cleared gets a `doubt` of some kind.
+    """
     about = loaded.trace.meta
     name = case.code.name
-    done = replay.summarise(loaded, omitting(result, list(doubts)), name)
+    reading = of_correct(about, result)
+    command = ""
+    if isinstance(case.trace, Path):
+        command = f"{replay_command(case.trace, about.model, name)} --fixed"
+    doubts = []
+    if doubt is not None:
+        subject = about.property
+        if doubt is OmissionKind.WRONG_RESULT and result.finding and result.finding.later:
+            subject = result.finding.later.label.action
+        parts = reading.detail, result.repair, command and f"see `{command}`"
+        doubts.append(doubt.of(subject, "; ".join(filter(None, parts))))
+    done = replay.summarise(loaded, omitting(result, doubts), name)
     pair = ReplayPair(
-        command=_fixed_command(case, about.model),
+        command=command,
         seconds=time.perf_counter() - began,
         with_flaws=done,
         without_flaws=done,
         fails_without_flaws=False,
     )
-    readings = (of_correct(about, result),)
-    return _judged(
-        case, evidence=pair, verdict=FlawVerdict.CORRECT, readings=readings, roles=about.roles
-    )
-
-
-def _doubted(
-    case: ConformanceJob,
-    loaded: replay.LoadedTrace,
-    result: ReplayResult,
-    began: float,
-    kind: OmissionKind,
-) -> JobResult:
-    """The result for code that a replay has not cleared, where that is only a doubt."""
-    about = loaded.trace.meta
-    subject = about.property
-    if kind is OmissionKind.WRONG_RESULT and result.finding and result.finding.later:
-        subject = result.finding.later.label.action
-    command = _fixed_command(case, about.model)
-    parts = of_correct(about, result).detail, result.repair, command and f"see `{command}`"
-    doubt = kind.of(subject, "; ".join(filter(None, parts)))
-    found = _replayed_once(case, loaded, result, began, [doubt])
-    return replace(found, verdict=FlawVerdict.DOUBTED)
-
-
-def _fixed_command(case: ConformanceJob, model: str) -> str:
-    if not isinstance(case.trace, Path):
-        return ""
-    return f"{replay_command(case.trace, model, case.code.name)} --fixed"
+    verdict = FlawVerdict.DOUBTED if doubts or result.unfounded else FlawVerdict.CORRECT
+    return _judged(case, evidence=pair, verdict=verdict, readings=(reading,), roles=about.roles)
 
 
 # -- both -----------------------------------------------------------------------------------------
