@@ -164,18 +164,17 @@ def judge_log(
         if not events:
             raise UsageError(f"{name}: no line is an event of {model.name}")
 
-        def judged(judge: Instance) -> validation.Validation:
-            return validation.validate(
-                judge, events, log_map, order=options.order, limits=options.limits
-            )
+        def judged(judge: Instance, seconds: float | None) -> validation.Validation:
+            limits = replace(options.limits, seconds=seconds)
+            return validation.validate(judge, events, log_map, order=options.order, limits=limits)
 
         def needs_no_unsafe_store() -> bool:
-            return judged(instance.watched()).verdict is validation.Verdict.VALID
+            return judged(instance.watched(), deadline.seconds).verdict is validation.Verdict.VALID
 
         reading = time.perf_counter() - begin
         doubts = require_same(model, instance, needs_no_unsafe_store) if instance.compiled else ()
         begin = time.perf_counter() - reading
-        found = judged(instance)
+        found = judged(instance, deadline.seconds)
     seconds = time.perf_counter() - begin
     omissions = (
         *located(model, found.omissions),
@@ -187,7 +186,11 @@ def judge_log(
         log=place, model=model, instance=instance, found=found, seconds=seconds, omissions=omissions
     )
     if found.verdict is validation.Verdict.INVALID:
-        report = _with_advice(report, events, log_map, options, deadline.within(_TRIAL_SECONDS))
+        # A map that surveys the log has chosen the parameters for its own unlogged steps.
+        unlogged = options.unlogged if log_map.survey else tuple(log_map.unlogged or ())
+        trials = ParameterTrials(model, instance, deadline.within(_TRIAL_SECONDS))
+        with running_user_code():
+            report = replace(report, advice=trials.advice(found, unlogged, judged))
     return ValidatedLog.of(_verdict(report))
 
 
@@ -196,26 +199,6 @@ def _unjudged_claims(instance: Instance) -> Iterator[Omission]:
     if names := [claim.name for claim in instance.ir.properties if not claim.kind.of_runs]:
         yield OmissionKind.OUT_OF_SCOPE.of("claims, which a valid log may break", ", ".join(names))
     yield from finite_runs_note(instance.ir)
-
-
-def _with_advice(
-    report: LogCheckReport,
-    events: Sequence[validation.LogEvent],
-    log_map: LogMap,
-    options: LogCheckOptions,
-    deadline: Deadline,
-) -> LogCheckReport:
-    """Add the parameters that stand in the way of an invalid log."""
-
-    def judged(other: Instance) -> validation.Validation:
-        limits = replace(options.limits, seconds=deadline.check())
-        return validation.validate(other, events, log_map, order=options.order, limits=limits)
-
-    # A map that surveys the log has chosen the parameters for its own unlogged steps.
-    unlogged = options.unlogged if log_map.survey else tuple(log_map.unlogged or ())
-    trials = ParameterTrials(report.model, report.instance, deadline)
-    with running_user_code():
-        return replace(report, advice=trials.advice(report.found, unlogged, judged))
 
 
 def _opened(log: LogLike) -> AbstractContextManager[Iterator[str]]:

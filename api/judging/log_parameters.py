@@ -22,6 +22,8 @@ from ..catalog.settings import assignments
 from ..running.instances import for_log
 
 Settings = Mapping[str, Setting]
+_Judge = Callable[[Instance, float | None], Validation]
+"""Validates the log in an instance, within some seconds."""
 
 _MOST_TRIALS = 60  # instances that are translated for one action
 _MOST_RAISES = 8  # times that a bound is raised for one log
@@ -72,7 +74,7 @@ class ParameterTrials:
         return f"it is never possible with {blamed}, so add {_options(changes)}"
 
     def advice(
-        self, found: Validation, unlogged: tuple[str, ...], judged: Callable[[Instance], Validation]
+        self, found: Validation, unlogged: tuple[str, ...], judged: _Judge
     ) -> ParameterAdvice:
         """Allow the unlogged actions that are ruled out, and raise bounds while that helps."""
         changes: dict[str, Setting] = {}
@@ -151,15 +153,13 @@ class ParameterTrials:
             if parameter.kind == "int" and any(g.beyond or values[name] == 0 for g in naming):
                 yield from ({**changes, name: value} for value in self._others(name, values))
 
-    def _further(
-        self, changes: Settings, found: Validation, judged: Callable[[Instance], Validation]
-    ) -> Validation | None:
+    def _further(self, changes: Settings, found: Validation, judged: _Judge) -> Validation | None:
         """The verdict with other values, if the spec then follows more of the log."""
         other = self._with(changes)
         if other is None or _variables(other) != _variables(self._instance):
             return None
         try:
-            again = judged(other)
+            again = judged(other, self._deadline.check())
         except (UsageError, SpecErrors, LimitReached):
             return None
         return again if again.passed > found.passed else None
