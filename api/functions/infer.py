@@ -130,9 +130,8 @@ def infer(
     invariants = inference.found
     is_written = out is not None and _write(out, inference)
     say_unsaved(proof.unsaved, trace_dir)
-    fields = {field.name: getattr(proof, field.name) for field in dataclasses.fields(proof)}
     report = InferenceReport(
-        **fields,
+        **vars(proof),
         lemmas=tuple(invariants.names),
         source=invariants.text,
         learnt=inference.learnt,
@@ -263,7 +262,5 @@ def _only(invariants: Sequence[str], instance: Instance) -> Sequence[str]:
 def _command(model: Model, settings: CheckSettings, template: ClauseTemplate | None) -> str:
     """The command that repeats this run."""
     words = ["quorate", "infer", model.name, *instance_options(settings, settings.parameters)]
-    for name in settings.given.properties:
-        words += ["--property", name]
-    command = shlex.join(words)
+    command = shlex.join([*words, *arguments.option_words(property=settings.given.properties)])
     return command if template is None else f"{command} {template}"

@@ -27,13 +27,12 @@ from quorate.harness.outside import stall_doubts
 from quorate.harness.replay import ReplayResult, omitting
 from quorate.harness.servers.leases import without_setup
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.instance import Instance
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind, SourceLine, bug_phrase, sentences
+from quorate.support.omissions import OmissionKind, SourceLine, bug_phrase, sentences
 from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
 from quorate.support.processes import was_task_interrupted
@@ -62,6 +61,7 @@ from ..tested_code import files_of_implementation
 from .code_lines import lines_in, raced_lines
 
 REPLAY = "replay"
+_USUAL = conform.ConformRequest("", workers=None, cores=1)
 _DEFAULTS = InstanceEntry("defaults", {})
 """The instance of a manifest that lists none."""
 
@@ -81,25 +81,20 @@ class TypedJobResult(JobResult):
 class ConformanceJob:
     """An implementation to run a campaign on, or to replay `trace` on.
 
-    A campaign chooses its instances, and `entry` only names it until then. `stages`, `seed`,
-    `fail_fast`, `quick`, `soak` and `cores` are its options. `strict` is the project's setting.
+    A campaign chooses its instances, and `entry` only names it until then. `asked` has the
+    options that all campaigns of the project share. `strict` is the project's setting.
     """
 
     manifest: Manifest
     entry: InstanceEntry
     code: ImplementationEntry
     trace: Path | ItfDocument | None = None
-    stages: tuple[CampaignStage, ...] | None = None
-    seed: int = 0
-    cores: int = 1
+    asked: conform.ConformRequest = _USUAL
     is_saved: bool = False
     """True for a `trace` that an earlier run has left, which `entry` only names."""
     strict: Strictness = False
     meter: SharedMeter | None = None
     """Receives the progress of a campaign that runs on this machine."""
-    fail_fast: bool = False
-    quick: bool = False
-    soak: bool = False
     failures: tuple[str, ...] = ()
     """The files that campaigns have saved. A new one outdates a pass, since it would run first."""
 
@@ -115,18 +110,8 @@ class ConformanceJob:
 
     def request(self, limits: CheckLimits) -> conform.ConformRequest:
         """The options of the campaign that adapters and free nodes have in common."""
-        return conform.ConformRequest(
-            self.code.name,
-            code_time=limits.time_limit or 0,
-            workers=None,
-            cores=self.cores,
-            seed=self.seed,
-            stages=self.stages,
-            fail_fast=self.fail_fast,
-            quick=self.quick,
-            soak=self.soak,
-            meter=self.meter,
-        )
+        seconds = limits.time_limit or 0
+        return replace(self.asked, against=self.code.name, code_time=seconds, meter=self.meter)
 
     def failed(self, problem: str, place: SourceLine | None = None) -> JobResult:
         """The result for a case that could not be run."""
@@ -272,7 +257,7 @@ def _source(model: Model, name: str) -> str | None:
 def _recalled(
     case: ConformanceJob, model: Model, limits: CheckLimits, source: str | None
 ) -> JobResult | None:
-    if case.soak and case.trace is None:  # Its purpose is to use the time.
+    if case.asked.soak and case.trace is None:  # Its purpose is to use the time.
         return None
     entry = None if source is None else read_entry(_key(case, model, limits, source), JobResult)
     if entry is None:
@@ -322,8 +307,8 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
     campaign: tuple[object, ...] = ()
     if not case.trace:
         counts = CampaignCounts.configured()
-        campaign = (case.manifest.instances, code.instance, case.stages, case.seed, counts)
-        campaign += case.quick, case.failures
+        campaign = (case.manifest.instances, code.instance, counts, case.failures)
+        campaign += case.asked.stages, case.asked.seed, case.asked.quick
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
     return hashlib.sha256(repr((source, facts, campaign, case.strict)).encode()).hexdigest()
 
@@ -362,7 +347,7 @@ def _driven(
             return found
         return replace(found, reason=_why_undecided(report))
     if verdict.status is not Status.HOLDS:
-        return _with_divergence(found, model, case, report, unsaved)
+        return _with_divergence(found, case, report, unsaved)
     if case.code.expected == "diverges":
         told = f"{case.code.name} conforms, but its manifest says that it diverges"
         return replace(found, surprises=(f"{told} ({case.code.because})",))
@@ -383,13 +368,10 @@ def _why_undecided(report: conform.ConformanceReport) -> str:
 
 
 def _with_divergence(
-    found: JobResult,
-    model: Model,
-    case: ConformanceJob,
-    report: conform.ConformanceReport,
-    unsaved: str,
+    found: JobResult, case: ConformanceJob, report: conform.ConformanceReport, unsaved: str
 ) -> JobResult:
     """Attach the decisive divergence of a campaign, with its trace and its lines of code."""
+    model = report.model
     instance = report.instance
     group = decisive(report.result)
     assert group is not None
@@ -407,7 +389,7 @@ def _with_divergence(
     )
     if group.guard is not None:
         return _with_cause(found, model, case, report.cause(group))
-    found = _with_lines(found, model, case, instance, group.trace)
+    found = _with_cause(found, model, case, cause_of(model, case.code.name, instance, group.trace))
     if group.race is None:
         return found
     code = raced_lines(group.race, group.trace, model.adapter_module(case.code.name))
@@ -426,7 +408,7 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
     flawed = replay.run(loaded, name)
     correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
     if correct.finding is not None and correct.finding.may_be_accident:
-        return _doubted(case, loaded, correct, began, OmissionKind.WRONG_RESULT)
+        return _replayed_once(case, loaded, correct, began, OmissionKind.WRONG_RESULT)
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
     if about.flaws:
         readings.append(judge_replay(about, flawed, correct))
@@ -468,7 +450,7 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
     )
     if not surprises:
         return found
-    return _with_lines(found, model, case, loaded.instance, loaded.trace)
+    return _with_cause(found, model, case, cause_of(model, name, loaded.instance, loaded.trace))
 
 
 def _surprises(
@@ -516,15 +498,15 @@ def _of_saved(case: ConformanceJob, model: Model) -> JobResult:
         unusable = OmissionKind.UNUSABLE_TRACE.of(str(path))
         return replace(skipped, doubts_without_evidence=(unusable,))
     if result.unfounded:
-        return replace(_replayed_once(case, loaded, result, began), verdict=FlawVerdict.DOUBTED)
+        return _replayed_once(case, loaded, result, began)
     reading = of_correct(loaded.trace.meta, result)
     is_wrong = reading.mark is CodeGrade.BAD and result.finding is not None
-    if reading.mark is CodeGrade.GOOD or (is_wrong and case.strict):
-        found = _replayed_once(case, loaded, result, began)
-    elif has_mistake(result):
-        return _doubted(case, loaded, result, began, OmissionKind.REPEATED_MISTAKE)
-    else:
-        return _doubted(case, loaded, result, began, OmissionKind.UNCLEARED_TRACE)
+    if reading.mark is not CodeGrade.GOOD and not (is_wrong and case.strict):
+        kind = (
+            OmissionKind.REPEATED_MISTAKE if has_mistake(result) else OmissionKind.UNCLEARED_TRACE
+        )
+        return _replayed_once(case, loaded, result, began, kind)
+    found = _replayed_once(case, loaded, result, began)
     if not is_wrong:
         return found
     verdict = FlawVerdict.MISTAKEN if has_mistake(result) else FlawVerdict.DIFFERS
@@ -537,63 +519,44 @@ def _replayed_once(
     loaded: replay.LoadedTrace,
     result: ReplayResult,
     began: float,
-    doubts: Sequence[Omission] = (),
+    doubt: OmissionKind | None = None,
 ) -> JobResult:
-    """The result of a replay without flaws, as one that passes with some doubts."""
+    """The result of a replay without flaws, as one that passes.
+
+    Code that the replay has not cleared gets a `doubt` of some kind.
+    """
     about = loaded.trace.meta
     name = case.code.name
-    done = replay.summarise(loaded, omitting(result, list(doubts)), name)
+    reading = of_correct(about, result)
+    command = ""
+    if isinstance(case.trace, Path):
+        command = f"{replay_command(case.trace, about.model, name)} --fixed"
+    doubts = []
+    if doubt is not None:
+        subject = about.property
+        if doubt is OmissionKind.WRONG_RESULT and result.finding and result.finding.later:
+            subject = result.finding.later.label.action
+        parts = reading.detail, result.repair, command and f"see `{command}`"
+        doubts.append(doubt.of(subject, "; ".join(filter(None, parts))))
+    done = replay.summarise(loaded, omitting(result, doubts), name)
     pair = ReplayPair(
-        command=_fixed_command(case, about.model),
+        command=command,
         seconds=time.perf_counter() - began,
         with_flaws=done,
         without_flaws=done,
         fails_without_flaws=False,
     )
-    readings = (of_correct(about, result),)
-    return _judged(
-        case, evidence=pair, verdict=FlawVerdict.CORRECT, readings=readings, roles=about.roles
-    )
-
-
-def _doubted(
-    case: ConformanceJob,
-    loaded: replay.LoadedTrace,
-    result: ReplayResult,
-    began: float,
-    kind: OmissionKind,
-) -> JobResult:
-    """The result for code that a replay has not cleared, where that is only a doubt."""
-    about = loaded.trace.meta
-    subject = about.property
-    if kind is OmissionKind.WRONG_RESULT and result.finding and result.finding.later:
-        subject = result.finding.later.label.action
-    command = _fixed_command(case, about.model)
-    parts = of_correct(about, result).detail, result.repair, command and f"see `{command}`"
-    doubt = kind.of(subject, "; ".join(filter(None, parts)))
-    found = _replayed_once(case, loaded, result, began, [doubt])
-    return replace(found, verdict=FlawVerdict.DOUBTED)
-
-
-def _fixed_command(case: ConformanceJob, model: str) -> str:
-    if not isinstance(case.trace, Path):
-        return ""
-    return f"{replay_command(case.trace, model, case.code.name)} --fixed"
+    verdict = FlawVerdict.DOUBTED if doubts or result.unfounded else FlawVerdict.CORRECT
+    return _judged(case, evidence=pair, verdict=verdict, readings=(reading,), roles=about.roles)
 
 
 # -- both -----------------------------------------------------------------------------------------
 
 
-def _with_lines(
-    judged: JobResult, model: Model, case: ConformanceJob, instance: Instance, trace: Trace
-) -> JobResult:
-    """Attach the run's source lines, those to look at first, and the claims that break."""
-    return _with_cause(judged, model, case, cause_of(model, case.code.name, instance, trace))
-
-
 def _with_cause(
     judged: JobResult, model: Model, case: ConformanceJob, cause: DivergenceCause
 ) -> JobResult:
+    """Attach the run's source lines, those to look at first, and the claims that break."""
     return replace(
         judged,
         actions=actions(model),
