@@ -52,6 +52,11 @@ jobs:
       # The tests start Ray in a network namespace, which Ubuntu denies to other users than root.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
 
+      # The TLC that `make test-deep` installs is too old for many comparisons.
+      - run: |
+          sh .ci/fetch-tlc "$RUNNER_TEMP/tla2tools.jar"
+          echo "QUORATE_TLC=$RUNNER_TEMP/tla2tools.jar" >> "$GITHUB_ENV"
+
       - run: make test-deep OPTIONS="--shard ${{ matrix.shard }}/${{ strategy.job-total }} --minutes 240"
 
       # The plain action would save only after a success. A shard that times out is cancelled.
