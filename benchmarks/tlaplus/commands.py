@@ -27,6 +27,7 @@ from ..measure import ElapsedTime, timed
 from ..tlc import java_options
 from .models import Answer, Model, Outcome
 
+QUORATE = str(Path(sys.executable).with_name("quorate"))
 _SAMPLE_SECONDS = 0.5
 _TIME = r"[\d-]+ \d+:\d+:\d+"
 _EACH_SECOND = "-Dtlc2.TLC.progressInterval=1"
@@ -111,9 +112,10 @@ def _own_seconds() -> float:
     return min(timed(lambda: _watched(["true"], Path(), {}, 10))[1].clock for _ in range(10))
 
 
-def _timed(
+def timed_command(
     words: Sequence[str], folder: Path, variables: Mapping[str, str], seconds: float
 ) -> tuple[tuple[int | None, str, int], ElapsedTime]:
+    """The status, output and peak memory of a command, and its time."""
     end, time = timed(lambda: _watched(words, folder, variables, seconds))
     return end, time._replace(clock=time.clock - _own_seconds())
 
@@ -134,19 +136,37 @@ def answer_of_tlc(output: str) -> Answer:
     return Answer(next(outcomes, Outcome.REFUSED), int(states[1]) if states else None, reason)
 
 
+def copied_folder(model: Model, scratch: Path) -> Path:
+    """A copy of the model's folder, since TLC writes files there."""
+    folder = scratch / "model"
+    shutil.copytree(model.module.parent, folder)
+    folder.chmod(0o700)
+    return folder
+
+
+def tlc_variables(scratch: Path, option: str) -> dict[str, str]:
+    """The environment of TLC, with one further option of Java."""
+    return {"JAVA_TOOL_OPTIONS": f"{java_options(scratch)} {option} {_COMPOSITION}"}
+
+
+def quorate_variables(cache: Path) -> dict[str, str]:
+    """The environment in which Quorate has its default settings."""
+    return {"QUORATE_CACHE": str(cache), "QUORATE_CONFIRM": "", "PYTHONDONTWRITEBYTECODE": ""}
+
+
 def run_tlc(model: Model, command: Sequence[str], workers: int, seconds: float) -> Run:
-    """Run TLC in a copy of the model's folder, since it writes files there."""
+    """Run TLC's search of all states."""
     with scratch_folder() as scratch:
-        folder = scratch / "model"
-        shutil.copytree(model.module.parent, folder)
-        folder.chmod(0o700)
+        folder = copied_folder(model, scratch)
         cfg, options = for_any_tlc(model.cfg.read_text(encoding="utf-8"))
         (folder / "Adapted.cfg").write_text(cfg, encoding="utf-8")
+        if not model.deadlock:
+            options = ["-deadlock"]
         options = [option for option in options if option not in command]
         options += ["-workers", str(workers), "-lncheck", "final", "-config", "Adapted.cfg"]
         words = [*command, *options, model.module.name]
-        variables = {"JAVA_TOOL_OPTIONS": f"{java_options(scratch)} {_EACH_SECOND} {_COMPOSITION}"}
-        (status, output, peak), time = _timed(words, folder, variables, seconds)
+        variables = tlc_variables(scratch, _EACH_SECOND)
+        (status, output, peak), time = timed_command(words, folder, variables, seconds)
     version = re.search(r"TLC2 Version (.*)", output)
     engine = version[1] if version else ""
     if status is not None:
@@ -182,14 +202,12 @@ def run_quorate(model: Model, options: Sequence[str], cache: Path, seconds: floa
     """Run `quorate check`, with the default second opinion unless the options name another."""
     with scratch_folder() as folder:
         report = folder / "result.json"
-        words = [str(Path(sys.executable).with_name("quorate")), "check", str(model.module)]
+        words = [QUORATE, "check", str(model.module)]
         words += ["--cfg", str(model.cfg), "--json", str(report), *options]
-        variables = {
-            "QUORATE_CACHE": str(cache),
-            "QUORATE_CONFIRM": "",
-            "PYTHONDONTWRITEBYTECODE": "",
-        }
-        (status, output, peak), time = _timed(words, folder, variables, seconds)
+        if not model.deadlock:
+            words.append("--no-deadlock")
+        variables = quorate_variables(cache)
+        (status, output, peak), time = timed_command(words, folder, variables, seconds)
         text = report.read_text(encoding="utf-8") if report.exists() else ""
     if status is None:
         return Run(Answer(Outcome.TIMEOUT), time, peak)

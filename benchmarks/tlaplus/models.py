@@ -42,13 +42,17 @@ class Answer:
 
 @dataclass(frozen=True)
 class Model:
-    """A module with one configuration."""
+    """A module with one configuration. Without `deadlock`, its authors switch that check off."""
 
     name: str
     module: Path
     cfg: Path
     recorded: Answer | None = None
     recorded_seconds: float = math.inf
+    deadlock: bool = True
+    is_simulated: bool = False
+    is_named: bool = False
+    """True if the model was chosen for being slow, so that it belongs in no median."""
 
 
 def _listed(manifest: Path) -> Iterator[Model]:
@@ -113,6 +117,13 @@ def _drawn(folders: list[str], skip: str | None, seed: int) -> list[str]:
     return left[: len(folders) // 2]
 
 
+def has_wanted_name(name: str, given: argparse.Namespace) -> bool:
+    """True if `--only` takes a name, and `--skip` does not."""
+    if given.skip and re.search(given.skip, name):
+        return False
+    return re.search(given.only, name) is not None
+
+
 def selected(given: argparse.Namespace) -> list[Model]:
     """The models that a command line asks for."""
     folder = given.folder.resolve()
@@ -123,13 +134,11 @@ def selected(given: argparse.Namespace) -> list[Model]:
     models = [model for path in manifests for model in _listed(path)]
 
     def is_wanted(model: Model) -> bool:
-        if given.skip and re.search(given.skip, model.name):
-            return False
         if model.recorded_seconds > given.within:
             return False
         states = model.recorded.states if model.recorded else None
         if given.most is not None and (states is None or states > given.most):
             return False
-        return re.search(given.only, model.name) is not None
+        return has_wanted_name(model.name, given)
 
     return list(filter(is_wanted, models or _paired(folder)))
