@@ -78,6 +78,9 @@ class SpecErrors(Exception):
         self.diagnostics = tuple(diagnostics)
         super().__init__("\n\n".join(render(d) for d in self.diagnostics))
 
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), (list(self.diagnostics),)
+
 
 class ImportFailure(UsageError):
     """A file of the user's raised an exception when it was imported, at the `diagnostic`."""

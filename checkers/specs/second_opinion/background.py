@@ -86,12 +86,11 @@ class BackgroundComparison:
     def _begun(self, work: Callable[[CrossCheck], SecondOpinion]) -> BackgroundTask[SecondOpinion]:
         def compared() -> SecondOpinion:
             try:
-                comparison = self._compare()
+                return work(self._compare())
             except SpecErrors as errors:
                 return SecondOpinion(obstacle=errors.diagnostics[0].message)
             except UsageError as error:
                 return SecondOpinion(obstacle=str(error))
-            return work(comparison)
 
         return BackgroundTask(compared)
 
