@@ -27,7 +27,7 @@ def _measured(extended: str, instantiated: str, words: str) -> _Vocabulary:
     return _Vocabulary(extended.split(), instantiated.split(), words.split())
 
 
-_BUILT_IN = "STRING FALSE TRUE BOOLEAN SUBSET UNION DOMAIN ENABLED UNCHANGED"
+_BUILT_IN = "STRING FALSE TRUE BOOLEAN SUBSET UNION DOMAIN ENABLED UNCHANGED = [ / * - + < > .. # @"
 # The names that TLC's own standard modules add to its table, as far as a string is likely to be
 # one of them. Our modules name their parameters otherwise.
 _STANDARD = {
@@ -99,6 +99,6 @@ def _vocabulary(finder: ModuleFinder, name: str) -> _Vocabulary:
     return _Vocabulary(
         extended=[head.name for head in source.module.extends],
         instantiated=[after.text for token, after in pairwise(tokens) if token.kind == "INSTANCE"],
-        words=list(words),
+        words=[word for word in words if word not in ("", "MODULE")],
         strings=[unquoted(token.text) for token in tokens if token.kind == STRING],
     )

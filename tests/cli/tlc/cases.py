@@ -55,6 +55,8 @@ Ranged == TLCGet("diameter") \in 1..9
 Stamped == x = TLCGet("level") /\ f = [p \in P |-> [n |-> <<>>]]
 ASSUME TLCSet(7, 2)
 Registered == x < TLCGet(7)
+Named == (CHOOSE s \in {"alice", ""} : TRUE) = "" \/ x = 0
+Signed == (CHOOSE s \in {"x", "+", "*"} : TRUE) # "*" \/ x = 0
 Untimed == P = {} => JavaTime > x
 ====
 """
@@ -187,6 +189,8 @@ CASES = {
     "range of the diameter": Case(
         f"{SPEC} CONSTRAINT Ranged INVARIANT Small", 12, "Error: Invariant Small is violated."
     ),
+    "empty string": Case(f"{SPEC} INVARIANT Named", 12, "Error: Invariant Named is violated."),
+    "signs": Case(f"{SPEC} INVARIANT Signed", 12, "Error: Invariant Signed is violated."),
     "level at the start": Case(
         "INIT Stamped NEXT Next INVARIANT Zero",
         12,
