@@ -86,8 +86,11 @@ def _feeds_back(part: object) -> TypeGuard[Term]:
 
 
 def is_constant_read(use: Builtin, module: ConfiguredModule) -> bool:
-    """True for the read of a register that nothing writes during a search."""
-    key = _key_of(use) if _is_read(use) else None
+    """True for the read of a register that nothing writes during a search.
+
+    With a default it is none, since TLC may evaluate it before the assumptions.
+    """
+    key = _key_of(use) if _is_read(use) and len(use.arguments) == 1 else None
     periodic = [module.periodic.body] if module.periodic else []
     return _are_apart(_keys([*module.formulas, *periodic], "TLCSet"), {key})
 

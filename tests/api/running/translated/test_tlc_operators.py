@@ -525,3 +525,15 @@ def test_a_formula_with_hundreds_of_instances_is_compiled(check, monkeypatch):
     for offset, status in (("-9", 0), ("399", 1)):
         ran = check(body.replace("OFFSET", f"({offset})"), "PROPERTY P", "--json", "-")
         assert (ran.status, ran.json["engine"]) == (status, "explore")
+
+
+def test_a_register_with_a_default_is_no_constant(check):
+    text = f"{RING}K == TLCGetOrDefault(1, 6)\nASSUME TLCSet(1, 2)\nI == K = 2"
+    ran = check(text, "INVARIANT I")
+    assert (ran.status, "a register can be read only" in ran.out + ran.err) == (2, True)
+
+
+def test_a_review_refuses_an_operator_that_it_reaches(check, quorate):
+    assert check(f"{RING}I == x = 0 \\/ JavaTime > 0", "INVARIANT I").status == 2
+    ran = quorate("review", "M.tla")
+    assert (ran.status, "JavaTime is not supported" in ran.out + ran.err) == (2, True)
