@@ -23,6 +23,7 @@ from ..core.specification import Claim, Specification
 from ..core.values import State
 from ..semantics import ModuleSemantics
 from ..translation.hints import Hints
+from ..translation.inference.shapes import bits
 from ..translation.translating import Translation, translate
 from .samples import ExtremeStates, RandomRuns, parsed_state, state_text
 
@@ -35,6 +36,7 @@ RUN_SECONDS = 3.0
 AFTER_PILOT = 0.3
 """The same where the clock has chosen the first states anyway."""
 
+_MOST_BITS = 100_000  # of a state in a simulation, whose values may nest ever more deeply
 _MOST_SUCCESSORS = 50_000  # that random runs list for a solver
 
 _DEPTH = "depth"
@@ -101,7 +103,11 @@ class TranslationInputs:
         has_same_warnings = self.semantics.evaluator.warnings <= hints.warnings
         if last and has_same_warnings and all(map(last.admits, extremes)):
             hints = _one_wider(hints)
-        return self.translated(hints)
+        compiled = self.translated(hints)
+        if sum(map(bits, compiled.translation.shapes)) > _MOST_BITS:
+            message = "the inferred types make a state too large"
+            raise SpecErrors([Diagnostic(Code.SIZE, message, None)])
+        return compiled
 
     def _as_before(self, earlier: bytes, states: Iterable[State]) -> CompiledModule | None:
         """The translation for earlier hints alone, if some states fit it.

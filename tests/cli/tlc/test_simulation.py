@@ -187,3 +187,8 @@ def test_a_note_says_that_most_runs_print():
     options = {"on_print": lambda _: None, "progress": lambda it: notes.append(it.text)}
     assert simulate(BEHAVIOUR + "INVARIANT Talks", 900, body=body, **options).evidence.runs == 900
     assert any("most runs print" in note for note in notes)
+
+
+def test_values_that_nest_ever_more_deeply_are_left_to_the_evaluator(compiled_runs):
+    body = "VARIABLE s Init == s = {} Next == s' = {s}"
+    assert (simulate(BEHAVIOUR, 100, body=body).evidence.runs, compiled_runs) == (100, {})
