@@ -105,7 +105,7 @@ class Lanes:
 
         It also gets some others, ever more rarely, as a second opinion.
         """
-        with heard_by(lambda _: True), ThreadPoolExecutor(workers) as pool:
+        with heard_by(lambda *_: True), ThreadPoolExecutor(workers) as pool:
             try:
                 yield from self._in_turn(pool)
             finally:

@@ -46,11 +46,11 @@ class StatePrinter:
     def __init__(self, compiled: TranslatedInstance, write: Write) -> None:
         self._compiled = compiled
         self._write = write
-        self._seen: set[MachineState | None] = set()
+        self._seen: set[tuple[MachineState | None, bool]] = set()
         self._lock = threading.Lock()
         self._process = os.getpid()
 
-    def __call__(self, encoded: State | None) -> bool:
+    def __call__(self, encoded: State | None, of_steps: bool) -> bool:
         """See `Listener`. A fork for the second opinion prints nothing."""
         if os.getpid() != self._process:
             return False
@@ -58,24 +58,26 @@ class StatePrinter:
         printer = self._compiled.machine.hooks.printer
         # The search meets any error by itself.
         with self._lock, printer.redirected(self._write), suppress(Trapped, SpecErrors):
-            if state not in self._seen:
-                self._seen.add(state)
-                self._evaluate(state)
+            if (state, of_steps) not in self._seen:
+                self._seen.add((state, of_steps))
+                self._evaluate(state, of_steps)
         return False
 
-    def _evaluate(self, state: MachineState | None) -> None:
+    def _evaluate(self, state: MachineState | None, of_steps: bool) -> None:
         machine = self._compiled.machine
         if state is None:
             deque(machine.initial_states(), maxlen=0)
-            return
-        is_expanded = machine.allowed(state)
-        is_expanded &= self._meets_claims(PropertyKind.ALWAYS, state)
-        for _, after in machine.steps(state) if is_expanded else ():
-            if not isinstance(after, Trap):
-                machine.is_true(machine.action_constraint, (state, after))
-                self._meets_claims(PropertyKind.STEP, state, after)
+        elif not of_steps:
+            machine.allowed(state)
+            self._judge(PropertyKind.ALWAYS, state)
+        else:
+            for _, after in machine.steps(state):
+                if not isinstance(after, Trap):
+                    machine.is_true(machine.action_constraint, (state, after))
+                    self._judge(PropertyKind.STEP, state, after)
 
-    def _meets_claims(self, kind: PropertyKind, *states: MachineState) -> bool:
+    def _judge(self, kind: PropertyKind, *states: MachineState) -> None:
         machine = self._compiled.machine
-        claims = (claim for claim in machine.rules.claims.values() if claim.kind is kind)
-        return all(machine.is_true(claim.function, states) for claim in claims)
+        for claim in machine.rules.claims.values():
+            if claim.kind is kind:
+                machine.is_true(claim.function, states)

@@ -20,7 +20,7 @@ from ..core.terms import Builtin, Call, Definition, Literal, Term, Variable
 from ..core.uses import Level, UseTable
 from ..core.warnings import SpecWarning, warning_at
 from ..evaluation.evaluator import Evaluator
-from ..library.index import FRESH, RANDOM
+from ..library.index import FRESH, PRINTS, RANDOM
 from .inputs import read_inputs
 from .naming import unique
 from .possible import with_possible_counts
@@ -190,11 +190,29 @@ def _needs(specification: Specification, evaluator: Evaluator) -> Iterator[Evalu
             yield EvaluatorNeed("registers depend on the order of the search", use.span)
         elif use.name in RANDOM and (uses.of(use).level or uses.of(use).names):
             yield EvaluatorNeed(f"{use.name} is not drawn once and for all", use.span)
+    for use in _stray_prints(specification):
+        yield EvaluatorNeed(
+            "this formula prints, and is no step, invariant or constraint", use.span
+        )
     for part in specification.unchecked:
         if part.of_search and part.of_search.when:
             yield EvaluatorNeed(f"{part.source} depends on the order of the search", part.span)
         elif part.of_search and evaluator.inputs.has_files:
             yield EvaluatorNeed(f"{part.source} may need the longest run along a log", part.span)
+
+
+def _stray_prints(found: Specification) -> list[Builtin]:
+    """The uses of `Print` for which compiled code would not hand a state to the evaluator."""
+    if found.module.output is None:
+        return []
+    safety = [claim.predicate for claim in found.claims if claim.kind in _THROUGHOUT]
+    usual = found.init, found.constraint, found.action_constraint, *safety
+    roots = *filter(None, usual), *(action.body for action in found.actions)
+    known = {use.span for use, _ in primitives_in(roots)}
+    fairness = found.fairness if any(claim.kind.of_runs for claim in found.claims) else ()
+    parts = parts_of((found.claims, fairness, found.assumed, found.view))
+    uses = (part for part in parts if isinstance(part, Builtin) and part.name in PRINTS)
+    return [use for use in uses if use.span not in known]
 
 
 class _BeforeFirstLevel(Copier):

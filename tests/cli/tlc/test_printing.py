@@ -21,6 +21,12 @@ Skipped == Next /\ (x > 0 \/ (y = 8 /\ PrintT("skipped")) \/ TRUE)
 Failing == Next \/ (x = 7 /\ Print(y, FALSE) /\ UNCHANGED <<x, y>>)
 Column == x = 8 => PrintT("last")
 Each == PrintT(<<x, y>>)
+Seen == <<x, y, x + y = 16 => PrintT("seen")>>
+Ends == []<>(x + y = 16 => PrintT("ends"))
+Fair == Init /\ [][Next]_<<x, y>> /\ WF_x(Right)
+Leaping == Next \/ (x = 1 /\ x' = 20 /\ y' = 0) \/ (x = 20 /\ PrintT("beyond") /\ Next)
+Near == x' < 20
+Far == x = 20 => PrintT("far")
 RECURSIVE Count(_)
 Count(n) == IF n = 0 THEN PrintT("done") ELSE Count(n - 1)
 Counting == x + y = 16 => Count(x)
@@ -87,3 +93,18 @@ def test_a_search_whose_every_state_prints_is_left_to_the_evaluator(tmp_path, mo
     )
     assert (lines.total(), is_compiled) == (81, False)
     assert any("so many states print" in note for note in notes)
+
+
+@pytest.mark.parametrize(
+    ("cfg", "line", "is_compiled"),
+    [
+        ("INIT Init NEXT Next VIEW Seen", '"seen"', False),
+        ("SPECIFICATION Fair PROPERTY Ends", '"ends"', False),
+        ("INIT Init NEXT Leaping ACTION_CONSTRAINT Near INVARIANT Far", '"far"', True),
+    ],
+)
+def test_no_line_is_lost_or_invented(cfg, line, is_compiled, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    lines, was_compiled = searched(cfg)
+    assert (set(lines), was_compiled) == ({line}, is_compiled)

@@ -11,10 +11,13 @@ from quorate.language.values.core import State
 
 from ..states.codec import StateCodec
 
-Listener = Callable[[State | None], bool]
-"""Gets a state, or None while the initial ones are made, on any thread. True is a trap."""
+Listener = Callable[[State | None, bool], bool]
+"""Is called on any thread, and makes the code trap by returning True.
 
-_CALLBACK = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.POINTER(ctypes.c_uint64))
+It gets a state, or None while the initial ones are made, and True if the effect is in its steps.
+"""
+
+_CALLBACK = ctypes.CFUNCTYPE(ctypes.c_int64, ctypes.POINTER(ctypes.c_uint64), ctypes.c_int64)
 _listeners: list[Listener] = []
 _failures: list[BaseException] = []
 
@@ -39,10 +42,10 @@ def heard_by(listener: Listener) -> Iterator[None]:
 def callback_for(codec: StateCodec) -> Any:
     """The C function that code calls with a packed state. The caller has to keep it alive."""
 
-    def tell(words: Any) -> bool:
+    def tell(words: Any, of_steps: int) -> bool:
         try:
             state = codec.unpack(words[: codec.layout.words]) if words and _listeners else None
-            return bool(_failures) or any(listener(state) for listener in _listeners)
+            return bool(_failures) or any(hear(state, bool(of_steps)) for hear in _listeners)
         except BaseException as failure:  # noqa: BLE001 - native code cannot pass it on
             _failures.append(failure)
             return True

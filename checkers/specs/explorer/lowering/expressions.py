@@ -241,7 +241,8 @@ def _predicate(cx: LoweringContext, expr: Apply) -> Bit | None:
     match expr.op:
         case Op.CHECK if expr.label == EFFECT:
             state = "null" if fn.name == "initial" else "%state"
-            goes_on = fn.compare("eq", fn.call(EFFECT_SYMBOL, f"ptr {state}"), 0)
+            of_steps = int(not fn.name.startswith(("predicates", "constraint")))
+            goes_on = fn.compare("eq", fn.call(EFFECT_SYMBOL, f"ptr {state}, i64 {of_steps}"), 0)
             fn.unless(
                 goes_on, cx.refuse_with(Trap(TrapKind.LIMIT, EFFECT, "the spec prints", None))
             )

@@ -55,7 +55,7 @@ SERIAL = " ; serial"
 
 EFFECT_SYMBOL = "quorate.effect"
 INTRINSICS = f"""\
-declare i64 @{EFFECT_SYMBOL}(ptr)
+declare i64 @{EFFECT_SYMBOL}(ptr, i64)
 declare i64 @llvm.ctpop.i64(i64)
 declare i64 @llvm.cttz.i64(i64, i1)
 declare void @llvm.memmove.p0.p0.i64(ptr, ptr, i64, i1)
