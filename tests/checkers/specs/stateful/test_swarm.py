@@ -12,7 +12,7 @@ from quorate.benchmarks.deep_flaws.cases import flaw_cases
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.explorer.states.layout import StateLayout
-from quorate.checkers.specs.stateful.swarm import native, search, views
+from quorate.checkers.specs.stateful.swarm import control, native, search, views
 from quorate.checkers.specs.stateful.swarm.limits import NOT_SHRUNK, SwarmLimits
 from quorate.checkers.specs.stateful.swarm.plain import swarm_under_cpython
 from quorate.language import (
@@ -165,7 +165,7 @@ def test_objects_in_a_list_count_as_nodes_and_their_fields_as_variables() -> Non
 
 
 def test_full_buffers_only_begin_another_round(monkeypatch) -> None:
-    monkeypatch.setattr(native, "_SUCCESSORS", 1)
+    monkeypatch.setattr(control, "_SUCCESSORS", 1)
     assert compiled(Safe).violations
     for name in ("_LINKS", "_POINT_WORDS"):
         with monkeypatch.context() as patch:
