@@ -50,8 +50,10 @@ class ShardingSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return sum(isinstance(one, Put) for one in records)
 
     def state(self) -> dict[str, Any]:
-        """Show each core; of a site that is down, its last one."""
-        cores = {name: site.core for name, site in self.sites.items()}
+        """Show each running core, or the one that its log would give."""
+        cores = {
+            name: site.core or self.recover(name, site.log)[0] for name, site in self.sites.items()
+        }
         return {
             "owns": {name: core.owns for name, core in cores.items()},
             "serves": {name: _answers(core) for name, core in cores.items()},

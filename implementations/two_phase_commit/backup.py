@@ -7,11 +7,13 @@ participants abort if they have not voted. If all that it reaches are uncertain,
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from types import MappingProxyType
 from typing import Any, Self, assert_never
 
 from quorate.runtime.contract import (
+    BaseCore,
     CoreInterface,
     LocalError,
     NodeSetup,
@@ -19,10 +21,11 @@ from quorate.runtime.contract import (
     RemoteError,
     Send,
     TimedOut,
+    switch_to_flawed,
 )
 
 from .effects import CancelTimer, Decided, Effect, Ended, SetTimer, TimerKind
-from .events import BackupEvent, Forget, TakeOver
+from .events import BackupEvent, Forget, TakeOver, transaction_of
 from .messages import (
     Acknowledgement,
     Decision,
@@ -34,7 +37,6 @@ from .messages import (
     VoteRequest,
 )
 from .options import TwoPhaseOptions
-from .role import TwoPhaseRole
 
 
 @dataclass(frozen=True)
@@ -50,20 +52,49 @@ _State = BackupTransaction | None
 _Step = tuple[_State, tuple[Effect, ...]]
 
 
-class BackupCoordinator(TwoPhaseRole[BackupTransaction, BackupEvent]):
+class BackupCoordinator(BaseCore[Effect]):
     """The backup's core. `handle` either does the whole step or raises and does nothing.
 
     A `Call` of `TakeOver` is answered with `Decided`.
     """
 
-    _role = "backup"
     interface = CoreInterface(
         messages=Message, requests=TakeOver | Forget, timers=str, durations={str: (1000, 1000)}
     )
 
+    def __init__(self, options: TwoPhaseOptions | None = None) -> None:
+        self._options = options or TwoPhaseOptions()
+        switch_to_flawed(self, self._options.flaws)
+        self._transactions: dict[str, BackupTransaction] = {}
+
+    @property
+    def transactions(self) -> Mapping[str, BackupTransaction]:
+        """The transactions taken over and not yet forgotten."""
+        return MappingProxyType(self._transactions)
+
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of transactions that are not forgotten."""
+        return {"role": "backup", "transactions": len(self._transactions)}
+
     @classmethod
     def _open(cls, setup: NodeSetup, records: Sequence[Any]) -> tuple[Self, Sequence[object]]:
         return cls(setup.fill(TwoPhaseOptions)), ()
+
+    def _handle(self, event: BackupEvent) -> tuple[Effect, ...]:
+        transaction = transaction_of(event)
+        state = self._transactions.get(transaction)
+        after, effects = self._step(transaction, state, event)
+        if after is None:
+            self._transactions.pop(transaction, None)
+        else:
+            self._transactions[transaction] = after
+        return effects
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, TakeOver) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
     def _step(self, transaction: str, state: _State, event: BackupEvent) -> _Step:
         match event:

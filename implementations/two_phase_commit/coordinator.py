@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
-from typing import Self, assert_never
+from types import MappingProxyType
+from typing import Any, Self, assert_never
 
 from quorate.runtime.contract import (
+    BaseCore,
     CoreInterface,
     LocalError,
     NodeSetup,
@@ -16,6 +18,7 @@ from quorate.runtime.contract import (
     RemoteError,
     Send,
     TimedOut,
+    switch_to_flawed,
 )
 
 from .effects import (
@@ -28,7 +31,7 @@ from .effects import (
     SetTimer,
     TimerKind,
 )
-from .events import CoordinatorEvent, Decide, Proceed, Request
+from .events import CoordinatorEvent, Decide, Proceed, Request, transaction_of
 from .messages import (
     Acknowledgement,
     Decision,
@@ -42,7 +45,6 @@ from .messages import (
 )
 from .options import TerminationMode, TwoPhaseOptions
 from .records import CODEC, DecisionRecord, EndRecord, Record, StartRecord, YesRecord
-from .role import TwoPhaseRole
 
 
 class CoordinatorPhase(Enum):
@@ -75,13 +77,12 @@ _State = CoordinatorTransaction | None
 _Step = tuple[_State, tuple[Effect, ...]]
 
 
-class Coordinator(TwoPhaseRole[CoordinatorTransaction, CoordinatorEvent]):
+class Coordinator(BaseCore[Effect]):
     """The coordinator's core. `handle` either does the whole step or raises and does nothing.
 
     A `Call` of `Request` is answered with `Decided`.
     """
 
-    _role = "coordinator"
     interface = CoreInterface(
         messages=Message,
         requests=Request | Decide | Proceed,
@@ -89,6 +90,11 @@ class Coordinator(TwoPhaseRole[CoordinatorTransaction, CoordinatorEvent]):
         durations={str: (1000, 1000)},
         journal=CODEC.journal,
     )
+
+    def __init__(self, options: TwoPhaseOptions | None = None) -> None:
+        self._options = options or TwoPhaseOptions()
+        switch_to_flawed(self, self._options.flaws)
+        self._transactions: dict[str, CoordinatorTransaction] = {}
 
     @classmethod
     def recover(
@@ -110,9 +116,37 @@ class Coordinator(TwoPhaseRole[CoordinatorTransaction, CoordinatorEvent]):
             effects.extend(more)
         return core, tuple(effects)
 
+    @property
+    def transactions(self) -> Mapping[str, CoordinatorTransaction]:
+        """The transactions not yet forgotten."""
+        return MappingProxyType(self._transactions)
+
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of transactions that are not forgotten."""
+        return {"role": "coordinator", "transactions": len(self._transactions)}
+
     @classmethod
     def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
         return cls.recover(records, setup.fill(TwoPhaseOptions))
+
+    def _handle(self, event: CoordinatorEvent) -> tuple[Effect, ...]:
+        transaction = transaction_of(event)
+        state = self._transactions.get(transaction)
+        after, effects = self._step(transaction, state, event)
+        self._store(transaction, after)
+        return effects
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, Request) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Decided) else None
+
+    def _store(self, transaction: str, state: _State) -> None:
+        if state is None:
+            self._transactions.pop(transaction, None)
+        else:
+            self._transactions[transaction] = state
 
     def _step(self, transaction: str, state: _State, event: CoordinatorEvent) -> _Step:
         match event:

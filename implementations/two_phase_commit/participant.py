@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 from types import MappingProxyType
-from typing import Self, assert_never
+from typing import Any, Self, assert_never
 
 from quorate.runtime.contract import (
+    BaseCore,
     CoreInterface,
     LocalError,
     NodeSetup,
@@ -17,6 +18,7 @@ from quorate.runtime.contract import (
     RemoteError,
     Send,
     TimedOut,
+    switch_to_flawed,
 )
 
 from .effects import (
@@ -43,7 +45,6 @@ from .messages import (
 )
 from .options import TerminationMode, TwoPhaseOptions
 from .records import CODEC, DecisionRecord, EndRecord, Record, StartRecord, YesRecord
-from .role import TwoPhaseRole
 
 
 class ParticipantPhase(Enum):
@@ -81,13 +82,12 @@ _Step = tuple[_State, tuple[Effect, ...]]
 _KnownStep = tuple[ParticipantTransaction, tuple[Effect, ...]]
 
 
-class Participant(TwoPhaseRole[ParticipantTransaction, ParticipantEvent]):
+class Participant(BaseCore[Effect]):
     """A participant's core. `handle` either does the whole step or raises and does nothing.
 
     A `Call` of `Enlist` is answered with `Decided`.
     """
 
-    _role = "participant"
     interface = CoreInterface(
         messages=Message,
         requests=Enlist | CastVote | Proceed | Forget,
@@ -97,8 +97,10 @@ class Participant(TwoPhaseRole[ParticipantTransaction, ParticipantEvent]):
     )
 
     def __init__(self, name: str, options: TwoPhaseOptions | None = None) -> None:
-        super().__init__(options)
         self._name = name
+        self._options = options or TwoPhaseOptions()
+        switch_to_flawed(self, self._options.flaws)
+        self._transactions: dict[str, ParticipantTransaction] = {}
         self._forgotten: dict[str, ParticipantTransaction] = {}
 
     @classmethod
@@ -142,9 +144,18 @@ class Participant(TwoPhaseRole[ParticipantTransaction, ParticipantEvent]):
         return self._name
 
     @property
+    def transactions(self) -> Mapping[str, ParticipantTransaction]:
+        """The transactions not yet forgotten."""
+        return MappingProxyType(self._transactions)
+
+    @property
     def forgotten(self) -> Mapping[str, ParticipantTransaction]:
         """The outcomes of forgotten transactions whose messages may still arrive."""
         return MappingProxyType(self._forgotten)
+
+    def report(self) -> dict[str, Any]:
+        """The role, and the number of transactions that are not forgotten."""
+        return {"role": "participant", "transactions": len(self._transactions)}
 
     @classmethod
     def _open(cls, setup: NodeSetup, records: Sequence[Record]) -> tuple[Self, Sequence[object]]:
@@ -161,6 +172,12 @@ class Participant(TwoPhaseRole[ParticipantTransaction, ParticipantEvent]):
         if after is not None:
             table[transaction] = after
         return effects
+
+    def _awaits(self, request: object, effects: Sequence[object]) -> Hashable | None:
+        return request.transaction if isinstance(request, Enlist) else None
+
+    def _answers(self, effect: object) -> tuple[Hashable, object] | None:
+        return (effect.transaction, effect) if isinstance(effect, Decided) else None
 
     def _step(self, transaction: str, state: _State, event: ParticipantEvent) -> _Step:
         match event:

@@ -13,7 +13,7 @@ from typing import Any
 from quorate.harness import sessions
 from quorate.harness.sessions.clients import CounterHistory
 from quorate.models.paxos import multi as spec
-from quorate.runtime.storage import MemoryLog, StorageLog
+from quorate.runtime.storage import StorageLog
 from quorate.traces.trace import Setting
 
 from ... import multi_paxos as core
@@ -41,26 +41,7 @@ class PaxosClientHistory(CounterHistory):
                 self.restore(site, effect.slot)
 
 
-class ReplicaSession(sessions.CoreSession[sessions.GrowingNetwork]):
-    """A replica at every site, in a replay or a simulation."""
-
-    def recover(self, name: str, log: StorageLog, *, disk_lost: bool = False) -> Any:
-        """A replica from its log. It votes if it is one of the acceptors."""
-        members = (*self.vocabulary.others, *self.names)
-        acceptors = self.translation.names("acceptors")
-        options = core.MultiPaxosOptions(flaws=frozenset(map(core.MultiPaxosFlaw, self.flaws)))
-        return core.PaxosReplica.recover(
-            name, members, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost
-        )
-
-    def replace_disk(self, site: sessions.NodeUnderTest) -> None:
-        """A replica starts again with an empty log, and knows that it has lost one."""
-        site.log = MemoryLog()
-        site.core, effects = self.recover(site.name, site.log, disk_lost=True)
-        self.carry_out(site, effects)
-
-
-class MultiPaxosCluster(ReplicaSession):
+class MultiPaxosCluster(sessions.CoreSession[sessions.GrowingNetwork]):
     """Members, and the history that properties read: all votes, and all that was executed."""
 
     clients_seen = PaxosClientHistory
@@ -84,6 +65,14 @@ class MultiPaxosCluster(ReplicaSession):
         self.show_executed()
         for name in self.names:
             self.restart(name)
+
+    def recover(self, name: str, log: StorageLog, *, disk_lost: bool = False) -> Any:
+        """A replica from its log. It votes if it is one of the acceptors."""
+        options = core.MultiPaxosOptions(flaws=frozenset(map(core.MultiPaxosFlaw, self.flaws)))
+        acceptors = self.translation.names("acceptors")
+        return core.PaxosReplica.recover(
+            name, self.names, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost
+        )
 
     def submit(self, ballot: int, command: Any) -> None:
         """A new client asks a member: `ballot` picks it, counting the leaders first."""

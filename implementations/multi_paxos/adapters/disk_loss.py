@@ -15,10 +15,11 @@ from quorate.harness.adapter import StepRefused
 from quorate.language.ir.nodes import Kind
 from quorate.models.paxos import multi_disk_loss as spec
 from quorate.models.paxos.multi import Accept
+from quorate.runtime.storage import MemoryLog
 
 from ... import multi_paxos as core
 from ..adapter import LEADERS, MultiPaxosSession
-from .cluster import MultiPaxosCluster, leads
+from .cluster import MultiPaxosCluster
 
 
 class DiskLossSession(MultiPaxosSession):
@@ -36,8 +37,12 @@ class DiskLossSession(MultiPaxosSession):
 
     def lose_disk(self, name: str) -> None:
         """A replica starts again, with an empty log; the first it hears is a heartbeat."""
-        self.replace_disk(self.sites[name])
-        if leading := [one for one in LEADERS if leads(self.sites[one])]:
+        site = self.sites[name]
+        site.log = MemoryLog()
+        site.core, effects = self.recover(name, site.log, disk_lost=True)
+        self.carry_out(site, effects)
+        leading = [one for one in LEADERS if self.sites[one].core.role is core.ReplicaRole.LEADING]
+        if leading:
             self.hear(name, max(leading, key=self.last_asked))
 
     def lead(self, ballot: int, quorum: frozenset[Any]) -> None:
@@ -94,7 +99,9 @@ class DiskLossCluster(MultiPaxosCluster):
         if self.losses == self.parameters["max_losses"] or not (site.up and site.core.ledger.votes):
             raise StepRefused(f"{name} keeps its disk")
         self.losses += 1
-        self.replace_disk(site)
+        site.log = MemoryLog()
+        site.core, effects = self.recover(name, site.log, disk_lost=True)
+        self.carry_out(site, effects)
 
 
 adapter = sessions.InProcess(DiskLossSession, simulated=DiskLossCluster)
