@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 import shutil
 from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
 from statistics import fmean, median
 from typing import NamedTuple
@@ -99,7 +100,9 @@ class Comparison(NamedTuple):
 
 
 def _steps_in(run: Path) -> int:
-    return len(re.findall(rb"(?m)^STATE_\d+ ==", run.read_bytes())[1:])
+    """The steps that change the state. TLC takes the others too, but does not write them."""
+    states = re.findall(rb"(?ms)^STATE_\d+ ==(.*?)\n\n", run.read_bytes())
+    return sum(state != after for state, after in pairwise(states))
 
 
 def called(model: Model, command: Sequence[str], plan: Plan, *settings: str) -> Call:

@@ -192,6 +192,13 @@ def test_both_checkers_take_runs_of_the_same_length(tmp_path, command, depth, st
     assert found.runs == 10
 
 
+def test_stuttering_steps_do_not_count(tmp_path):
+    run = tmp_path / "run"
+    states = (f"STATE_{at} == \nx = {x}\n\n" for at, x in enumerate([0, 0, 1, 1, 0], 1))
+    run.write_text("".join(states))
+    assert simulation._steps_in(run) == 2
+
+
 def test_a_missing_recent_tlc_fails_the_nightly_run():
     workflow = Path(inputs.__file__).parents[2] / ".github/workflows/deep.yml"
     needed = workflow.read_text().partition("QUORATE_TESTS_NEED: ")[2].split()[0].split(",")
