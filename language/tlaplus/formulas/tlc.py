@@ -206,8 +206,8 @@ def _stray_prints(found: Specification) -> list[Builtin]:
     if found.module.output is None:
         return []
     safety = [claim.predicate for claim in found.claims if claim.kind in _THROUGHOUT]
-    usual = found.init, found.constraint, found.action_constraint, *safety
-    roots = *filter(None, usual), *(action.body for action in found.actions)
+    roots = [term for term in (found.init, found.constraint, found.action_constraint) if term]
+    roots += [*safety, *(action.body for action in found.actions)]
     known = {use.span for use, _ in primitives_in(roots)}
     fairness = found.fairness if any(claim.kind.of_runs for claim in found.claims) else ()
     parts = parts_of((found.claims, fairness, found.assumed, found.view))
