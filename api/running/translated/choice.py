@@ -9,7 +9,7 @@ from functools import partial
 
 from quorate.checkers.result import SWARM, CheckResult, SecondOpinion
 from quorate.checkers.specs.translated.cache import NoTranslations, TranslationFiles
-from quorate.checkers.specs.translated.printing import MergedLines
+from quorate.checkers.specs.translated.printing import MergedLines, Write
 from quorate.language.base.diagnostics import Code, CompilerObstacle, Diagnostic, SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.machine import MachineState
@@ -75,12 +75,7 @@ class OutlineCheck:
             with progress_meter(quiet=self.quiet) as meter:
                 on_loss = partial(self._note_loss, meter)
                 race = Race(
-                    self._translator,
-                    self._compiled,
-                    self._lines,
-                    on_loss,
-                    self.limits,
-                    meter,
+                    self._translator, self._compiled, self._lines, on_loss, self.limits, meter
                 )
                 return self._explained(race.result(partial(self._plain, meter)))
         deadline = Deadline(self.limits.time_limit)
@@ -97,7 +92,7 @@ class OutlineCheck:
         states: Collection[MachineState] | None,
         on_translated: Callable[[], None] = lambda: None,
         on_searched: Callable[[Outcome], None] = lambda _: None,
-        on_line: Callable[[str], None] | None = None,
+        on_line: Write | None = None,
     ) -> Outcome:
         """Translate for some states, and run the engine."""
         from .fork import failure_text
@@ -132,7 +127,7 @@ class OutlineCheck:
         self,
         compiled: TranslatedInstance,
         on_searched: Callable[[Outcome], None],
-        on_line: Callable[[str], None],
+        on_line: Write,
     ) -> Outcome:
         from .search import CompiledSearch  # A small search needs none of its imports.
 

@@ -20,6 +20,7 @@ from quorate.checkers.specs.explorer.jit.background import (
     postpone,
     postpones_builds,
 )
+from quorate.checkers.specs.translated.printing import Write
 from quorate.support import lifeline
 from quorate.support.limits import Deadline
 from quorate.support.processes import ending_of, leave_interrupts
@@ -34,7 +35,6 @@ if TYPE_CHECKING:
 
 R = TypeVar("R")
 Send = Callable[[str, object], None]
-Write = Callable[[str], None]
 Work = Callable[[Callable[[], None], Callable[[R], None], Write], R]
 
 _SILENCE = 1.0  # seconds without figures, after which a search is taken to be compiling again

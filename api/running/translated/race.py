@@ -20,7 +20,7 @@ from quorate.checkers.specs.cpython.check import DEEPEST
 from quorate.checkers.specs.cpython.search import NO_MEMORY, CPythonStateSearch
 from quorate.checkers.specs.explorer.jit.background import has_spare_core
 from quorate.checkers.specs.translated.pilot import Pace, Pilot, sample_of
-from quorate.checkers.specs.translated.printing import MergedLines
+from quorate.checkers.specs.translated.printing import MergedLines, Write
 from quorate.language.base.diagnostics import Code, CompilerObstacle
 from quorate.language.machine import MachineState
 from quorate.language.translated import Translator
@@ -51,7 +51,7 @@ _CROWDED = 0.8  # seconds after a translation, in which its second opinion takes
 _PATIENCE = 2.0  # seconds for slow compiled code to be replaced by faster code
 _LAST_WORD = 1.0  # seconds for compiled code to answer after the time limit
 _MEMORY_SHARE = 0.6  # of what is free; claims of progress take more than the figures show
-_FEW_LINES = 100
+_FEW_LINES = 100  # that a spec may print beyond its share
 _PRINTING_SHARE = 0.3  # of the states
 _LEAST_BYTES = 300  # of a state of the plain engine
 
@@ -72,7 +72,10 @@ class Race:
     """
 
     translator: Translator
-    compiled: Callable[..., Outcome]
+    compiled: Callable[
+        [Collection[MachineState] | None, Callable[[], None], Callable[[Outcome], None], Write],
+        Outcome,
+    ]
     lines: MergedLines
     on_loss: Callable[[Outcome], None]
     limits: CheckLimits

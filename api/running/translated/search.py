@@ -16,7 +16,7 @@ from quorate.checkers.specs.second_opinion.background import TOO_LATE, Backgroun
 from quorate.checkers.specs.second_opinion.budgets import budget, is_default
 from quorate.checkers.specs.translated import results
 from quorate.checkers.specs.translated.comparison import TranslationCrossCheck
-from quorate.checkers.specs.translated.printing import StatePrinter
+from quorate.checkers.specs.translated.printing import StatePrinter, Write
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.language.base.kinds import PropertyKind
 from quorate.language.instance import Instance
@@ -81,7 +81,7 @@ class CompiledSearch:
     limits: CheckLimits
     quiet: bool
     on_searched: Callable[[CheckResult], None]
-    on_line: Callable[[str], None] = lambda _: None
+    on_line: Write = lambda _: None
 
     def __post_init__(self) -> None:
         self._deadline = Deadline(self.limits.time_limit)

@@ -26,7 +26,7 @@ class MergedLines:
         self._write = write
         self._written: Counter[str] = Counter()
 
-    def of_search(self) -> Callable[[str], None]:
+    def of_search(self) -> Write:
         """A function that takes the lines of one further search."""
         own: Counter[str] = Counter()
 

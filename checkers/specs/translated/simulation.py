@@ -26,10 +26,10 @@ if TYPE_CHECKING:
 FIRST_STATES = 10_000
 """The states that the plain engine generates first. Each later translation waits for more."""
 _PATIENCE = 2  # times as many as before
-_WORTHWHILE = 10  # times the first states, which have to be still to come
+_WORTHWHILE = 10  # times the runs so far, which a plan has to have
 _SPEEDUP = 50  # A smaller share of the states costs the plain engine little of the time.
 _LEAST_TIME = 3  # times that of a translation
-_FEW_RUNS = 100
+_FEW_RUNS = 100  # that print or fail, and say nothing of their share yet
 _MOST_TRANSLATIONS = 8
 _DEEPEST = 100_000  # steps of a run, all of whose states are kept
 

@@ -168,7 +168,7 @@ class CompiledModule(TranslatedInstance):
 
     def encoded(self, states: Iterable[State]) -> list[State]:
         """See `TranslatedInstance`."""
-        # No step reads the variables that the translation has added, so any values will do.
+        # Any values will do for the added variables. Steps read only the case, which a run sets.
         (filler,) = IREvaluator(replace(self.ir, start=()), self.universe).initial_states()
         assert not isinstance(filler, Trap)
         return [own + filler[len(own) :] for own in map(self.translation.encoded, states)]

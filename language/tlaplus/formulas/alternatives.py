@@ -33,9 +33,9 @@ def alternatives_of(specification: Specification, evaluator: Evaluator) -> Itera
             counting, body = body.arguments
         for part, cases in splitter.parts(Conjunct(body, action.span), Cases()):
             own = part.for_one_case(part.term)
-            yield replace(
-                action, body=applied(AND, counting, own) if counting else own, cases=cases
-            )
+            if counting is not None:
+                own = applied(AND, counting, own)
+            yield replace(action, body=own, cases=cases)
 
 
 class _Splitter:

@@ -10,6 +10,7 @@ from functools import partial
 from quorate.language.evaluation.traps import is_limit, trap_at
 from quorate.language.ir.capacity import has_built_strings, is_growable
 from quorate.language.ir.nodes import (
+    EFFECT,
     Apply,
     Assign,
     Comprehension,
@@ -38,7 +39,7 @@ from ..states.layout import (
 )
 from .access import LlvmValue, MemoryLocation, write
 from .collections import Refuse, relaid
-from .llvm_builder import LlvmFunction, Pointer
+from .llvm_builder import EFFECT_SYMBOL, LlvmFunction, Pointer
 from .masks import SetFilterMaskBuilder
 
 LOCAL_CAPACITY = 64
@@ -161,6 +162,15 @@ class LoweringContext:
             self._trap(self.traps.number(trap), handler)
 
         return trap_code
+
+    def report_effect(self) -> None:
+        """Tell the listener of `jit/effects.py` that the spec prints here, and trap if it asks."""
+        fn = self.fn
+        state = "null" if fn.name == "initial" else "%state"
+        is_of_steps = not fn.name.startswith(("predicates", "constraint"))
+        answer = fn.call(EFFECT_SYMBOL, f"ptr {state}, i64 {int(is_of_steps)}")
+        trap = Trap(TrapKind.LIMIT, EFFECT, "the spec prints", None)
+        fn.unless(fn.compare("eq", answer, 0), self.refuse_with(trap))
 
     def _trap(self, number: int, handler: str) -> None:
         self.fn.leave(self.trap_slot, number, handler)

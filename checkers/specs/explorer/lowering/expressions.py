@@ -40,7 +40,6 @@ from quorate.language.ir.types import (
     cardinality,
 )
 from quorate.language.ir.walk import locals_bound, locals_read, state_read, state_written
-from quorate.language.values.labels import Trap
 
 from ..states.layout import (
     DENSE_LIMIT,
@@ -66,7 +65,7 @@ from .access import (
 )
 from .coercion import coerce
 from .context import LoweringContext, adapted, local_slot, most_elements, result_layout, set_local
-from .llvm_builder import EFFECT_SYMBOL, Bit, Word
+from .llvm_builder import Bit, Word
 from .order import equal, from_ordinal, ordinal
 from .restriction import is_variant, nonempty, packed_literal, restricted, variants
 from .rewriting import conjunction, conjuncts
@@ -240,12 +239,7 @@ def _predicate(cx: LoweringContext, expr: Apply) -> Bit | None:
     fn = cx.fn
     match expr.op:
         case Op.CHECK if expr.label == EFFECT:
-            state = "null" if fn.name == "initial" else "%state"
-            of_steps = int(not fn.name.startswith(("predicates", "constraint")))
-            goes_on = fn.compare("eq", fn.call(EFFECT_SYMBOL, f"ptr {state}, i64 {of_steps}"), 0)
-            fn.unless(
-                goes_on, cx.refuse_with(Trap(TrapKind.LIMIT, EFFECT, "the spec prints", None))
-            )
+            cx.report_effect()
             return True
         case Op.CHECK:
             holds = condition(cx, expr.args[0])
