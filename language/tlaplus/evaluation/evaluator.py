@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from itertools import chain, compress
 from operator import is_not, itemgetter
 from typing import Any
@@ -59,6 +60,7 @@ class Evaluator:
         self.registers = self._program.registers
         self.printer = self._program.printer
         self.warnings = self._program.warnings
+        self._check_sets = (lambda _: None) if has_unknowns else self._program.check_sets
         self._values: dict[Value, Value] = {}
 
     def constant(self, term: Term, limit: int = MAX_BUILT) -> Value:
@@ -110,6 +112,7 @@ class Evaluator:
             state = tuple(target)
             if None in state:
                 raise self._incomplete(term, state, Phase.INITIAL)
+            self._check_sets(state)
             states[state] = None
             if len(states) == count:
                 raise _BatchFull
@@ -176,8 +179,12 @@ class Evaluator:
                     value = after[index]
                     if value is None:
                         raise self._incomplete(term, tuple(after), Phase.NEXT, arguments)
+                    known = shared.get(value)
+                    if known is None:
+                        self._guarded(partial(self._check_sets, value), term)
+                        known = shared[value] = value
                     # States that share their equal values are smaller, and compare faster.
-                    after[index] = shared.setdefault(value, value)
+                    after[index] = known
                 found.append((arguments, tuple(after)))
             return found
 

@@ -58,6 +58,10 @@ Registered == x < TLCGet(7)
 Named == (CHOOSE s \in {"alice", ""} : TRUE) = "" \/ x = 0
 Signed == (CHOOSE s \in {"x", "+", "*"} : TRUE) # "*" \/ x = 0
 Untimed == P = {} => JavaTime > x
+Mixed == \E t \in {<<IF k = 3 THEN "a" ELSE k>> : k \in 1..4} : x' = x /\ f' = f
+Stores == x' = x /\ f' = {<<1>>, <<2, 2>>} \cup {<<"a">>}
+Tagged == x = 0 /\ f = {<<1, 1>>, <<2, "a">>, <<3, {}>>}
+Idles == UNCHANGED vars
 ====
 """
 OTHER = """---- MODULE Other ----
@@ -200,6 +204,9 @@ CASES = {
         f"{SPEC} INVARIANT Registered", 12, "Error: Invariant Registered is violated."
     ),
     "refused operator, switched off": Case(f"{SPEC} INVARIANT Untimed", 0, PASSED),
+    "kinds in a set that is enumerated": Case("INIT Init NEXT Mixed", 75, STARTED, "", False),
+    "kinds in a set of a next state": Case("INIT Init NEXT Stores", 75, STARTED, "", False),
+    "kinds behind a tag": Case("INIT Tagged NEXT Idles", 0, PASSED),
     "runs deadlock": Case("INIT Init NEXT Up", 11, "Error: Deadlock reached.", "-simulate", False),
     "runs constraint": Case(
         f"{SPEC} CONSTRAINT Small", 11, "Error: Deadlock reached.", "-simulate num=1", True, "a"

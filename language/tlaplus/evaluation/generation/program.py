@@ -106,6 +106,7 @@ class Program:
         memos: MemoPool,
     ) -> None:
         enumerator = lazy.Enumerator(module.order)
+        self.check_sets = enumerator.check_sets
         self.order = module.order
         self.memos = memos
         self.has_unknowns = False

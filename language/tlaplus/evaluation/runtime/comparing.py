@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 from functools import lru_cache
+from itertools import pairwise
 
 from ...core.values import Boolean, Function, ModelValue, Value, is_untyped
 from .failures import Failure
@@ -104,6 +105,14 @@ def check_kinds(values: frozenset[Value]) -> None:
         kinds -= {ModelValue, ""}
     if len(kinds) > 1 and not kinds.issubset(_FUNCTIONS):
         raise Failure(_MIXED, values)
+
+
+def check_neighbours(listed: Sequence[Value]) -> None:
+    """Fail if TLC cannot sort some values. They are in order, and any sort compares neighbours."""
+    if listed and type(listed[-1]) not in SCALARS:
+        for pair in pairwise(listed):
+            if not _is_comparable_pair(*pair) and are_incomparable(*pair):
+                raise Failure("cannot compare {} with {}, which are in one set", *pair)
 
 
 def set_of(items: Sequence[Value]) -> frozenset[Value]:

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Iterator
-from itertools import islice, product
+from functools import lru_cache
+from itertools import chain, islice, product
 from random import Random
 
 from ...core.order import ValueOrder
-from ...core.values import ModelValue, Value, is_untyped
-from .comparing import SCALARS, all_incomparable, check_elements
+from ...core.values import Function, ModelValue, Value, is_untyped
+from .comparing import SCALARS, all_incomparable, check_elements, check_neighbours
 from .failures import Failure, TooLarge, expected
 
 MAX_BUILT = 1_000_000
@@ -196,6 +197,7 @@ class Enumerator:
 
     def __init__(self, order: ValueOrder) -> None:
         self.listed: dict[Value, tuple[Value, ...]] = {}
+        self.check_sets = lru_cache(_MAX_REMEMBERED)(self._check_sets)
         self._order = order
         self._weight = 0
 
@@ -209,8 +211,18 @@ class Enumerator:
             if self._weight > 10 * _MAX_REMEMBERED:
                 self._weight = 0
                 self.listed.clear()
-            listed = self.listed[values] = tuple(self._order.sorted(values))
+            listed = tuple(self._order.sorted(values))
+            check_neighbours(listed)
+            self.listed[values] = listed
         return listed
+
+    def _check_sets(self, value: Value) -> None:
+        """Sort each set in a value. TLC does so with a state, and fails where it cannot."""
+        if type(value) in SCALARS:
+            return
+        parts = chain(value, value.values()) if type(value) is Function else value
+        for part in self.ordered(value) if type(value) is frozenset else parts:
+            self.check_sets(part)
 
     def _of_lazy(self, values: LazySet) -> Iterable[Value]:
         if values.listed is None:

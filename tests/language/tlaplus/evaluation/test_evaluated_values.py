@@ -68,6 +68,7 @@ FAILURES = {
     '<<x>> = <<"a">>': "cannot compare",
     '[a |-> x] = [a |-> "a"]': "cannot compare",
     '{x, "a"}': "cannot compare",
+    r'\A t \in {<<x>>, <<2>>, <<"a">>} : TRUE': 'cannot compare <<2>> with <<"a">>',
     r'{x} \cup {"a"}': "cannot compare",
     r"y \in Nat": "cannot compare",
     "IF x THEN 1 ELSE 2": "expected TRUE or FALSE",
@@ -163,3 +164,9 @@ def test_a_failure_in_the_library_points_at_its_call(module_with):
     assert error.message.startswith("Max fails")
     assert (error.span.line, error.span.column) == (5, 17)
     assert [call.name for call in error.calls] == ["Outer", "Inner", "Max"]
+
+
+def test_a_first_state_cannot_hold_a_set_that_has_no_order(evaluator):
+    init = evaluator.module.term_of(r'x = 0 /\ y = <<{<<1>>, <<2>>, <<"a">>}>>')
+    with pytest.raises(EvaluationError, match="which are in one set"):
+        evaluator.initial_states(init)
