@@ -8,9 +8,9 @@ a trap, and so is every error. Start reading at `translating.py`.
 writes IR and keeps a value unbuilt until its use is known, and `operations/` has the operators.
 There is no separate pass for types: `translating.py` translates an action again whenever the shape
 of one of its variables has grown. A number that an action counts up or down gets a range beyond the
-values seen so far, and a wider one after a pilot, since a retry repeats the search. Three things
+values seen so far, and a wider one after a pilot, since a retry repeats the search. Four things
 keep the copies from multiplying. `joining.py` joins the branches of a conjunct, so that the rest of
-the action is written once. `strictness.py` finds the definitions that all arms of an `IF` need,
-which are evaluated before it. And a tree in a variable is only as deep as in the states seen so
-far.
+the action is written once, and `tail_calls.py` those of a recursion. `strictness.py` finds the
+definitions that all arms of an `IF` need, which are evaluated before it. And a tree in a variable
+is only as deep as in the states seen so far.
 """

@@ -36,6 +36,7 @@ from .inlining import (
 from .operations import functions, ordering, sequences, sets, spaces
 from .operations.equality import compared, equal
 from .operations.primitives import OF_STRINGS, TESTS, VALUES
+from .tail_calls import with_one_tail_call
 
 T = TypeVar("T")
 
@@ -187,8 +188,9 @@ class ExpressionTranslator(ABC):
         given = {name: self._passed(inner.environment[name], (Symbolic,)) for name in names}
         tested = tested_names(self.constants.uses, term.definition.body) & given.keys()
         arguments = [value for name in tested or given if (value := given[name])]
+        body = with_one_tail_call(term.definition) if translate == self.value else inner.term
         with self._recursion(term.definition, arguments):
-            return translate(inner.term, inner.environment)
+            return translate(body, inner.environment)
 
     def _passed(self, meaning: Symbolic | Thunk, built: tuple[type, ...]) -> Symbolic | None:
         """Evaluate an argument before its call, and build it if it is of some classes."""

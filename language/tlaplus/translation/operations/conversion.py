@@ -187,7 +187,8 @@ class Converter(Context):
             if isinstance(shape, Tables):
                 return self._result(value, key, shape.value)
             is_possible = self.fits(key, sets.shape_of(domain).element)
-            is_there = self.both(is_possible, partial(sets.is_member, self, key, domain))
+            is_member = partial(sets.is_member, self, key, domain, may_fail=False)
+            is_there = self.both(is_possible, is_member)
             return self.select(option, is_there, present, partial(self.constant, option, None))
 
         binder = Binder(local.name, local.type, loops.all_values(self, local.type))

@@ -229,25 +229,26 @@ def is_whole(members: Symbolic) -> bool:
     return isinstance(members, Known) and len(members.value) == count(shape_of(members).element)
 
 
-def is_member(code: Context, value: Symbolic, members: Symbolic) -> Expr:
-    r"""`value \in members`."""
+def is_member(code: Context, value: Symbolic, members: Symbolic, *, may_fail: bool = True) -> Expr:
+    r"""`value \in members`. In a spec it `may_fail`, if values of different kinds meet."""
+    has = partial(is_member, code, value, may_fail=may_fail)
     if not _is_choice_of_constants(members):
         members = prepared(code, members)
     match members:
         case Conditional():
-            return code.test_by_case(members, partial(is_member, code, value))
+            return code.test_by_case(members, has)
         case Space():
             return code.test_by_case(value, partial(_is_in_space, code, members))
         case United(_, left, right):
-            return code.some((left, right), partial(is_member, code, value))
+            return code.some((left, right), has)
         case Restricted(_, left, right, True):
-            return code.every((left, right), partial(is_member, code, value))
+            return code.every((left, right), has)
         case Restricted(_, left, right):
-            is_inside = is_member(code, value, left)
-            return code.both(is_inside, lambda: code.negation(is_member(code, value, right)))
+            return code.both(has(left), lambda: code.negation(has(right)))
         case Listed(_, elements):
-            return code.some(elements, partial(compared, code, value))
-    _require_comparable(code, listed(code, [value]), members)
+            return code.some(elements, partial(compared if may_fail else equal, code, value))
+    if may_fail:
+        _require_comparable(code, listed(code, [value]), members)
     match members:
         case Domain(_, function):
             return has_key(code, function, value)

@@ -170,3 +170,32 @@ def test_folds_within_folds_keep_a_small_capacity(translated):
     )
     sets = [kind for kind in types_of(ir) if isinstance(kind, types.SetType)]
     assert max(kind.capacity or 0 for kind in sets) < 200
+
+
+def test_the_tail_calls_of_a_recursion_share_one_copy_of_the_next_level(translated):
+    def with_arms(count):
+        arms = [f"h % {count} = {n} -> Sum(Tail(s), (sum + {n}) % 7)" for n in range(count)]
+        return translated(
+            "VARIABLES q, x",
+            "RECURSIVE Sum(_, _)",
+            "Sum(s, sum) == IF s = <<>> THEN sum ELSE LET h == Head(s) IN",
+            "  CASE h = 9 -> 0 [] " + " [] ".join(arms),
+            r"Init == q = <<1, 2, 3, 4, 5>> /\ x = 0",
+            r"Next == \E n \in {0, 1, 2, 3, 9} : q' = Append(Tail(q), n) /\ x' = Sum(q, 0)",
+        )
+
+    assert size(with_arms(4)) < 3 * size(with_arms(2))
+
+
+def test_a_bag_may_hold_one_kind_of_value_in_one_place_and_another_elsewhere(tmp_path):
+    text = r"""---- MODULE Mail ----
+EXTENDS Integers, Bags
+VARIABLE box
+Init == box = [to \in 0..1 |-> EmptyBag]
+Put(to, m) == ~BagIn(m, box[to]) /\ box' = [box EXCEPT ![to] = @ (+) SetToBag({m})]
+Next == Put(0, [from |-> 1]) \/ Put(0, [from |-> 2]) \/ Put(1, 3)
+===="""
+    twins = Twins(Source("Mail", text, "INIT Init NEXT Next").write(tmp_path))
+    visited, seen = twins.walk(12)
+    twins.translate(seen)
+    assert list(twins.differences(visited)) == []
