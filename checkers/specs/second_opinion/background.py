@@ -119,7 +119,8 @@ class BackgroundComparison:
         """
         runs = [run for run in result.search.shortest_runs if run]
         is_large = (result.distinct_states or 0) > _MANY_STATES * self._allowed[0]
-        if runs and is_large and self._background and self._background.is_running:
+        stays_partial = is_large or self._allowed[0] < self._seconds
+        if runs and stays_partial and self._background and self._background.is_running:
             seconds = 2 * max(self._seconds, 1)
             self._retracing = self._begun(lambda comparison: comparison.retraced(runs, seconds))
 

@@ -12,7 +12,7 @@ from quorate.support.limits import Deadline
 from ..cpython.check import DEEPEST
 from ..cpython.search import CPythonStateSearch
 
-_LEAST_SECONDS = 0.1
+_LEAST_SECONDS = 0.05
 _STILL_TO_COME = 4  # times the states so far, while levels grow: they must peak, and shrink again
 _USUAL_STATE = 2e-4  # seconds, until one has been expanded; more initial states may follow
 _SAMPLE = 1000  # states for the translation
