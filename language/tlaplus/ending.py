@@ -96,10 +96,7 @@ class SearchEnding:
         has_state = uses.variables or uses.level > Level.STATE
         if has_state or objection_to(conjunct, self._module, FIGURES):
             return None
-        try:
-            return self._evaluator.constant(conjunct)
-        except EvaluationError:
-            return None
+        return self._evaluator.constant_or_none(conjunct)
 
     def omissions(self) -> Iterator[Omission]:
         """Yield the requests of the module that were not followed."""

@@ -35,7 +35,6 @@ from .core.specification import ConfiguredModule, Input, Specification
 from .core.terms import Builtin, Definition, Literal
 from .core.uses import Level, UseTable
 from .core.values import ModelValue, State, Value
-from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .formulas.alternatives import alternatives_of
 from .formulas.naming import unique
@@ -141,10 +140,7 @@ class ModuleSource:
         definition = self._configured.constants.get(name)
         if definition is None or definition.parameters:
             return None
-        try:
-            return Evaluator(self._configured).constant(definition.body, limit=MOST_MODEL_VALUES)
-        except EvaluationError:
-            return None
+        return Evaluator(self._configured).constant_or_none(definition.body, MOST_MODEL_VALUES)
 
     def overrides(self, parameters: Mapping[str, Setting]) -> dict[str, Setting]:
         """The parameters that differ from the configuration."""

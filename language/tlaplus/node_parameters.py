@@ -14,7 +14,6 @@ from .core.specification import Action, Specification
 from .core.structure import digest_of
 from .core.uses import Uses, UseTable
 from .core.values import Value
-from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .syntax.errors import deep_stack
 
@@ -126,8 +125,6 @@ def _listed(found: _Range, roles: SpecRoles) -> list[str]:
 
 
 def _plain_members(domain: terms.Term, evaluator: Evaluator) -> list[Value]:
-    try:
-        members = evaluator.constant(domain, limit=MOST_NODES)
-    except EvaluationError:  # The search reports it, if a step needs the set.
-        return []
+    # The search reports an error, if a step needs the set.
+    members = evaluator.constant_or_none(domain, MOST_NODES)
     return [x for x in members if type(x) in (str, int)] if type(members) is frozenset else []

@@ -99,10 +99,8 @@ class PublicForm:
     def _constant(self, definition: Definition) -> Value | None:
         if definition.parameters:
             return None
-        try:
-            return self._evaluator.constant(definition.body, limit=MOST_NODES)
-        except EvaluationError:  # It may be infinite, and need never be evaluated.
-            return None
+        # It may be infinite, and need never be evaluated.
+        return self._evaluator.constant_or_none(definition.body, MOST_NODES)
 
     def with_nodes(self, roles: SpecRoles) -> SpecRoles:
         """Add the derived nodes. A declared set of model values includes their whole sort."""

@@ -13,7 +13,6 @@ from quorate.language.base.kinds import SourceSpan
 from quorate.language.tlaplus.core.specification import ConfiguredModule
 from quorate.language.tlaplus.core.terms import Definition
 from quorate.language.tlaplus.core.values import FALSE, TRUE, Value
-from quorate.language.tlaplus.evaluation.errors import EvaluationError
 from quorate.language.tlaplus.evaluation.evaluator import Evaluator
 from quorate.language.tlaplus.formulas.possible import with_possible_inside
 from quorate.language.tlaplus.instance import ModuleSource
@@ -150,10 +149,7 @@ class AmendedSource(ModuleSource):
         evaluator = Evaluator(replace(self._configured, output=lambda _: None))
         with deep_stack(), evaluator.inputs.opened():
             for assumption in self._configured.assumptions:
-                try:
-                    if evaluator.constant(assumption) is not TRUE:
-                        return assumption.span
-                except EvaluationError:
+                if evaluator.constant_or_none(assumption) is not TRUE:
                     return assumption.span
         return None
 

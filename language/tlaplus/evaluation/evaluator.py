@@ -78,6 +78,12 @@ class Evaluator:
         with program.memos.patient():
             return self._guarded(evaluate, term)
 
+    def constant_or_none(self, term: Term, limit: int = MAX_BUILT) -> Value | None:
+        """The same as `constant`, with None for a term that has no value or too large a one."""
+        with suppress(EvaluationError):
+            return self.constant(term, limit)
+        return None
+
     def function(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., Value]:
         """A function of a state, the next state or None, and a value for each of the names."""
         return self._expression(term, names, Mode.VALUE)

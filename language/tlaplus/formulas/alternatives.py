@@ -7,16 +7,14 @@ neither is an `\E` over a set that depends on the state, such as that of the mes
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import replace
 
 from ..core.specification import Action, Cases, Specification
 from ..core.terms import Binder, Binding, Builtin, Call, Labelled, Let, Term
 from ..core.uses import Level, UseTable
-from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from .rewriting import AND, applied, unfolded
-from .temporal import Conjunct
+from .temporal import Conjunct, has_constant_domains
 
 _MOST_CASES = 10_000
 _MOST_UNFOLDINGS = 1000  # Definitions that call each other twice have exponentially many.
@@ -63,15 +61,13 @@ class _Splitter:
 
     def _may_unfold(self, arguments: tuple[Term, ...]) -> bool:
         self._unfoldings += 1
-        return self._unfoldings < _MOST_UNFOLDINGS and all(map(self._is_constant, arguments))
-
-    def _is_constant(self, term: Term | None) -> bool:
-        return term is not None and self._uses.of(term).level is Level.CONSTANT
+        are_constant = (self._uses.of(it).level is Level.CONSTANT for it in arguments)
+        return self._unfoldings < _MOST_UNFOLDINGS and all(are_constant)
 
     def _cases(self, inside: Conjunct, binding: Binding) -> Cases | None:
         """The values of all names that are bound so far, if they can be listed."""
-        if all(self._is_constant(bound.domain) for bound in binding.bounds):
-            with suppress(EvaluationError):
-                if values := self._evaluator.constant(inside.set_of_cases(), _MOST_CASES):
-                    return Cases(inside.names, tuple(self._evaluator.module.order.sorted(values)))
-        return None
+        if not has_constant_domains(binding, self._uses):
+            return None
+        values = self._evaluator.constant_or_none(inside.set_of_cases(), _MOST_CASES)
+        order = self._evaluator.module.order
+        return Cases(inside.names, tuple(order.sorted(values))) if values else None

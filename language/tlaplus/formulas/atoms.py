@@ -19,7 +19,7 @@ from ..core.values import FALSE, TRUE, Value
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from .enabling import enabling_action
-from .rewriting import Copier, applied, copied, negated, unfolded
+from .rewriting import Copier, applied, enclosed, negated, unfolded
 from .temporal import has_constant_domains, rewritten
 
 _MOST_PARTS = 20_000  # of one formula, once its quantifiers are expanded
@@ -53,7 +53,7 @@ class FormulaReader:
         self._uses = uses
         self._rewritten = cache(rewritten)
         self._unfolded = cache(unfolded)
-        self._enclosed = cache(_enclosed)
+        self._enclosed = cache(enclosed)
         self._step_of = cache(_step_of)
         self._enabled = cache(self._enabling)
         self._atoms: dict[tuple[Term, tuple[Value, ...]], Atom] = {}
@@ -182,7 +182,7 @@ class FormulaReader:
     def _constant(self, term: Term, scope: _Scope) -> Value:
         bound = zip(scope.names, scope.values, strict=True)
         literals = {name: terms.Literal(value, term.span) for name, value in bound}
-        return self._evaluator.constant(Copier(literals).term(_enclosed(term, scope.lets)))
+        return self._evaluator.constant(Copier(literals).term(enclosed(term, scope.lets)))
 
     def _truth(self, term: Term, scope: _Scope) -> Formula:
         value = self._constant(term, scope)
@@ -207,12 +207,6 @@ def _names_of(binding: Binding) -> tuple[Name, ...]:
 
 def _tuple_of(names: tuple[Name, ...], span: SourceSpan) -> Term:
     return Builtin("tuple", tuple(terms.Reference(name, (), span) for name in names), span)
-
-
-def _enclosed(term: Term, lets: tuple[Let, ...]) -> Term:
-    for let in reversed(lets):
-        term = replace(let, body=term)
-    return copied(term)
 
 
 def _step_of(term: Builtin) -> Term:

@@ -10,7 +10,6 @@ from ..core.specification import Action, Specification
 from ..core.terms import Binder, Builtin, Term
 from ..core.uses import Uses, UseTable
 from ..core.values import FALSE, TRUE, Value
-from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..syntax.errors import deep_stack
 from .primitives import primitives_in
@@ -49,10 +48,7 @@ def is_switched_off(action: Term, evaluator: Evaluator) -> bool:
             return None
         for scope in reversed(scopes):
             term = terms.Let(scope.definitions, term, scope.span)
-        try:
-            return evaluator.constant(term, limit=1)
-        except EvaluationError:
-            return None
+        return evaluator.constant_or_none(term, limit=1)
 
     @cache  # Definitions that call each other twice have exponentially many ways.
     def is_false(term: Term, scopes: tuple[terms.Let, ...]) -> bool:

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from contextlib import suppress
 
 from ...base.diagnostics import Code, DiagnosticSink
 from ..core.terms import Builtin, Call, Definition, Lambda, Term, subterms
 from ..core.uses import Level, UseTable
-from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..library.index import FILE_READERS, READERS
 from .primitives import primitives_in
@@ -59,8 +57,7 @@ class _InputReader:
         uses = self._uses.of(term)
         if uses.names or uses.level is not Level.CONSTANT:
             return read
-        with suppress(EvaluationError):  # It fails again if a search gets there.
-            self._evaluator.constant(term)
+        self._evaluator.constant_or_none(term)  # An error comes again if a search gets there.
         return None
 
     def _of_body(self, definition: Definition) -> Builtin | None:

@@ -36,6 +36,13 @@ def call_of(definition: Definition) -> Call:
     return Call(definition, (), definition.span)
 
 
+def enclosed(term: Term, lets: Sequence[terms.Let]) -> Term:
+    """A copy of a term within some local definitions, of which the first are the outermost."""
+    for let in reversed(lets):
+        term = replace(let, body=term)
+    return copied(term)
+
+
 def unfolded(call: Call) -> Term:
     """The body of a definition, with the arguments of a call in place of its parameters."""
     definition = call.definition

@@ -11,7 +11,7 @@ from ..core import terms
 from ..core.terms import Binder, Binding, Builtin, Call, Let, Name, Term, operands
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE, TRUE
-from .rewriting import AND, OR, applied, copied, joined, negated, unfolded
+from .rewriting import AND, OR, applied, copied, enclosed, joined, negated, unfolded
 
 
 class Form(Enum):
@@ -81,10 +81,7 @@ class Conjunct:
 
     def for_one_case(self, term: Term) -> Term:
         """A term with the local definitions around it. The `names` stay free."""
-        for scope in reversed(self.scopes):
-            if isinstance(scope, Let):
-                term = replace(scope, body=term)
-        return copied(term)
+        return enclosed(term, [scope for scope in self.scopes if isinstance(scope, Let)])
 
     def for_all_cases(self) -> Term:
         """The `term` with all its scopes around it."""

@@ -11,7 +11,7 @@ from ..core.terms import Bound, Call, Case, Let, Name, Term
 from ..core.uses import Level, UseTable
 from ..core.values import TRUE, State, Value
 from ..evaluation.evaluator import Evaluator
-from ..formulas.rewriting import copied, unfolded
+from ..formulas.rewriting import enclosed, unfolded
 
 
 @dataclass(frozen=True)
@@ -42,9 +42,7 @@ class PartEvaluator:
     def _compiled(
         self, term: Term, lets: tuple[Let, ...], names: tuple[Name, ...]
     ) -> Callable[..., Value]:
-        for let in reversed(lets):
-            term = replace(let, body=term)
-        return self._evaluator.function(copied(term), names)
+        return self._evaluator.function(enclosed(term, lets), names)
 
     def value(self, term: Term, scope: Scope) -> Value:
         """The value of a term."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from quorate.support.errors import UsageError
@@ -16,7 +15,6 @@ from ..core.structure import attached, detached, parts_of
 from ..core.terms import Builtin, Definition, Term, Variable
 from ..core.uses import Uses, UseTable
 from ..core.values import Value
-from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..formulas.rewriting import call_of
 
@@ -105,11 +103,9 @@ def _numbers(definition: Definition, evaluator: Evaluator, uses: UseTable) -> Va
     """The value of a constant that is a number or a small set of numbers; else None."""
     if definition.parameters or definition.is_local or uses.of_definition(definition) != Uses():
         return None
-    with suppress(EvaluationError):
-        value = evaluator.constant(call_of(definition), limit=_MOST_MEMBERS)
-        if type(value) is int or (type(value) is frozenset and set(map(type, value)) == {int}):
-            return value
-    return None
+    value = evaluator.constant_or_none(call_of(definition), _MOST_MEMBERS)
+    is_set = type(value) is frozenset and set(map(type, value)) == {int}
+    return value if is_set or type(value) is int else None
 
 
 def with_variables_for(

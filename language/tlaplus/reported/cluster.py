@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from contextlib import suppress
 from functools import cached_property
 from itertools import islice
 
@@ -112,11 +111,9 @@ class ModuleCluster(ObservableModule):
 
     def _elements(self, term: terms.Term) -> list[Value]:
         """The elements of a small constant set; none for any other term."""
-        if self._uses.of(term) == Uses():
-            with suppress(EvaluationError):
-                if type(value := self.evaluator.constant(term, limit=MOST_NODES)) is frozenset:
-                    return self.specification.module.order.sorted(value)
-        return []
+        is_constant = self._uses.of(term) == Uses()
+        value = self.evaluator.constant_or_none(term, MOST_NODES) if is_constant else None
+        return self.specification.module.order.sorted(value) if type(value) is frozenset else []
 
     @deep_stack()
     def argument_values(self, action: str) -> dict[str, list[Value]]:
