@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from ..base.kinds import Kind
@@ -10,7 +10,7 @@ from ..roles.table import Role, SpecRoles
 from ..roles.words import PROCESS
 from ..values.tla import NodeParameter
 from .core import terms
-from .core.specification import Action, Specification
+from .core.specification import Specification
 from .core.structure import digest_of
 from .core.uses import Uses, UseTable
 from .core.values import Value
@@ -47,10 +47,10 @@ def marked_parameters(
     module = specification.module
     uses = UseTable()
     ranges = [
-        found
+        _Range(action.name, parameter, superset(domain))
         for action in specification.actions
-        for found in _ranges(action, action.body, {})
-        if uses.of(found.domain) == Uses()
+        for parameter, _, domain in arguments_in(action.body, action.parameters, {})
+        if domain and uses.of(superset(domain)) == Uses()
     ]
     named = [*module.constants.values(), *module.definitions.values()]
     keys = {found: digest_of(found.domain, named) for found in ranges}
@@ -90,19 +90,20 @@ def marked_parameters(
     }
 
 
-def _ranges(
-    action: Action, term: terms.Term, domains: Mapping[terms.Name, terms.Term]
-) -> Iterator[_Range]:
+def arguments_in(
+    term: terms.Term, parameters: Sequence[str], domains: Mapping[terms.Name, terms.Term]
+) -> Iterator[tuple[str, terms.Term, terms.Term | None]]:
+    """Yield each parameter of an action with an argument, and with its set if that is bound."""
     if isinstance(term, terms.Labelled):
-        for parameter, argument in zip(action.parameters, term.arguments, strict=False):
-            if isinstance(argument, terms.Reference) and argument.name in domains:
-                yield _Range(action.name, parameter, superset(domains[argument.name]))
+        for parameter, argument in zip(parameters, term.arguments, strict=False):
+            domain = domains.get(argument.name) if isinstance(argument, terms.Reference) else None
+            yield parameter, argument, domain
         return
     for bound in term.bounds if isinstance(term, terms.Binding) else ():
         if bound.domain is not None and not bound.is_tuple:
             domains = {**domains, bound.names[0]: bound.domain}
     for part in terms.subterms(term):
-        yield from _ranges(action, part, domains)
+        yield from arguments_in(part, parameters, domains)
 
 
 def superset(domain: terms.Term) -> terms.Term:

@@ -25,7 +25,7 @@ from .core.terms import (
     Term,
 )
 from .core.uses import Level
-from .core.values import TRUE, Function, State, Value
+from .core.values import TRUE, State, Value, nested_values
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
 from .formulas.rewriting import Copier, unfolded
@@ -80,7 +80,7 @@ class StepFinder:
     def _candidates(self, state: State, hints: Iterable[Value]) -> frozenset[Value]:
         known = self._hints.setdefault(state, set())
         known.update(hints)
-        return frozenset(_parts((*state, *known)))
+        return frozenset(nested_values((*state, *known)))
 
     def _test_of_start(self, narrows: bool) -> Callable[[State, frozenset[Value]], bool]:
         assert self._init is not None
@@ -204,12 +204,3 @@ def _passing(
         with suppress(EvaluationError):  # It may be of another kind.
             if test(state, None, value):
                 yield value
-
-
-def _parts(values: Iterable[Value]) -> Iterator[Value]:
-    for value in values:
-        yield value
-        if type(value) in (frozenset, tuple, Function):
-            yield from _parts(value)
-        if type(value) is Function:
-            yield from _parts(value.values())

@@ -22,7 +22,7 @@ The others are the primitives of the library, under their names there: `+`, `-.`
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import assert_never
@@ -237,3 +237,40 @@ def operands(connective: str, term: Term) -> list[Term]:
     if isinstance(term, Builtin) and term.name == connective:
         return [inner for part in term.arguments for inner in operands(connective, part)]
     return [term]
+
+
+def reached(
+    roots: Iterable[Term],
+    skips: Callable[[Term], bool] = lambda _: False,
+    enters: Callable[[Definition], bool] = lambda _: True,
+) -> Iterator[Term]:
+    """Yield the terms within some others, and within each definition that a call `enters`."""
+    waiting = list(roots)
+    seen: set[Definition] = set()
+    while waiting:
+        term = waiting.pop()
+        if skips(term):
+            continue
+        yield term
+        waiting += subterms(term)
+        if isinstance(term, Call) and term.definition not in seen:
+            seen.add(term.definition)
+            if enters(term.definition):
+                waiting.append(term.definition.body)
+
+
+def behind_names(term: Term) -> Term:
+    """The term that definitions without parameters stand for, or else the term itself."""
+    while isinstance(term, Call) and not (term.arguments or term.definition.is_recursive):
+        term = term.definition.body
+    return term
+
+
+def listed_variables(term: Term) -> list[int]:
+    """The indices of the variables that stand by themselves in nested tuples."""
+    match behind_names(term):
+        case Variable(_, index):
+            return [index]
+        case Builtin("tuple", parts):
+            return [index for part in parts for index in listed_variables(part)]
+    return []

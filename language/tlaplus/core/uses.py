@@ -69,6 +69,10 @@ class UseTable:
             uses = self._known[term] = self._found(term)
         return uses
 
+    def is_action(self, term: Term) -> bool:
+        """True if a term reads the next state."""
+        return self.of(term).level >= Level.ACTION
+
     def of_definition(self, definition: Definition) -> Uses:
         """The uses of a definition's body, without its parameters."""
         known = self._known

@@ -12,7 +12,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, ClassVar, final
 
 Value = Any
@@ -106,3 +106,13 @@ def function_of(pairs: Mapping[Value, Value] | Iterable[tuple[Value, Value]]) ->
 def pairs_of(function: Value) -> Iterable[tuple[Value, Value]]:
     """The arguments of a function, each with its result."""
     return enumerate(function, 1) if type(function) is tuple else function.items()
+
+
+def nested_values(values: Iterable[Value]) -> Iterator[Value]:
+    """Yield some values, and all that occur within them."""
+    for value in values:
+        yield value
+        if type(value) in (frozenset, tuple, Function):
+            yield from nested_values(value)
+        if type(value) is Function:
+            yield from nested_values(value.values())

@@ -17,7 +17,7 @@ from ...base.kinds import SourceSpan
 from ..core import terms
 from ..core.specification import Action
 from ..core.terms import Binder, Builtin, Call, Definition, Labelled, Name, Term, operands
-from ..core.uses import Level, UseTable
+from ..core.uses import UseTable
 from ..core.values import FALSE
 from .naming import unique
 from .rewriting import AND, OR, copied, joined, unfolded
@@ -113,7 +113,7 @@ class _Splitter:
         self._unfoldings += 1
         is_opaque = definition.is_recursive or self._unfoldings > _MOST_UNFOLDINGS
         body = call if is_opaque else unfolded(call)
-        if not is_opaque and any(map(self._is_action, call.arguments)):
+        if not is_opaque and any(map(self._uses.is_action, call.arguments)):
             wrapped = self.parts(body, position)  # as in `Logged(Timeout(i))`
             if None not in wrapped:
                 return wrapped
@@ -140,7 +140,7 @@ class _Splitter:
     def _of_conjunction(self, conjuncts: list[Term], position: _Position) -> _Parts:
         """Split the conjunct that does the main work, if there is one."""
         inner = position._replace(is_guarded=True)
-        effects = {at: part for at, part in enumerate(conjuncts) if self._is_action(part)}
+        effects = {at: part for at, part in enumerate(conjuncts) if self._uses.is_action(part)}
         has_guard = position.is_guarded or len(effects) < len(conjuncts)
         best: _Parts = {}
         for at, effect in effects.items():
@@ -168,7 +168,7 @@ class _Splitter:
         shown = {
             parameter: argument
             for parameter, argument in zip(definition.parameters, call.arguments, strict=True)
-            if not parameter.arity and not self._is_action(argument)
+            if not parameter.arity and not self._uses.is_action(argument)
         }
         heading = _Heading(definition.name, definition.span, tuple(name.text for name in shown))
         return {heading: Labelled(tuple(shown.values()), body, call.span)}
@@ -189,7 +189,7 @@ class _Splitter:
                 effects = [
                     at
                     for at, part in enumerate(conjuncts)
-                    if self._is_action(part) and not _is_frame(part)
+                    if self._uses.is_action(part) and not _is_frame(part)
                 ]
                 if len(effects) == 1:
                     (at,) = effects
@@ -199,9 +199,6 @@ class _Splitter:
         arguments = tuple(terms.Reference(name, (), term.span) for name in names)
         return {tuple(name.text for name in names): Labelled(arguments, term, term.span)}
 
-    def _is_action(self, term: Term) -> bool:
-        return self._uses.of(term).level >= Level.ACTION
-
     def _note_callers(self, term: Term, caller: Definition | None) -> None:
         if isinstance(term, Call):
             definition = term.definition
@@ -209,7 +206,7 @@ class _Splitter:
             self._callers[definition].add(caller)
             if is_new:
                 self._note_callers(definition.body, caller if definition.is_local else definition)
-        for part in filter(self._is_action, terms.subterms(term)):
+        for part in filter(self._uses.is_action, terms.subterms(term)):
             self._note_callers(part, caller)
 
     def _determined(self, term: Term) -> frozenset[int | Name]:
@@ -219,7 +216,7 @@ class _Splitter:
                 return frozenset({name})
             case Builtin("'" | "UNCHANGED"):
                 return self._uses.of(term).variables
-        parts = filter(self._is_action, terms.subterms(term))
+        parts = filter(self._uses.is_action, terms.subterms(term))
         found = frozenset[int | Name]().union(*map(self._determined, parts))
         if not isinstance(term, Call):
             return found
@@ -242,13 +239,11 @@ def _are_namesakes(first: Term, second: Term) -> bool:
 
 
 def _is_frame(term: Term) -> bool:
-    match term:
+    match terms.behind_names(term):
         case Builtin("UNCHANGED"):
             return True
         case Builtin("=", (Builtin("'", (terms.Variable() as new,)), terms.Variable() as old)):
             return new.index == old.index
-        case Call(definition, ()):
-            return not definition.is_recursive and _is_frame(definition.body)
     return False
 
 

@@ -13,8 +13,8 @@ from ...base.diagnostics import Code
 from ...base.kinds import SourceSpan
 from ..core import terms
 from ..core.specification import ConfiguredModule
-from ..core.terms import Binder, Builtin, Call, Definition, Name, Term, subterms
-from ..core.uses import Level, UseTable
+from ..core.terms import Binder, Builtin, Call, Name, Term, subterms
+from ..core.uses import UseTable
 from ..core.values import TRUE
 from ..syntax.errors import error
 from .rewriting import OR, Copier, applied, copied, negated, unfolded
@@ -69,16 +69,7 @@ class _Rewriter:
 
     def mentions(self, term: Term) -> bool:
         """True if a term reaches a variable for which an expression is substituted."""
-        seen: set[Definition] = set()
-        waiting = [term]
-        for part in waiting:
-            if self.variable(part):
-                return True
-            waiting += subterms(part)
-            if isinstance(part, Call) and part.definition not in seen:
-                seen.add(part.definition)
-                waiting.append(part.definition.body)
-        return False
+        return any(map(self.variable, terms.reached([term])))
 
     def require(self, is_possible: bool, obstacle: str) -> None:
         """Raise SpecErrors unless the rewriting can go on."""
@@ -98,7 +89,7 @@ class _Rewriter:
         if not parts:
             return terms.Literal(TRUE, self._span)
         first, *rest = parts
-        is_action = self.uses.of(first).level >= Level.ACTION
+        is_action = self.uses.is_action(first)
         if is_action and self.mentions(first) and (found := self._step(first, rest, known)):
             return found
         return applied("/\\", _Reader(self, known).term(first), self.conjunction(rest, known))
@@ -177,7 +168,7 @@ class _Reader(Copier):
         rewriter.count_term()
         if isinstance(term, Builtin) and term.name == r"\cdot":
             rewriter.require(not rewriter.mentions(term), "it is a composition")
-        is_affected = self._is_primed or rewriter.uses.of(term).level >= Level.ACTION
+        is_affected = self._is_primed or rewriter.uses.is_action(term)
         if not (is_affected and rewriter.mentions(term)):
             return super().term(term)
         match term:

@@ -14,12 +14,12 @@ from ..core.terms import (
     Builtin,
     Call,
     Case,
-    Definition,
     Lambda,
     Let,
     Literal,
     Term,
-    subterms,
+    behind_names,
+    reached,
 )
 from ..core.uses import Level, UseTable
 from ..core.values import TRUE, Value
@@ -54,9 +54,7 @@ def _keys(roots: Iterable[Term], operator: str) -> set[Value]:
 
 
 def _key_of(use: Builtin) -> Value | None:
-    key = use.arguments[0]
-    while isinstance(key, Call) and not (key.arguments or key.definition.is_recursive):
-        key = key.definition.body
+    key = behind_names(use.arguments[0])
     if not isinstance(key, Literal) or key.value in (ALL_REGISTERS, ALL_NAMED_REGISTERS):
         return None
     is_figure = isinstance(key.value, str) and not key.value.startswith(NAMED_REGISTER)
@@ -116,18 +114,10 @@ def deciding_clock(roots: Iterable[Term]) -> Builtin | None:
 
 def _deciding_reads(roots: Iterable[Term]) -> Iterator[Builtin]:
     uses = UseTable()
-    seen: set[Definition] = set()
-    waiting = [root for root in roots if any(_is_outer(use) for use, _ in primitives_in([root]))]
-    while waiting:
-        term = waiting.pop()
-        if _is_always_true(term, uses):
-            continue
-        waiting += subterms(term)
+    reading = [root for root in roots if any(_is_outer(use) for use, _ in primitives_in([root]))]
+    for term in reached(reading, skips=lambda term: _is_always_true(term, uses)):
         if isinstance(term, Builtin) and _is_outer(term):
             yield term
-        elif isinstance(term, Call) and term.definition not in seen:
-            seen.add(term.definition)
-            waiting.append(term.definition.body)
 
 
 def _is_outer(use: Builtin) -> bool:

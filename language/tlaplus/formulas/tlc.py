@@ -16,7 +16,7 @@ from ..core.specification import (
     UncheckedFormula,
 )
 from ..core.structure import parts_of
-from ..core.terms import Builtin, Call, Definition, Literal, Term, Variable
+from ..core.terms import Builtin, Call, Definition, Literal, Term, Variable, listed_variables
 from ..core.uses import Level, UseTable
 from ..core.warnings import SpecWarning, warning_at
 from ..evaluation.evaluator import Evaluator
@@ -73,7 +73,7 @@ def with_tlc_statements(
     found = replace(found, evaluator_need=next(_needs(found, evaluator), None))
     if module.level is not None:
         found = _with_level(found, module.level)
-    is_whole = found.view and len(_listed_variables(found.view)) == len(module.variables)
+    is_whole = found.view and len(set(listed_variables(found.view))) == len(module.variables)
     if is_whole and (module.level or found.inputs):  # Progress is quicker without a view.
         found = replace(found, view=None)
     return found
@@ -252,15 +252,3 @@ def _with_level(specification: Specification, level: Variable) -> Specification:
         ),
         view=specification.view or Builtin("tuple", others, level.span),
     )
-
-
-def _listed_variables(term: Term) -> set[int]:
-    """The variables that stand by themselves in nested tuples."""
-    match term:
-        case Variable():
-            return {term.index}
-        case Builtin("tuple", parts):
-            return {index for part in parts for index in _listed_variables(part)}
-        case Call(definition, ()) if not definition.is_recursive:
-            return _listed_variables(definition.body)
-    return set()

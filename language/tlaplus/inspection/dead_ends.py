@@ -7,7 +7,8 @@ from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
-from ..core.terms import Binder, Binding, Builtin, Call, Case, Labelled, Literal, Term, Variable
+from ..core import terms
+from ..core.terms import Binder, Binding, Builtin, Case, Labelled, Literal, Term, Variable
 from ..core.values import State, Value
 from ..evaluation.errors import EvaluationError
 from ..formulas.inputs import reads_files
@@ -98,11 +99,11 @@ class NearestStep:
     def _assigned(self, term: Term, scope: Scope, attempt: _Attempt) -> list[_Attempt] | None:
         """The ways through a conjunct that gives variables their next values, if it is one."""
         match term:
-            case Builtin("UNCHANGED", (kept,)) if indices := _indices(kept):
+            case Builtin("UNCHANGED", (kept,)) if indices := terms.listed_variables(kept):
                 unset = {at: scope.state[at] for at in indices if attempt.after[at] is None}
                 return self._ways(term, scope, _with(attempt, unset)) if unset else None
             case Builtin("=" | r"\in" as name, (Builtin("'", (target,)), source)):
-                variable = _behind_names(target)
+                variable = terms.behind_names(target)
                 if isinstance(variable, Variable) and attempt.after[variable.index] is None:
                     value = self._parts.value(source, scope)
                     values = [value] if name == "=" else self._parts.elements(value)
@@ -126,19 +127,3 @@ class NearestStep:
 def _with(attempt: _Attempt, values: dict[int, Value]) -> _Attempt:
     after = tuple(values.get(index, value) for index, value in enumerate(attempt.after))
     return attempt._replace(after=after)
-
-
-def _behind_names(term: Term) -> Term:
-    while isinstance(term, Call) and not (term.arguments or term.definition.is_recursive):
-        term = term.definition.body
-    return term
-
-
-def _indices(term: Term) -> list[int]:
-    """The variables in a list of them."""
-    match _behind_names(term):
-        case Variable(_, index):
-            return [index]
-        case Builtin("tuple", parts):
-            return [index for part in parts for index in _indices(part)]
-    return []

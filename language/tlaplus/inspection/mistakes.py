@@ -6,7 +6,17 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from ...inspection import WRONG_TYPE, CoverPoint, MutantName
-from ..core.terms import Builtin, Call, Case, Definition, Except, Literal, Term, Variable, subterms
+from ..core.terms import (
+    Builtin,
+    Call,
+    Case,
+    Definition,
+    Except,
+    Literal,
+    Term,
+    Variable,
+    reached,
+)
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE, TRUE, ModelValue
 from ..formulas.rewriting import Copier, applied
@@ -31,17 +41,8 @@ _RANKS = {CoverPoint.REFUSES.mutation: 0, NO_UPDATE: 1, WRONG_TYPE: 3}
 
 def written_terms(roots: Iterable[Term], uses: UseTable) -> Iterator[Term]:
     """Yield the terms within some others, and in the author's operators that they call."""
-    waiting = list(roots)
-    seen: set[Definition] = set()
-    for term in waiting:
-        if is_statement(term):  # An assertion is a claim, and claims are not mutated.
-            continue
-        yield term
-        waiting += subterms(term)
-        if isinstance(term, Call) and term.definition not in seen:
-            seen.add(term.definition)
-            if _is_code(term.definition, uses):
-                waiting.append(term.definition.body)
+    # An assertion is a claim, and claims are not mutated.
+    return reached(roots, skips=is_statement, enters=lambda definition: _is_code(definition, uses))
 
 
 def _is_code(definition: Definition, uses: UseTable) -> bool:
@@ -62,7 +63,7 @@ def mistakes_in(actions: Iterable[Term], uses: UseTable) -> list[MutantName]:
 
 def mistakes_at(term: Term, uses: UseTable) -> Iterator[tuple[MutantName, Term]]:
     """Yield the ways to get one term wrong."""
-    is_action = uses.of(term).level >= Level.ACTION
+    is_action = uses.is_action(term)
     match term:
         case Builtin("/\\", conjuncts) if is_action:
             for guard in conjuncts:

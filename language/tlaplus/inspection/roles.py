@@ -21,7 +21,7 @@ from ..core.terms import (
     operands,
     subterms,
 )
-from ..core.uses import Level, UseTable
+from ..core.uses import UseTable
 from ..formulas.rewriting import AND, OR, unfolded
 from .guards import is_statement
 from .scopes import is_transparent
@@ -53,9 +53,6 @@ class Roles:
         if specification.init is not None:
             self._step(specification.init, is_initial=True)
 
-    def _is_action(self, term: Term) -> bool:
-        return self._uses.of(term).level >= Level.ACTION
-
     def _may_initialize(self, term: Term) -> bool:
         match term:
             case Builtin("=" | "\\in", (Variable(), _)):
@@ -70,7 +67,7 @@ class Roles:
         """Visit a term that must be true for a step to be taken, or for a state to be initial."""
         if is_statement(term):
             return
-        if not (self._initializes(term) if is_initial else self._is_action(term)):
+        if not (self._initializes(term) if is_initial else self._uses.is_action(term)):
             self._guard(term)
             self._value(term)
             return
@@ -93,7 +90,7 @@ class Roles:
 
     def _body_of(self, call: Call, *, is_initial: bool) -> list[Term]:
         """The arguments may be what an operator assigns, as in `Send(queue')`."""
-        if call.arguments and (is_initial or any(map(self._is_action, call.arguments))):
+        if call.arguments and (is_initial or any(map(self._uses.is_action, call.arguments))):
             return [unfolded(call)]
         return self._once(call.definition, self._as_step)
 
@@ -121,7 +118,7 @@ class Roles:
             term = waiting.pop()
             if is_statement(term):
                 continue
-            if not (isinstance(term, Builtin | Binding) and self._is_action(term)):
+            if not (isinstance(term, Builtin | Binding) and self._uses.is_action(term)):
                 self.values.add(term.span)
             waiting += subterms(term)
             if isinstance(term, Call) and term.definition.library:

@@ -8,7 +8,7 @@ from functools import cache
 
 from ..core.order import ValueOrder
 from ..core.terms import Bound, Call, Case, Let, Name, Term
-from ..core.uses import Level, UseTable
+from ..core.uses import UseTable
 from ..core.values import TRUE, State, Value
 from ..evaluation.evaluator import Evaluator
 from ..formulas.rewriting import enclosed, unfolded
@@ -38,6 +38,7 @@ class PartEvaluator:
         self._function = cache(self._compiled)
         self.unfolded = cache(unfolded)
         self.uses = UseTable()
+        self.is_action = self.uses.is_action
 
     def _compiled(
         self, term: Term, lets: tuple[Let, ...], names: tuple[Name, ...]
@@ -56,10 +57,6 @@ class PartEvaluator:
     def elements(self, values: Value) -> list[Value]:
         """The elements of a set, in order. Any other value has none."""
         return self._order.sorted(values) if type(values) is frozenset else []
-
-    def is_action(self, term: Term) -> bool:
-        """True if a term reads the next state."""
-        return self.uses.of(term).level >= Level.ACTION
 
     def opened(self, term: Term, scope: Scope) -> tuple[Term, Scope] | None:
         """The body of a `LET` or of an author's operator, with its scope."""

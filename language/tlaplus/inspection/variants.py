@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from typing import Generic, TypeVar
 
@@ -15,7 +15,7 @@ from ...inspection import MutantName, premise_name
 from ..core.specification import Claim, ConfiguredModule, Fairness, Specification
 from ..core.terms import Builtin, Call, Let, Literal, Term
 from ..core.uses import Level, UseTable
-from ..core.values import FALSE, TRUE, ModelValue, Value
+from ..core.values import FALSE, TRUE, ModelValue, nested_values
 from ..evaluation.generation.facts import REGISTERS
 from ..formulas.guards import is_unclaimed_ending
 from ..formulas.primitives import primitives_in, refuse_effects
@@ -149,7 +149,7 @@ def _typed_formula(module: ConfiguredModule, text: str) -> Term:
     """Resolve a text that may name model values, as traces do. Raises SpecErrors."""
     defined = {**module.definitions, **module.constants}
     literals = (each.body.value for each in defined.values() if isinstance(each.body, Literal))
-    names = {name for value in literals for name in _model_values(value)}
+    names = {value.name for value in nested_values(literals) if type(value) is ModelValue}
     names &= set(re.findall(r"\w+", text))
     names -= {*defined, *(variable.name for variable in module.variables)}
     if not names:
@@ -159,11 +159,3 @@ def _typed_formula(module: ConfiguredModule, text: str) -> Term:
     for definition in formula.definitions:
         definition.body = Literal(ModelValue(definition.name), definition.span)
     return formula
-
-
-def _model_values(value: Value) -> Iterator[str]:
-    if type(value) is ModelValue:
-        yield value.name
-    elif type(value) in (frozenset, tuple):
-        for element in value:
-            yield from _model_values(element)

@@ -23,7 +23,7 @@ from ..core.values import ModelValue
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..formulas.rewriting import applied, call_of
-from ..node_parameters import MOST_NODES, superset
+from ..node_parameters import MOST_NODES, arguments_in, superset
 from ..observable import ObservableModule
 from ..syntax.errors import deep_stack
 
@@ -78,7 +78,7 @@ class ModuleCluster(ObservableModule):
 
     def _argument_sets(self) -> list[str]:
         """The definitions from which actions take their arguments."""
-        domains = (x for own in self._actions.values() for _, x in self._domains(own, own.body, {}))
+        domains = (x for own in self._actions.values() for _, x in self._domains(own))
         names = (x.definition.name for x in map(superset, domains) if isinstance(x, terms.Call))
         return [name for name in dict.fromkeys(names) if name in self.definitions]
 
@@ -120,7 +120,7 @@ class ModuleCluster(ObservableModule):
         """The constant sets that the arguments come from, or else those of the first states."""
         own = self._actions[action]
         found: dict[str, dict[Value, None]] = {name: {} for name in self.form.parameters[action]}
-        for parameter, domain in self._domains(own, own.body, {}):
+        for parameter, domain in self._domains(own):
             found[parameter] |= dict.fromkeys(self._arguments(parameter, domain))
         sampled = {} if all(found.values()) else super().argument_values(action)
         for parameter, values in found.items():
@@ -129,21 +129,11 @@ class ModuleCluster(ObservableModule):
                 values |= {self._node(x, is_node=x in marked): None for x in sampled[parameter]}
         return {str(name): list(values)[:MOST_ARGUMENTS] for name, values in found.items()}
 
-    def _domains(
-        self, action: Action, term: terms.Term, domains: Mapping[terms.Name, terms.Term]
-    ) -> Iterator[tuple[str, terms.Term]]:
+    def _domains(self, action: Action) -> Iterator[tuple[str, terms.Term]]:
         """Yield each parameter with a set that it is taken from."""
-        if isinstance(term, terms.Labelled):
-            parameters = self.form.parameters[action.name]
-            for parameter, argument in zip(parameters, term.arguments, strict=False):
-                bound = domains.get(argument.name) if type(argument) is terms.Reference else None
-                yield parameter, bound or applied("set", argument)
-            return
-        for bound_names in term.bounds if isinstance(term, terms.Binding) else ():
-            if bound_names.domain is not None and not bound_names.is_tuple:
-                domains = {**domains, bound_names.names[0]: bound_names.domain}
-        for part in terms.subterms(term):
-            yield from self._domains(action, part, domains)
+        parameters = self.form.parameters[action.name]
+        for parameter, argument, domain in arguments_in(action.body, parameters, {}):
+            yield parameter, domain or applied("set", argument)
 
     def _arguments(self, parameter: str, domain: terms.Term) -> Iterator[Value]:
         whole = superset(domain)

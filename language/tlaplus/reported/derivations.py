@@ -8,7 +8,7 @@ from graphlib import CycleError, TopologicalSorter
 from quorate.support.errors import UsageError
 
 from ..core.terms import Builtin, Call, Definition, Term, Variable, subterms
-from ..core.uses import Level, UseTable
+from ..core.uses import UseTable
 from ..formulas.rewriting import unfolded
 
 
@@ -33,7 +33,7 @@ def _primed_variables(term: Term, uses: UseTable, entered: set[Definition]) -> I
         case Builtin("'" | "UNCHANGED"):
             yield from uses.of(term).variables
         case Call() if not term.definition.is_recursive:
-            if uses.of(term).level >= Level.ACTION:
+            if uses.is_action(term):
                 yield from _primed_variables(unfolded(term), uses, entered)
         case Call() if term.definition not in entered:
             entered.add(term.definition)

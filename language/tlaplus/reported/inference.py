@@ -262,11 +262,9 @@ def _field(key: Term) -> str | None:
 
 def assigned_variable(term: Term, *, is_primed: bool) -> int | None:
     """The index of the variable that a term is, under one prime unless it `is_primed` already."""
-    match term:
-        case terms.Variable() if is_primed:
-            return term.index
+    match terms.behind_names(term):
+        case terms.Variable(_, index) if is_primed:
+            return index
         case Builtin("'", (inner,)) if not is_primed:
             return assigned_variable(inner, is_primed=True)
-        case Call(definition, ()) if not definition.is_recursive:
-            return assigned_variable(definition.body, is_primed=is_primed)
     return None
