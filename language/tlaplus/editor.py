@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
@@ -19,22 +19,11 @@ from .core.specification import Specification
 from .inspection.edits import mistakes_of
 from .inspection.roles import Roles
 from .inspection.written import WrittenFile, written_file
-from .instance import ModuleInstance, ModuleSource
+from .instance import ModuleInstance
 from .modules.finding import ModuleFinder, definitions_of
-from .modules.reading import Amendments
 from .pluscal.writing import translated_file
 from .syntax import tree
 from .syntax.errors import deep_stack
-
-
-@dataclass(frozen=True)
-class _EditedSource(ModuleSource):
-    """A module of which some files have other `texts`."""
-
-    texts: Mapping[Path, str] = field(default_factory=dict)
-
-    def _amendments(self) -> Amendments:
-        return super()._amendments()._replace(texts=self.texts)
 
 
 class _Digests(NamedTuple):
@@ -83,9 +72,7 @@ class ModuleEditor:
         return self._written
 
     def _read(self, texts: Mapping[Path, str]) -> ModuleInstance:
-        source = self._written.source
-        given = {each.name: getattr(source, each.name) for each in fields(ModuleSource)}
-        return _EditedSource(**given, texts=texts).instance(self._parameters)
+        return replace(self._written.source, texts=texts).instance(self._parameters)
 
     @deep_stack()
     def mutations(self) -> list[SourceMutation]:

@@ -32,7 +32,7 @@ from .constants import (
 from .core.order import ValueOrder
 from .core.printing import shown
 from .core.specification import ConfiguredModule, Input, Specification
-from .core.terms import Builtin, Definition, Literal
+from .core.terms import Builtin, Literal
 from .core.uses import Level, UseTable
 from .core.values import ModelValue, State, Value
 from .evaluation.evaluator import Evaluator
@@ -63,6 +63,7 @@ class ModuleSource:
 
     `kinds` are those of its actions. Tests of code may raise the `growing` constants.
     The definitions among the `claims` are checked as if the configuration named them too.
+    `texts` are read in place of their files.
     """
 
     path: Path
@@ -74,6 +75,7 @@ class ModuleSource:
     uses_symmetry: bool = True
     claims: tuple[str, ...] = ()
     roles: SpecRoles = field(default_factory=SpecRoles)
+    texts: Mapping[Path, str] = field(default_factory=dict, repr=False)
 
     def __reduce__(self) -> tuple[Any, ...]:
         return ModuleSource, tuple(getattr(self, each.name) for each in fields(self))
@@ -84,11 +86,8 @@ class ModuleSource:
 
     def read(self, overrides: Mapping[str, str], seed: int = 0) -> ConfiguredModule:
         """Read the files, with other values for some constants. Raises SpecErrors."""
-        amendments = self._amendments()
+        amendments = Amendments(formulas=partial(_with_claims, names=self.claims), texts=self.texts)
         return read_module(self.path, self.cfg, overrides, self.search_path, seed, amendments)
-
-    def _amendments(self) -> Amendments:
-        return Amendments(formulas=partial(_with_claims, names=self.claims))
 
     @cached_property
     def inputs(self) -> set[Input]:
@@ -284,9 +283,7 @@ class ModuleInstance(TranslatableInstance):
     def with_invariants(self, formulas: Mapping[str, str]) -> ModuleInstance:
         """The instance with further invariants, given as text by name. Raises SpecErrors."""
         own = self.specification.module
-        terms = {name: own.term_of(text) for name, text in formulas.items()}
-        added = (Definition(name, (), term, term.span) for name, term in terms.items())
-        module = replace(own, invariants=(*own.invariants, *added))
+        module = replace(own, invariants=own.invariants + own.defined(formulas))
         return self.with_specification(specification_of(module, self.module_evaluator))
 
     def own_observable(self) -> ObservableSemantics:

@@ -11,17 +11,15 @@ from quorate.checkers.specs.cpython.uniform_runs import RandomRuns
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.language.base.kinds import SourceSpan
 from quorate.language.tlaplus.core.specification import ConfiguredModule
-from quorate.language.tlaplus.core.terms import Definition
 from quorate.language.tlaplus.core.values import FALSE, TRUE, Value
 from quorate.language.tlaplus.evaluation.evaluator import Evaluator
 from quorate.language.tlaplus.formulas.possible import with_possible_inside
 from quorate.language.tlaplus.instance import ModuleSource
-from quorate.language.tlaplus.modules.finding import ModuleFile, ModuleFinder
+from quorate.language.tlaplus.modules.finding import ModuleFinder
 from quorate.language.tlaplus.modules.levels import require_levels
 from quorate.language.tlaplus.modules.reading import Amendments, read_module
 from quorate.language.tlaplus.modules.resolving import Resolution
-from quorate.language.tlaplus.modules.scope import Defined
-from quorate.language.tlaplus.syntax.errors import deep_stack, error
+from quorate.language.tlaplus.syntax.errors import deep_stack
 
 from .report import FailureKind, ModuleFailure, ParseReport
 
@@ -45,7 +43,7 @@ def _parsed(path: Path, module_path: Sequence[Path], *, translates: bool) -> Par
         with deep_stack():
             resolution = Resolution(finder)
             require_levels(defined.definition for defined in resolution.defined)
-        _require_name_of_file(finder.root)
+        finder.root.require_name_of_file(Code.SOURCE)
     except SpecErrors as errors:
         found = _files_of(finder) if finder else ParseReport((path,))
         spans = filter(None, (it.span for it in errors.diagnostics))
@@ -56,19 +54,8 @@ def _parsed(path: Path, module_path: Sequence[Path], *, translates: bool) -> Par
         )
     found = _files_of(finder)
     warnings = tuple(dict.fromkeys([*found.warnings, *resolution.warnings]))
-    definitions = {
-        name: Path(meaning.definition.span.file)
-        for name, meaning in resolution.root.scope.items()
-        if isinstance(meaning, Defined)
-    }
+    definitions = {name: Path(it.span.file) for name, it in resolution.definitions.items()}
     return replace(found, definitions=definitions, warnings=warnings)
-
-
-def _require_name_of_file(source: ModuleFile) -> None:
-    if source.name != source.path.stem:
-        message = f"the module in {source.path.name} is called {source.name}"
-        advice = "a module and its file must have the same name"
-        raise error(Code.SOURCE, message, source.module.head.span, advice)
 
 
 def _preferred(path: Path, module_path: Sequence[Path]) -> tuple[Path, ...]:
@@ -118,8 +105,8 @@ class AmendedSource(ModuleSource):
     def _amended(self, module: ConfiguredModule) -> ConfiguredModule:
         return replace(
             module,
-            invariants=(*module.invariants, *_defined(self.invariants, module)),
-            postconditions=(*module.postconditions, *_defined(self.postconditions, module)),
+            invariants=module.invariants + module.defined(self.invariants),
+            postconditions=module.postconditions + module.defined(self.postconditions),
             output=self.output,
         )
 
@@ -152,12 +139,6 @@ class AmendedSource(ModuleSource):
                 if evaluator.constant_or_none(assumption) is not TRUE:
                     return assumption.span
         return None
-
-
-def _defined(texts: Mapping[str, str], module: ConfiguredModule) -> Iterator[Definition]:
-    for name, text in texts.items():
-        term = module.term_of(text)
-        yield Definition(name, (), term, term.span)
 
 
 def message_of(diagnostic: Diagnostic) -> str:

@@ -75,6 +75,11 @@ class ConfiguredModule:
         """The primitives that no shortcut may skip. Silent printing is none of them."""
         return EFFECTS if self.output else EFFECTS - PRINTS
 
+    def defined(self, texts: Mapping[str, str]) -> tuple[Definition, ...]:
+        """Definitions for some expressions, which are given by name. Raises SpecErrors."""
+        terms = {name: self.term_of(text) for name, text in texts.items()}
+        return tuple(Definition(name, (), term, term.span) for name, term in terms.items())
+
     @property
     def formulas(self) -> tuple[Term, ...]:
         """The formulas of the configuration that a search evaluates."""

@@ -42,6 +42,13 @@ class ModuleFile:
         """The name in the module's first line."""
         return self.module.head.name
 
+    def require_name_of_file(self, code: Code) -> None:
+        """Raise SpecErrors with a code, unless the module is named as its file is."""
+        if self.name != self.path.stem:
+            message = f"the module in {self.path.name} is called {self.name}"
+            advice = "a module and its file must have the same name"
+            raise error(code, message, self.module.head.span, advice)
+
 
 def bytes_of(path: Path) -> bytes:
     """The content of a module or a configuration. Raises SpecErrors."""
@@ -144,10 +151,7 @@ class ModuleFinder:
             # The folder is listed, so that `--watch` notices a module that comes to hide another.
             if path in folder.glob("*.tla"):
                 source = self._loaded(path)
-                if source.name != head.name:
-                    message = f"the module in {path.name} is called {source.name}"
-                    advice = "a module and its file must have the same name"
-                    raise error(Code.DECLARATION, message, source.module.head.span, advice)
+                source.require_name_of_file(Code.DECLARATION)
                 return source
         for header in HEADER.finditer(self.root.text):
             if header[1] == head.name:

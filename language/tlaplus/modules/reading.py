@@ -27,7 +27,6 @@ from .interning import interned_names
 from .levels import require_levels
 from .recursion import mark_recursive
 from .resolving import Resolution
-from .scope import Defined
 
 
 class Amendments(NamedTuple):
@@ -185,11 +184,7 @@ def _configured(
         order=ValueOrder(interned_names(resolution.finder, configuration.assignments)),
         variables=tuple(resolution.variables),
         constants=resolution.constants,
-        definitions={
-            name: meaning.definition
-            for name, meaning in root.scope.items()
-            if isinstance(meaning, Defined)
-        },
+        definitions=resolution.definitions,
         assumptions=tuple(root.assumptions),
         term_of=partial(_term_of, resolution),
         own_variables=resolution.own_variables,

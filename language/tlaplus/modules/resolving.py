@@ -91,6 +91,12 @@ class Resolution:
             require_levels((defined.definition for defined in self.defined), self.recovery)
         self.recovery.is_on = False  # Nobody would raise the errors of a later expression.
 
+    @property
+    def definitions(self) -> dict[str, Definition]:
+        """The definitions in the scope of the root module."""
+        scope = self.root.scope.items()
+        return {name: meaning.definition for name, meaning in scope if isinstance(meaning, Defined)}
+
     def _declare(self, head: tree.Declared, is_variable: bool) -> Meaning:
         if is_variable:
             for variable in self.variables:
