@@ -76,7 +76,6 @@ class _Reader:
         self._module = module
         self._evaluator = evaluator
         self._uses = UseTable()
-        self._assumptions = module.assumptions
         self._warnings = list(module.warnings)
         self._fairness: list[Fairness] = []
         self._unchecked: list[UncheckedFormula] = []
@@ -90,7 +89,7 @@ class _Reader:
     def specification(self) -> Specification:
         module = self._module
         rewrite_enabled(self._checked_formulas(), module)
-        for assumption in self._assumptions:
+        for assumption in module.assumptions:
             self._check_assumption(assumption)
         behaviour = self._behaviour()
         if behaviour is None:
@@ -135,7 +134,7 @@ class _Reader:
             ("SYMMETRY", Level.CONSTANT, [module.symmetry]),
         ]
         sink = DiagnosticSink()
-        roots = list(self._assumptions)
+        roots = list(module.assumptions)
         for keyword, highest, definitions in statements:
             for definition in filter(None, definitions):
                 roots.append(call_of(definition))

@@ -23,18 +23,16 @@ class Place(NamedTuple):
     keys: tuple[Value, ...] = ()
 
 
-def places_read(formulas: Iterable[tuple[Term, Scope]], parts: PartEvaluator) -> dict[Place, Value]:
-    """The places that some formulas read, with their values. None lies within another."""
-    found: dict[Place, Value] = {}
-    for term, scope in formulas:
-        found.update(_Reader(parts, scope).places(term, is_later=False))
+def places_read(formulas: Iterable[tuple[Term, Scope]], parts: PartEvaluator) -> list[Place]:
+    """The places that some formulas read. None lies within another."""
+    each = (_Reader(parts, scope).places(term, is_later=False) for term, scope in formulas)
+    found = dict.fromkeys(place for places in each for place in places)
 
     def is_outermost(place: Place) -> bool:
         around = (place._replace(keys=place.keys[:depth]) for depth in range(len(place.keys)))
         return found.keys().isdisjoint(around)
 
-    kept = sorted(filter(is_outermost, found), key=lambda place: place.variable)
-    return {place: found[place] for place in kept}
+    return sorted(filter(is_outermost, found), key=lambda place: place.variable)
 
 
 class _Reader:
@@ -44,9 +42,7 @@ class _Reader:
         self._locals = {definition for let in scope.lets for definition in let.definitions}
         self._calls = 0
 
-    def places(
-        self, term: Term, is_later: bool, keys: tuple[Value, ...] = ()
-    ) -> Iterator[tuple[Place, Value]]:
+    def places(self, term: Term, is_later: bool, keys: tuple[Value, ...] = ()) -> Iterator[Place]:
         """Yield the places of a term that is applied to `keys`."""
         variables = self._parts.uses.of(term).variables
         match term:
@@ -93,7 +89,7 @@ class _Reader:
                 return False
         return all(map(self._is_defined, subterms(term)))
 
-    def _resolved(self, place: Place, keys: Iterable[Value] = ()) -> Iterator[tuple[Place, Value]]:
+    def _resolved(self, place: Place, keys: Iterable[Value] = ()) -> Iterator[Place]:
         """Follow keys as far as the value has them."""
         state = self._scope.after if place.is_later else self._scope.state
         if state is None:
@@ -105,4 +101,4 @@ class _Reader:
                 break
             value = entries[key]
             place = place._replace(keys=(*place.keys, key))
-        yield place, value
+        yield place
