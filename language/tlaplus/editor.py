@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
@@ -21,6 +20,7 @@ from .inspection.roles import Roles
 from .inspection.written import WrittenFile, written_file
 from .instance import ModuleInstance
 from .modules.finding import ModuleFinder, definitions_of
+from .pluscal.reading import renewing_command
 from .pluscal.writing import translated_file
 from .syntax import tree
 from .syntax.errors import deep_stack
@@ -194,7 +194,4 @@ def _renewal(file: WrittenFile, line: int) -> str:
         return ""
     if not algorithm.heading.line <= line <= algorithm.ending.line:
         return ""
-    command = ["quorate", "translate", from_here(file.file)]
-    if file.translation.options:
-        command.append(f"--options={' '.join(file.translation.options)}")
-    return shlex.join(command)
+    return renewing_command(file.file, file.translation.options)

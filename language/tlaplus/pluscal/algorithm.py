@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
 from enum import Enum
 from typing import NamedTuple
 
@@ -144,6 +144,11 @@ class Algorithm:
     def routines(self) -> tuple[Routine, ...]:
         """The procedures and the processes."""
         return self.procedures + self.processes
+
+    def with_each(self, change: Callable[[Routine], Routine]) -> Algorithm:
+        """The algorithm with a change of each of its `routines`, in their order."""
+        procedures = tuple(map(change, self.procedures))
+        return replace(self, procedures=procedures, processes=tuple(map(change, self.processes)))
 
 
 def statements_in(block: Block) -> Iterator[Statement]:

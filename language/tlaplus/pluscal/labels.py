@@ -48,12 +48,10 @@ def with_labels(algorithm: Algorithm, options: Options) -> Algorithm:
     for routine in algorithm.routines:
         _require_targets(routine, algorithm)
     # The order decides the numbers of the labels, which invariants may use.
-    if algorithm.has_processes:
-        processes = tuple(map(labelling.routine, algorithm.processes))
-        procedures = tuple(map(labelling.routine, algorithm.procedures))
-    else:
-        procedures = tuple(map(labelling.routine, algorithm.procedures))
-        processes = tuple(map(labelling.routine, algorithm.processes))
+    if not algorithm.has_processes:
+        return algorithm.with_each(labelling.routine)
+    processes = tuple(map(labelling.routine, algorithm.processes))
+    procedures = tuple(map(labelling.routine, algorithm.procedures))
     return replace(algorithm, procedures=procedures, processes=processes)
 
 

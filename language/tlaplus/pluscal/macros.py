@@ -9,7 +9,7 @@ from quorate.support.suggestions import suggestion
 
 from ...base.diagnostics import Code
 from ..syntax.errors import error
-from .algorithm import Algorithm, Block, Macro, Routine, Statement, Verb, statements_in
+from .algorithm import Algorithm, Block, Macro, Statement, Verb, statements_in
 from .substituting import size_of, substituted_block
 
 MAX_NODES = 1_000_000
@@ -18,15 +18,7 @@ MAX_NODES = 1_000_000
 def without_macros(algorithm: Algorithm) -> Algorithm:
     """An algorithm with the body of each macro in the place of its calls. Raises SpecErrors."""
     expansion = _Expansion(algorithm)
-
-    def expanded(routines: tuple[Routine, ...]) -> tuple[Routine, ...]:
-        return tuple(replace(each, body=expansion.block(each.body, ())) for each in routines)
-
-    return replace(
-        algorithm,
-        procedures=expanded(algorithm.procedures),
-        processes=expanded(algorithm.processes),
-    )
+    return algorithm.with_each(lambda each: replace(each, body=expansion.block(each.body, ())))
 
 
 def require_arguments(call: Statement, count: int) -> None:

@@ -15,7 +15,7 @@ from ...base.diagnostics import Code
 from ...base.kinds import SourceSpan
 from ..syntax.errors import error
 from ..syntax.tree import Declared, Expression, Use
-from .algorithm import Algorithm, Block, Routine, Variable, Verb
+from .algorithm import Algorithm, Block, Routine, Verb
 from .substituting import substituted
 
 
@@ -59,11 +59,7 @@ def with_distinct_names(algorithm: Algorithm) -> tuple[Algorithm, list[Renaming]
             uses[new[each]] += 1
     if not new:
         return algorithm, []
-    renamed = replace(
-        algorithm,
-        procedures=tuple(_Scope(each, new).routine() for each in algorithm.procedures),
-        processes=tuple(_Scope(each, new).routine() for each in algorithm.processes),
-    )
+    renamed = algorithm.with_each(lambda each: _Scope(each, new).routine())
     return renamed, [Renaming(Declared(each.name, declared[each]), new[each]) for each in new]
 
 
@@ -121,8 +117,8 @@ class _Scope:
             routine,
             head=routine.head._replace(name=self._name(role, "", routine.name)),
             body=self._block(routine.body),
-            variables=tuple(map(self._variable, routine.variables)),
-            parameters=tuple(map(self._variable, routine.parameters)),
+            variables=substituted(routine.variables, self._use),
+            parameters=substituted(routine.parameters, self._use),
         )
 
     def _name(self, role: _Role, owner: str, name: str) -> str:
@@ -130,9 +126,6 @@ class _Scope:
 
     def _use(self, name: str, span: SourceSpan) -> Expression | None:
         return Use(self._variables[name], (), span) if name in self._variables else None
-
-    def _variable(self, variable: Variable) -> Variable:
-        return substituted(variable, self._use)
 
     def _block(self, block: Block) -> Block:
         owner = self._routine.name

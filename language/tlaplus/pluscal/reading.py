@@ -62,6 +62,12 @@ def reconciled(
     return parsed, TranslationStatus(is_missing=True)
 
 
+def renewing_command(file: str, words: Sequence[str]) -> str:
+    """The command that translates a file again, with some options."""
+    options = [f"--options={' '.join(words)}"] if words else []
+    return shlex.join(["quorate", "translate", from_here(file), *options])
+
+
 def _units_before(units: Sequence[tree.Unit], line: int) -> int:
     return sum(next(_spans_in(unit)).line < line for unit in units)
 
@@ -94,10 +100,7 @@ def _judged(
     written: Sequence[tree.Unit], text: str, file: str, start: int, markers: Markers
 ) -> tuple[Sequence[tree.Unit], TranslationStatus]:
     words = noted_options(text, markers)
-    command = ["quorate", "translate", from_here(file)]
-    if words:
-        command.append(f"--options={' '.join(words)}")
-    renewal = f"renew the translation with `{shlex.join(command)}`"
+    renewal = f"renew the translation with `{renewing_command(file, words or ())}`"
     try:
         with within_stack(text, file, start):
             named = options_in(text, file)
