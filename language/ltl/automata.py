@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
+from operator import or_
 from typing import Any, NamedTuple
 
 from .formulas import (
@@ -182,8 +184,8 @@ class _Tableau:
         self._by_bit: dict[int, Formula] = {}
         self._implied: dict[int, int] = {}
         """For the bit of each `[]F`, those of the conjuncts of F."""
-        self._of_formulas: dict[Formula, list[_Branch]] = {}
-        self._of_states: dict[int, list[_Branch]] = {}
+        self._of = cache(self._expanded)
+        self._of_state = cache(self._expanded_state)
         self._tried = 0
 
     @property
@@ -215,13 +217,11 @@ class _Tableau:
                 waiting += {branch.owed for branch in found[state]}
         return found
 
-    def _of_state(self, state: int) -> list[_Branch]:
-        if state not in self._of_states:
-            branches = self._product([self._of(self._by_bit[bit]) for bit in _bits_in(state)])
-            owed = {branch.owed for branch in branches}
-            smaller = {formulas: self._without_implied(formulas) for formulas in owed}
-            self._of_states[state] = [it._replace(owed=smaller[it.owed]) for it in branches]
-        return self._of_states[state]
+    def _expanded_state(self, state: int) -> list[_Branch]:
+        branches = self._product([self._of(self._by_bit[bit]) for bit in _bits_in(state)])
+        owed = {branch.owed for branch in branches}
+        smaller = {formulas: self._without_implied(formulas) for formulas in owed}
+        return [it._replace(owed=smaller[it.owed]) for it in branches]
 
     def _without_implied(self, owed: int) -> int:
         """`[]F` demands F in the next state anyway."""
@@ -229,11 +229,6 @@ class _Tableau:
         for bit in _bits_in(owed):
             implied |= self._implied.get(bit, 0)
         return owed & ~implied
-
-    def _of(self, formula: Formula) -> list[_Branch]:
-        if formula not in self._of_formulas:
-            self._of_formulas[formula] = self._expanded(formula)
-        return self._of_formulas[formula]
 
     def _expanded(self, formula: Formula) -> list[_Branch]:
         if formula.is_literal:
@@ -255,18 +250,9 @@ class _Tableau:
             self._tried += len(branches) * len(factor)
             if self._tried > MOST_TRANSITIONS:
                 raise AutomatonTooLarge
-            both = (_both(first, second) for first in branches for second in factor)
+            both = (_Branch(*map(or_, first, second)) for first in branches for second in factor)
             branches = list(dict.fromkeys(it for it in both if not it.true & it.false))
         return branches
-
-
-def _both(first: _Branch, second: _Branch) -> _Branch:
-    return _Branch(
-        first.true | second.true,
-        first.false | second.false,
-        first.owed | second.owed,
-        first.postponed | second.postponed,
-    )
 
 
 def _bits_in(mask: int) -> Iterable[int]:

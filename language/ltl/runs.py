@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import cache
 from itertools import accumulate
 from operator import and_, or_
 from typing import Any, Generic, TypeVar
@@ -30,19 +31,14 @@ class Run(Generic[_State]):
         self._is_true = is_true
         repeats_steps = loop is not None and loop < len(states) - 1
         self._places = range(len(states) - repeats_steps)
-        self._known: dict[Formula, list[bool]] = {}
+        self._is_false = cache(self._evaluated)
 
     def refutes(self, formula: Formula) -> bool:
         """True if a formula is false of the run or, without a loop, of all that begin so."""
         return self._is_false(formula)[0]
 
-    def _is_false(self, formula: Formula) -> list[bool]:
-        """For each place, True if the run from there on refutes a formula."""
-        if formula not in self._known:
-            self._known[formula] = self._evaluated(formula)
-        return self._known[formula]
-
     def _evaluated(self, formula: Formula) -> list[bool]:
+        """For each place, True if the run from there on refutes a formula."""
         if formula.is_literal:
             return [self._value(formula, at) is formula.is_negated for at in self._places]
         parts = [self._is_false(part) for part in formula.parts]
