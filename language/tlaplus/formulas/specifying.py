@@ -315,7 +315,15 @@ class _Reader:
 
     def _simple_claim(self, source: Definition, conjunct: Conjunct, cases: Cases) -> Claim:
         """A claim of progress. A search under a view needs its formulas."""
-        claim = _progress_claim(source, conjunct, cases)
+        claim = Claim(
+            source.name,
+            source.name,
+            PropertyKind.LEADS_TO if conjunct.when else _PROGRESS[conjunct.form],
+            conjunct.for_one_case(conjunct.term),
+            conjunct.span,
+            when=conjunct.when and conjunct.for_one_case(conjunct.when),
+            cases=cases,
+        )
         if self._module.view is None and self._module.level is None:
             return claim
         return replace(claim, formulas=tuple(map(partial(_progress_formula, claim), cases.values)))
@@ -369,18 +377,6 @@ def _safety_claim(source: Definition, conjuncts: Sequence[Conjunct]) -> Claim:
     step = joined(AND, steps or trivial)
     initially = joined(AND, starts) if starts else None
     return Claim(source.name, source.name, PropertyKind.STEP, step, source.span, None, initially)
-
-
-def _progress_claim(source: Definition, conjunct: Conjunct, cases: Cases) -> Claim:
-    return Claim(
-        source.name,
-        source.name,
-        PropertyKind.LEADS_TO if conjunct.when else _PROGRESS[conjunct.form],
-        conjunct.for_one_case(conjunct.term),
-        conjunct.span,
-        when=conjunct.when and conjunct.for_one_case(conjunct.when),
-        cases=cases,
-    )
 
 
 def _progress_formula(claim: Claim, values: tuple[Value, ...]) -> Formula:

@@ -6,17 +6,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from ...inspection import WRONG_TYPE, CoverPoint, MutantName
-from ..core.terms import (
-    Builtin,
-    Call,
-    Case,
-    Definition,
-    Except,
-    Literal,
-    Term,
-    Variable,
-    reached,
-)
+from ..core import terms
+from ..core.terms import Builtin, Call, Case, Definition, Except, Literal, Term, Variable
 from ..core.uses import Level, UseTable
 from ..core.values import FALSE, TRUE, ModelValue
 from ..formulas.rewriting import Copier, applied
@@ -42,7 +33,7 @@ _RANKS = {CoverPoint.REFUSES.mutation: 0, NO_UPDATE: 1, WRONG_TYPE: 3}
 def written_terms(roots: Iterable[Term], uses: UseTable) -> Iterator[Term]:
     """Yield the terms within some others, and in the author's operators that they call."""
     # An assertion is a claim, and claims are not mutated.
-    return reached(roots, skips=is_statement, enters=lambda definition: _is_code(definition, uses))
+    return terms.reached(roots, skips=is_statement, enters=lambda it: _is_code(it, uses))
 
 
 def _is_code(definition: Definition, uses: UseTable) -> bool:

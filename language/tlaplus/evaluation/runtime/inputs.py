@@ -11,6 +11,8 @@ from contextlib import contextmanager
 from decimal import Decimal
 from pathlib import Path
 
+from quorate.support.files import lines_of
+
 from ...core.specification import Input
 from ...core.values import FALSE, TRUE, Function, ModelValue, Value, function_of
 from .failures import Failure, UnreadableInput, expected
@@ -125,7 +127,7 @@ class Inputs:
         """`ndJsonDeserialize`."""
 
         def entries() -> Value:
-            lines = enumerate(_lines(self._text(path)), 1)
+            lines = enumerate(lines_of(self._text(path)), 1)
             return tuple(self._parsed(line, path, number) for number, line in lines if line.strip())
 
         return self._once(("ndjson", path), entries)
@@ -158,7 +160,7 @@ class Inputs:
 
     def _rows(self, path: Value) -> list[str]:
         """The lines of a table. As under TLC, a missing file has none."""
-        return [] if self._content(path) is None else _lines(self._text(path))
+        return [] if self._content(path) is None else lines_of(self._text(path))
 
     def _once(self, key: tuple[object, ...], compute: Callable[[], Value]) -> Value:
         if key not in self._values:
@@ -251,11 +253,6 @@ def _string(value: Value) -> str:
     if type(value) is not str:
         raise expected("a string", value)
     return value
-
-
-def _lines(text: str) -> list[str]:
-    lines = re.split(r"\r\n|\r|\n", text)
-    return lines if lines[-1] else lines[:-1]
 
 
 def _no_number(text: str) -> None:
