@@ -8,10 +8,10 @@ from functools import cache
 
 from ..core.order import ValueOrder
 from ..core.terms import Bound, Call, Case, Let, Name, Term
-from ..core.uses import Level, UseTable
+from ..core.uses import UseTable
 from ..core.values import TRUE, State, Value
 from ..evaluation.evaluator import Evaluator
-from ..formulas.rewriting import copied, unfolded
+from ..formulas.rewriting import enclosed, unfolded
 
 
 @dataclass(frozen=True)
@@ -38,13 +38,12 @@ class PartEvaluator:
         self._function = cache(self._compiled)
         self.unfolded = cache(unfolded)
         self.uses = UseTable()
+        self.is_action = self.uses.is_action
 
     def _compiled(
         self, term: Term, lets: tuple[Let, ...], names: tuple[Name, ...]
     ) -> Callable[..., Value]:
-        for let in reversed(lets):
-            term = replace(let, body=term)
-        return self._evaluator.function(copied(term), names)
+        return self._evaluator.function(enclosed(term, lets), names)
 
     def value(self, term: Term, scope: Scope) -> Value:
         """The value of a term."""
@@ -58,10 +57,6 @@ class PartEvaluator:
     def elements(self, values: Value) -> list[Value]:
         """The elements of a set, in order. Any other value has none."""
         return self._order.sorted(values) if type(values) is frozenset else []
-
-    def is_action(self, term: Term) -> bool:
-        """True if a term reads the next state."""
-        return self.uses.of(term).level >= Level.ACTION
 
     def opened(self, term: Term, scope: Scope) -> tuple[Term, Scope] | None:
         """The body of a `LET` or of an author's operator, with its scope."""
