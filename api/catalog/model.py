@@ -169,7 +169,6 @@ class Model(abc.ABC):
     def runnable(self, parameters: Mapping[str, Any], flaws: tuple[str, ...]) -> Instance:
         """The instance that commands work on. Raises UsageError, SpecErrors."""
 
-    @abc.abstractmethod
     def interpreted(
         self,
         parameters: Mapping[str, Any],
@@ -177,8 +176,9 @@ class Model(abc.ABC):
         refused: SpecErrors | None = None,
     ) -> Instance:
         """An instance that is not compiled. `refused` are the compiler's errors, if it has some."""
+        del refused  # Unless a language compiles ahead, only a search compiles.
+        return self.runnable(parameters, flaws)
 
-    @abc.abstractmethod
     def prepared(
         self, parameters: Mapping[str, Any], flaws: tuple[str, ...], *, followed: bool = False
     ) -> Instance:
@@ -186,10 +186,12 @@ class Model(abc.ABC):
 
         It is `followed` if the steps will come from a log instead of being enumerated.
         """
+        del followed
+        return self.runnable(parameters, flaws)
 
-    @abc.abstractmethod
     def require_instance(self, parameters: Mapping[str, Any]) -> None:
         """Raise UsageError or SpecErrors unless there is an instance with these parameters."""
+        self.runnable(parameters, ())
 
     @property
     @abc.abstractmethod

@@ -197,17 +197,6 @@ class ModuleModel(Model):
             return self._instance
         return replace(self, given=parameters)._instance
 
-    def prepared(
-        self, parameters: Mapping[str, Any], flaws: tuple[str, ...], *, followed: bool = False
-    ) -> ModuleInstance:
-        """See `Model`."""
-        del followed
-        return self.runnable(parameters, flaws)
-
-    def require_instance(self, parameters: Mapping[str, Any]) -> None:
-        """See `Model`."""
-        self.runnable(parameters, ())
-
     @property
     def sizes(self) -> SizeAttributes:
         """The constants that the manifest lets grow."""
@@ -240,16 +229,6 @@ class ModuleModel(Model):
 
         assert isinstance(instance, ModuleInstance)
         return module_texts(instance)
-
-    def interpreted(
-        self,
-        parameters: Mapping[str, Any],
-        flaws: tuple[str, ...],
-        refused: SpecErrors | None = None,
-    ) -> ModuleInstance:
-        """See `Model`."""
-        del refused  # Only a search compiles a module.
-        return self.runnable(parameters, flaws)
 
     @property
     def engines(self) -> tuple[str, ...]:
