@@ -68,7 +68,6 @@ from .projects import project_of
 from .properties import PropertyInfo, listed_properties, module_beside, properties_in, property_info
 
 if TYPE_CHECKING:
-    from quorate.language.base.kinds import Kind
     from quorate.language.bound_parameters import SizeAttributes
     from quorate.reports.contents import SpecGlossary
 
@@ -360,13 +359,11 @@ class ClassModel(AnyModel):
             return dataclasses.replace(self.manifest, instances=instances)
         if self.manifest is not None:
             return self.manifest
-        for base in self.spec.__mro__[1:]:
-            module = sys.modules.get(base.__module__)
-            if module and issubclass(base, Spec) and (found := _manifest_of(base, module)):
-                theirs = _described(found.name, base, found)
-                instances = tuple(self._inherit(entry, theirs) for entry in found.instances)
-                logs = tuple(log for log in found.logs if not log.model)  # another spec's verdict
-                return dataclasses.replace(found, instances=instances, logs=logs)
+        for base, found in _with_manifests(self.classes[1:]):
+            theirs = _described(found.name, base, found)
+            instances = tuple(self._inherit(entry, theirs) for entry in found.instances)
+            logs = tuple(log for log in found.logs if not log.model)  # another spec's verdict
+            return dataclasses.replace(found, instances=instances, logs=logs)
         return None
 
     def _inherit(self, entry: InstanceEntry, base: AnyModel) -> InstanceEntry:
@@ -395,13 +392,10 @@ class ClassModel(AnyModel):
     @functools.cached_property
     def lineage(self) -> tuple[Manifest, ...]:
         """The model's manifest, and then those of the specs that it extends, the nearest first."""
-        found = [self.manifest] if self.manifest else []
+        own = [self.manifest] if self.manifest else []
         is_attached = self.manifest is not None and bool(self.manifest.extends)
-        for base in self.spec.__mro__[0 if is_attached else 1 :]:
-            module = sys.modules.get(base.__module__)
-            if module and issubclass(base, Spec) and (manifest := _manifest_of(base, module)):
-                found.append(manifest)
-        return tuple(found)
+        bases = self.classes if is_attached else self.classes[1:]
+        return *own, *(manifest for _, manifest in _with_manifests(bases))
 
 
 def with_class(model: AnyModel, spec: type[Spec]) -> AnyModel:
@@ -552,13 +546,8 @@ def spec_place(manifest: Manifest) -> str:
 
 def extended(model: AnyModel) -> list[Manifest]:
     """The manifests of the suite's models whose specs this one extends, the nearest first."""
-    found = []
-    for base in model.classes[1:]:
-        if not base.__module__.startswith("quorate.models."):
-            continue
-        if manifest := _manifest_of(base, sys.modules[base.__module__]):
-            found.append(manifest)
-    return found
+    built_in = (base for base in model.classes[1:] if base.__module__.startswith("quorate.models."))
+    return [manifest for _, manifest in _with_manifests(built_in)]
 
 
 def inherited_files(model: AnyModel) -> frozenset[str]:
@@ -639,18 +628,20 @@ def _manifest_of(spec: type[Spec], module: ModuleType) -> Manifest | None:
     return manifest if loading.split(manifest.spec)[1] == spec.__name__ else None
 
 
+def _with_manifests(classes: Iterable[type]) -> Iterator[tuple[type[Spec], Manifest]]:
+    """Yield the specs among some classes that have a manifest, each with that."""
+    for base in classes:
+        if issubclass(base, Spec) and (manifest := _manifest_of(base, module_of(base))):
+            yield base, manifest
+
+
 def _inherited(spec: type[Spec]) -> dict[str, Callable[..., Any]]:
     """Collect the external properties of base specs, except witnesses and `asked_for` ones."""
     found: dict[str, Callable[..., Any]] = {}
-    for base in reversed(spec.__mro__[1:]):
-        module = sys.modules.get(base.__module__)
-        if module is None or not issubclass(base, Spec):
-            continue
-        manifest = _manifest_of(base, module)
-        if manifest is not None:
-            model = _described(base.__qualname__, base, manifest)
-            usual = [name for name in model.usual or () if not model.is_witness(name)]
-            found |= {name: model.outside[name] for name in usual if name in model.outside}
+    for base, manifest in _with_manifests(reversed(spec.__mro__[1:])):
+        model = _described(base.__qualname__, base, manifest)
+        usual = [name for name in model.usual or () if not model.is_witness(name)]
+        found |= {name: model.outside[name] for name in usual if name in model.outside}
     return {name: claim for name, claim in found.items() if getattr(spec, name, claim) is claim}
 
 
