@@ -28,7 +28,7 @@ from quorate.language.base.kinds import Kind
 from quorate.language.base.sources import class_file, in_notebook
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.declare.declarations import ParameterDeclaration
-from quorate.language.declare.flaws import manifest_beside
+from quorate.language.declare.flaws import GENERATED, manifest_beside
 from quorate.language.declare.members import DeclarationError, DeclarationErrors, node_class_of
 from quorate.language.declare.processes import ProcessExpansion, expansion_of
 from quorate.language.declare.temporal import fairness_of, refined_claims
@@ -401,6 +401,14 @@ class ClassModel(AnyModel):
 def with_class(model: AnyModel, spec: type[Spec]) -> AnyModel:
     """A model with a variant of its class."""
     return ClassModel(model.name, spec, model.manifest, model.outside)
+
+
+def with_members(model: AnyModel, members: Mapping[str, object]) -> AnyModel:
+    """A model whose class has further members, or others in place of its own."""
+    spec = model.spec
+    same = {name: getattr(spec, name) for name in ("__module__", "__qualname__", "__doc__")}
+    body = {**same, GENERATED: True, **members}
+    return with_class(model, type(spec.__name__, (spec,), body)) if members else model
 
 
 def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:

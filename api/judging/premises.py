@@ -17,7 +17,6 @@ from quorate.checkers.specs.second_opinion.plain_search import search_under_cpyt
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.declare.assumptions import Assumption
 from quorate.language.declare.declarations import assume
-from quorate.language.declare.flaws import GENERATED
 from quorate.language.instance import Instance
 from quorate.language.progress import NO_FAIRNESS, ProgressAssumption, without_assumption
 from quorate.language.spec import Spec
@@ -30,7 +29,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 
 from ..catalog.model import Model
-from ..catalog.registry import with_class
+from ..catalog.registry import with_members
 from ..catalog.settings import assignments, resolve_settings
 from ..running.check import run
 from ..running.engines import CheckLimits
@@ -249,9 +248,7 @@ def _of_condition(
         return found
     model = trials.model
     told = []
-    same = {name: getattr(model.spec, name) for name in ("__module__", "__qualname__", "__doc__")}
-    body = {**same, GENERATED: True, condition.name: _waived}
-    waived = with_class(model, type(model.spec_name, (model.spec,), body))
+    waived = with_members(model, {condition.name: _waived})
     for case in holding:
         for change in islice(_falsifying(model, waived, _parameters(case)), _MOST_CHANGES):
             search = partial(_changed, waived, case.judged.instance, set_=[change])

@@ -18,12 +18,11 @@ from typing import Any
 
 from quorate.language.base.kinds import Kind
 from quorate.language.declare.declarations import MethodRole, constraint, mark_of, marker
-from quorate.language.declare.flaws import GENERATED
 from quorate.language.process.declaration import ProcessMethod
 from quorate.support.errors import UsageError
 
 from ...catalog.model import Model
-from ...catalog.registry import with_class
+from ...catalog.registry import with_members
 from .definitions import SYMBOL, DefinitionKind, symbols_in
 from .outline import DesignOutline
 from .reading import DefinitionReader
@@ -55,8 +54,8 @@ class Transplanter:
             mark = replace(mark, assuming=tuple(fairness))
         function = marker(mark)(scope[claim.function])
         if mark.role == "refinement":
-            return _extended(model, members | {name: function})
-        return replace(_extended(model, members), outside={name: function})
+            return with_members(model, members | {name: function})
+        return replace(with_members(model, members), outside={name: function})
 
     def with_constraints(self, model: Model, present: Sequence[str]) -> Model:
         """The model with the old constraints in place of the `present` ones."""
@@ -68,7 +67,7 @@ class Transplanter:
             self._require_usable(symbol)
             scope, helpers = self._compiled(symbol, [])
             members |= {**helpers, symbol: constraint(scope[symbol])}
-        return _extended(model, members)
+        return with_members(model, members)
 
     def with_checks(self, model: Model, changes: Sequence[CheckChange]) -> Model:
         """The model in whose steps some changes of assertions and bounds are undone."""
@@ -84,7 +83,7 @@ class Transplanter:
             elif mark := mark_of(member):
                 function = marker(mark)(function)
             members |= {**helpers, name: function}
-        return _extended(model, members)
+        return with_members(model, members)
 
     def _member(self, symbol: str) -> tuple[str, object]:
         """The name and the value of the spec's member that is one of today's functions."""
@@ -221,10 +220,3 @@ def _unmarked(member: Any) -> Any:
     return FunctionType(
         member.__code__, member.__globals__, None, member.__defaults__, member.__closure__
     )
-
-
-def _extended(model: Model, members: Mapping[str, object]) -> Model:
-    spec = model.spec
-    same = {name: getattr(spec, name) for name in ("__module__", "__qualname__", "__doc__")}
-    body = {**same, GENERATED: True, **members}
-    return with_class(model, type(spec.__name__, (spec,), body)) if members else model
