@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 from typing import TypeVar
 
-from quorate.support.cache import cache_directory, read, write
+from quorate.support.cache import cache_directory, read_sealed, write_sealed
 from quorate.support.installation import ROOT, TOOL_PACKAGES
 
 from ..catalog.model import Model
@@ -66,8 +66,8 @@ def guides_key(model: Model, settings: CheckSettings) -> str | None:
     return source and entry_key("guides", source, parameters, settings.flaws, settings.properties)
 
 
-# Entries: the key and a digest of the content, then the content. It is pickled, since the key
-# covers the sources of its classes, and the folder is trusted with machine code already.
+# An entry is sealed with its name. Its content is pickled, since the key covers the sources of its
+# classes, and the folder is trusted with machine code already.
 
 
 def entry_key(*facts: object) -> str:
@@ -81,16 +81,11 @@ def _path(key: str) -> Path:
 
 def read_entry(key: str, kind: type[T]) -> T | None:
     """Read a cache entry; None if it is missing or damaged."""
-    head, _, body = (read(_path(key)) or b"").partition(b"\n")
-    entry = pickle.loads(body) if head == _head(key, body) else None
+    body = read_sealed(_path(key))
+    entry = None if body is None else pickle.loads(body)
     return entry if isinstance(entry, kind) else None
 
 
 def write_entry(key: str, answer: object) -> None:
     """Write an entry to the cache."""
-    body = pickle.dumps(answer)
-    write(_path(key), _head(key, body) + b"\n" + body)
-
-
-def _head(key: str, body: bytes) -> bytes:
-    return f"{key} {hashlib.sha256(body).hexdigest()}".encode()
+    write_sealed(_path(key), pickle.dumps(answer))
