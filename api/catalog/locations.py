@@ -30,18 +30,13 @@ def place_of(code: CodeType) -> SourceLine:
     while line < len(lines) and not lines[line - 1].lstrip().startswith(("def ", "async def ")):
         line += 1
     file, line = original_line(code.co_filename, line)
-    return SourceLine(relative(written_in(file)), line)
-
-
-def relative(file: str) -> str:
-    """Make a project file's path relative to the current folder; leave other paths unchanged."""
-    return from_here(file)
+    return SourceLine(from_here(written_in(file)), line)
 
 
 def entry_in(manifest: Path, family: str, name: str) -> SourceLine:
     """The line of a manifest that names an entry, or line 1 if it is not found."""
     table = ""
-    file = relative(str(manifest.absolute()))
+    file = from_here(str(manifest.absolute()))
     for number, line in enumerate(linecache.getlines(str(manifest)), start=1):
         if line.lstrip().startswith("["):
             table = line.strip().strip("[]").strip()
@@ -91,5 +86,5 @@ def declaration_in(spec: type, variable: str) -> SourceLine | None:
         with contextlib.suppress(OSError, TypeError, StopIteration):  # a class without source
             lines, first = class_source(owner)
             at = next(n for n, line in enumerate(lines) if line.lstrip().startswith(f"{variable}:"))
-            return SourceLine(relative(class_file(owner)), first + at)
+            return SourceLine(from_here(class_file(owner)), first + at)
     return None

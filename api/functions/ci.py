@@ -16,6 +16,7 @@ from quorate.reports.json_objects import Json
 from quorate.reports.judged import JobResult
 from quorate.reports.markdown import headline
 from quorate.support.errors import UsageError
+from quorate.support.files import from_here
 from quorate.support.omissions import bug_phrase
 from quorate.support.omissions.lists import failing_setting
 from quorate.support.plurals import counted
@@ -33,7 +34,6 @@ from ..catalog.configuration import (
     read_configuration,
 )
 from ..catalog.loading import split_module
-from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.registry import from_manifest
 from ..judging.acceptance import with_acceptances
@@ -135,7 +135,7 @@ def _configuration(
             raise UsageError(f"{model.name} has no instances: there is no {MANIFEST} beside it")
         if from_manifest(model.manifest).classes != model.classes:
             raise UsageError(f"{model.manifest.path} is about another class than {model.name}")
-        return CiConfiguration((relative(str(model.manifest.path)),)), None
+        return CiConfiguration((from_here(str(model.manifest.path)),)), None
     file = configuration_file(arguments.optional_path("config", config))
     return read_configuration(file)[0], file
 

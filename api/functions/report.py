@@ -12,6 +12,7 @@ from quorate.reports.contents import ReportContents
 from quorate.reports.json_objects import Json
 from quorate.reports.problems import KNOWN, assurance, problems
 from quorate.support.errors import UsageError
+from quorate.support.files import from_here
 from quorate.support.results import CommandResult, Status, gravest
 from quorate.support.version import VERSION
 
@@ -27,7 +28,6 @@ from ..catalog.configuration import (
     overridden,
     read_configuration,
 )
-from ..catalog.locations import relative
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.objects import held
 from ..catalog.registry import find
@@ -170,7 +170,7 @@ def _named(models: Sequence[str], set_: Sequence[str]) -> list[Manifest]:
         manifest = reported_manifest(model, set_)
         if held(name) and not is_built_in(manifest.path):
             manifest = replace(manifest, spec=name)
-        place = Path(relative(str(manifest.path)))  # as commands are given from here
+        place = Path(from_here(str(manifest.path)))  # as commands are given from here
         found[place, manifest.spec] = replace(manifest, path=place)
     return list(_with_distinct_names(list(found.values())))
 

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING
 from quorate.checkers.code.places.locating import entered
 from quorate.language.base.sources import source_files
 from quorate.language.instance import Instance
+from quorate.support.files import from_here
 from quorate.support.omissions import SourceLine
 from quorate.traces.participants.events import infer_event
 from quorate.traces.trace import Trace
 
-from ..catalog.locations import relative
 from ..catalog.model import Model
 from ..observer import running_user_code
 from ..running.causes import DivergenceCause, locator_of
@@ -55,6 +55,6 @@ def raced_lines(race: Interleaving, trace: Trace, adapter: ModuleType) -> StepLi
     found: list[tuple[SourceLine, ...]] = [()] * start
     for label in trace.labels[start:]:
         own = [row for row in rows if infer_event(label).target in row.who] or rows
-        lines = dict.fromkeys(SourceLine(relative(row.file), row.line, row.text) for row in own)
+        lines = dict.fromkeys(SourceLine(from_here(row.file), row.line, row.text) for row in own)
         found.append(tuple(lines)[-_MOST:])
     return tuple(found)

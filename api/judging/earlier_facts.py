@@ -18,10 +18,10 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.reports.changes import facts_of
 from quorate.support import programs
 from quorate.support.errors import UsageError
+from quorate.support.files import from_here
 
 from ..calls import api_function
 from ..catalog.configuration import CiConfiguration, configured, manifests_of
-from ..catalog.locations import relative
 from ..catalog.manifest import Manifest, ManifestError, load
 from .change.review import EarlierProject, outlines_of
 from .protocols import contents_of
@@ -106,7 +106,7 @@ def _answer(
     """The project of some manifests, or the reason why it cannot be judged."""
     project = EarlierProject()
     manifests = []
-    for path in (relative(str(path)) for path in paths):
+    for path in (from_here(str(path)) for path in paths):
         try:
             manifests.append(load(Path(path)))
         except ManifestError as error:

@@ -36,6 +36,7 @@ from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.listing import CoverageListing, listing
 from quorate.reports.summaries import ConformanceSummary, NodeSummary, counted_nodes
 from quorate.support.errors import UsageError
+from quorate.support.files import from_here
 from quorate.support.omissions import OmissionKind, bug_phrase, merged, sentences
 from quorate.support.plurals import counted
 from quorate.traces.display.statements import statement_lines
@@ -43,7 +44,6 @@ from quorate.traces.itf.document import ItfDocument
 
 from ..catalog.flaws import source_of, split_identifier
 from ..catalog.loading import split
-from ..catalog.locations import relative
 from ..catalog.manifest import Manifest
 from ..catalog.model import Model
 from ..catalog.registry import from_manifest, manifests
@@ -120,7 +120,7 @@ def protocol_of(
         premises=(*tried, *map(_untried, texts.conditions)),
         definitions=texts.definitions,
         comments=texts.comments,
-        files={relative(str(file)): texts.lines_of(file) for file in files if texts.lines_of},
+        files={from_here(str(file)): texts.lines_of(file) for file in files if texts.lines_of},
         sources=(*map(str, [*files, *data_files]), *_imported_files(model)),
         glossary=model.glossary(instance),
         measurements=tuple(
@@ -390,4 +390,4 @@ def _listing(
         lines = line_coverage(instance, max_states=effort.max_states, time_limit=effort.seconds)
     except (SpecProblem, CapacityLimitReached):
         return None
-    return listing(path, relative(str(path)), entry, lines)
+    return listing(path, from_here(str(path)), entry, lines)

@@ -17,12 +17,13 @@ from quorate.language.instance import Instance
 from quorate.reports.judged import JobResult, PropertySource
 from quorate.reports.summaries import CheckSummary, RunInputs
 from quorate.support.errors import UsageError
+from quorate.support.files import from_here
 from quorate.support.omissions import SourceLine
 from quorate.traces.itf.document import ItfDocument
 
 from ..cache.entries import source_digest
 from ..catalog.expectations import for_violated_part, unmet_expectations
-from ..catalog.locations import actions, entry_in, relative
+from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
 from ..catalog.model import Model
 from ..catalog.registry import from_manifest
@@ -105,7 +106,7 @@ def unreadable(path: Path, problem: str) -> JobResult:
         violates=None,
         claims=(),
         problem=problem,
-        described=SourceLine(relative(str(path.absolute())), 1),
+        described=SourceLine(from_here(str(path.absolute())), 1),
     )
 
 
@@ -140,7 +141,7 @@ def judge(
         )
     except SpecErrors as error:
         span = error.diagnostics[0].span
-        place = None if span is None else SourceLine(relative(span.file), span.line)
+        place = None if span is None else SourceLine(from_here(span.file), span.line)
         return replace(case.failed(str(error), place), spec_errors=entries_of(error))
     except (UsageError, SpecProblem) as error:
         return replace(case.failed(str(error)), spec_errors=entries_of(error))
