@@ -430,12 +430,12 @@ class Manifest:
     name: str
     spec: str
     title: str
-    source: str
-    asked_for: tuple[str, ...]
-    inductive: tuple[str, ...]
-    properties: tuple[PropertyEntry, ...]
-    instances: tuple[InstanceEntry, ...]
-    implementations: tuple[ImplementationEntry, ...]
+    source: str = ""
+    asked_for: tuple[str, ...] = ()
+    inductive: tuple[str, ...] = ()
+    properties: tuple[PropertyEntry, ...] = ()
+    instances: tuple[InstanceEntry, ...] = ()
+    implementations: tuple[ImplementationEntry, ...] = ()
     flaws: Mapping[str, str] = dataclasses.field(default_factory=dict)
     out_of_reach: tuple[OutOfReachEntry, ...] = ()
     logs: tuple[LogEntry, ...] = ()

@@ -25,15 +25,12 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     runnable(model, parameters, ())
     called = "-".join(assignments(parameters)).replace("=", "-") or "default"
     entry = InstanceWithoutManifest(called, parameters)
+    title = model.spec_name
     if (files := split_module(model.name)) is not None:
         file, cfg = files
         folder = (model.manifest.path if model.manifest else file).parent
-        return _manifest(
-            model,
-            file,
-            file.name,
-            replace(entry, cfg=cfg and os.path.relpath(file.parent / cfg, folder)),
-        )
+        entry = replace(entry, cfg=cfg and os.path.relpath(file.parent / cfg, folder))
+        return Manifest(file, title.lower(), file.name, title, instances=(entry,))
     module = module_of(model.spec)
     file = Path(getattr(module, "__file__", None) or IN_MEMORY)
     place = model.name.rpartition(":")[0]
@@ -43,8 +40,8 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     for claim, function in model.outside.items():
         home = place if vars(module).get(function.__name__) is function else function.__module__
         outside.append(PropertyEntry(claim, f"{home}:{function.__name__}"))
-    manifest = _manifest(model, file, f"{place}:{model.spec_name}", entry)
-    return replace(manifest, properties=tuple(outside))
+    spec = f"{place}:{title}"
+    return Manifest(file, title.lower(), spec, title, properties=tuple(outside), instances=(entry,))
 
 
 def reported_manifest(model: Model, set_: Sequence[str]) -> Manifest:
@@ -63,21 +60,6 @@ def reported_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     designs = {entry.instance for entry in code} - names
     instances += tuple(entry for entry in manifest.instances if entry.name in designs)
     return replace(manifest, instances=instances, implementations=code, runs=())
-
-
-def _manifest(model: Model, file: Path, spec: str, entry: InstanceWithoutManifest) -> Manifest:
-    return Manifest(
-        path=file,
-        name=model.spec_name.lower(),
-        spec=spec,
-        title=model.spec_name,
-        source="",
-        asked_for=(),
-        inductive=(),
-        properties=(),
-        instances=(entry,),
-        implementations=(),
-    )
 
 
 def is_implied(manifest: Manifest) -> bool:
