@@ -109,12 +109,9 @@ class ImplementationEntry:
         for key in "build", "folder", "language":
             if getattr(self, key) and not self.command:
                 raise ManifestError(f"`{key}` needs the `command` that runs the program")
-        if self.language not in ("", *TEST_LANGUAGES):
-            allowed = ", ".join(TEST_LANGUAGES)
-            raise ManifestError(f"language = {self.language!r} (allowed: {allowed})")
-        if self.expected not in CODE_EXPECTED:
-            allowed = ", ".join(CODE_EXPECTED)
-            raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
+        if self.language:
+            _require_among("language", self.language, TEST_LANGUAGES)
+        _require_among("expected", self.expected, CODE_EXPECTED)
         if (self.expected == "diverges") != bool(self.because.strip()):
             raise ManifestError("`because` and expected = 'diverges' must be given together")
         _require_reasons("mistakes", self.mistakes)
@@ -280,9 +277,7 @@ class InstanceEntry:
         """Raise ManifestError unless the invariants hold."""
         if self.deadlock is False and DEADLOCK in (self.violates, *(self.properties or ())):
             raise ManifestError("`deadlock` is false, but `violates` or `properties` names it")
-        if self.expected not in EXPECTED:
-            allowed = ", ".join(EXPECTED)
-            raise ManifestError(f"expected = {self.expected!r} (allowed: {allowed})")
+        _require_among("expected", self.expected, EXPECTED)
         if (self.expected == "holds") != (self.violates is None):
             raise ManifestError("`violates` goes with an expected verdict other than 'holds'")
         if self.length is not None and self.violates is None:
@@ -293,15 +288,19 @@ class InstanceEntry:
             raise ManifestError(f"loop = {self.loop}: the last state is {self.length - 1}")
         if self.replay is not None and self.implementation is None:
             raise ManifestError("`replay` needs an `implementation`")
-        if self.replay is not None and self.replay not in {outcome.value for outcome in Outcome}:
-            allowed = ", ".join(outcome.value for outcome in Outcome)
-            raise ManifestError(f"replay = {self.replay!r} (allowed: {allowed})")
+        if self.replay is not None:
+            _require_among("replay", self.replay, [outcome.value for outcome in Outcome])
         counts = (self.distinct, self.generated, self.depth)
         if any(count is not None for count in counts) and not self.provenance:
             raise ManifestError("counts need a `provenance`: who measured them")
         if self.control and self.expected != "holds":
             raise ManifestError("a `control` is expected to hold")
         _require_reasons("empty", self.empty)
+
+
+def _require_among(key: str, value: str, allowed: Collection[str]) -> None:
+    if value not in allowed:
+        raise ManifestError(f"{key} = {value!r} (allowed: {', '.join(allowed)})")
 
 
 def _require_reasons(key: str, reasons: Mapping[str, Setting]) -> None:
