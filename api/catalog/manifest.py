@@ -273,6 +273,11 @@ class InstanceEntry:
     deadlock: bool | None = None
     """Turns the check for deadlock of a TLA+ module on or off, in place of `CHECK_DEADLOCK`."""
 
+    @property
+    def is_promise(self) -> bool:
+        """True if the manifest says that the correct design keeps its claims here."""
+        return self.expected == "holds" and not self.flaws
+
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
         if self.deadlock is False and DEADLOCK in (self.violates, *(self.properties or ())):
@@ -507,7 +512,7 @@ class Manifest:
         """
         if code.instance or code.parameters:
             return self.instance(code.instance or self.instances[0].name)
-        usual = [entry for entry in self.instances if not entry.flaws and entry.expected == "holds"]
+        usual = [entry for entry in self.instances if entry.is_promise]
         usual = [entry for entry in usual if entry.distinct is not None and not entry.partial_order]
         sizes = {entry.name: _size(entry) for entry in usual}
         small = {name: size for name, size in sizes.items() if size <= SMALL}

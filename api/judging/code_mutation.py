@@ -124,4 +124,4 @@ def _parts(model: Model, name: str) -> Iterator[MutantCheck]:
 
 def clean(entry: InstanceEntry) -> bool:
     """Return True for a fast instance that has no flaws and holds."""
-    return entry.fast and entry.expected == "holds" and not entry.flaws
+    return entry.fast and entry.is_promise

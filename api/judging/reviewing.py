@@ -61,11 +61,11 @@ def subject_of(
 
     Parameters in `set_` change the named instances, or else the first.
     """
-    first = next(filter(_is_clean, model.all_instances), None)
-    if first and not (instances or any(map(_is_clean, model.instances))):
+    first = next((entry for entry in model.all_instances if entry.is_promise), None)
+    if first and not (instances or any(entry.is_promise for entry in model.instances)):
         with suppress(UsageError):  # The user has named another configuration.
             model = model.for_instance(first.name)
-    clean = [entry for entry in model.instances if _is_clean(entry)]
+    clean = [entry for entry in model.instances if entry.is_promise]
     names: Sequence[str | None] = list(dict.fromkeys(instances))
     if not names and not set_:
         names = [entry.name for entry in clean if entry.fast or slow]
@@ -132,13 +132,9 @@ def _translating(
     return decided(EXPLORE, model, instance, own, limits, quiet=True)[1]
 
 
-def _is_clean(entry: InstanceEntry) -> bool:
-    return entry.expected == "holds" and not entry.flaws
-
-
 def _of_other_configurations(model: Model) -> Iterator[str]:
-    for entry in filter(_is_clean, model.all_instances):
-        if entry not in model.instances:
+    for entry in model.all_instances:
+        if entry.is_promise and entry not in model.instances:
             yield f"{entry.name}, which has another configuration: give --instance {entry.name}"
 
 

@@ -106,7 +106,7 @@ def instances_to_mutate(
 
 def _holding(model: Model) -> list[str]:
     entries = model.default_instances or ()
-    names = [it.name for it in entries if it.fast and it.expected == "holds" and not it.flaws]
+    names = [it.name for it in entries if it.fast and it.is_promise]
     if not names:
         raise UsageError(
             f"{model.name} lists no instance without flaws: add one to a manifest.toml beside it"

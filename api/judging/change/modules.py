@@ -162,7 +162,7 @@ class _ModuleReview:
     def promises(self) -> Iterator[PromiseChange]:
         model = self.new.manifest.name
         for name, instance in self.old.instances.items():
-            if not instance.is_promise:
+            if not instance.entry.is_promise:
                 continue
             claims = list(instance.claims)
             if self.old.readings[name].assertions:
@@ -190,7 +190,7 @@ class _ModuleReview:
         is_fair_alike = today.digests("Fairness") <= before.digests("Fairness")
         reasons = {
             f"is now expected to fail in {present}": new.entry.violates == claim,
-            f"is no longer checked in {present}": not new.is_promise
+            f"is no longer checked in {present}": not new.entry.is_promise
             or (_digest(before, claim) not in checked and claim not in (*new.claims, ASSERTIONS)),
             "is now checked with other constants": not has_same_values
             or old.parameters != new.parameters,

@@ -46,11 +46,6 @@ class InstanceOutline:
     parameters: Mapping[str, Setting]
     claims: tuple[str, ...]
 
-    @property
-    def is_promise(self) -> bool:
-        """True if the manifest says that the correct design keeps its claims here."""
-        return self.entry.expected == "holds" and not self.entry.flaws
-
 
 @dataclass
 class DesignOutline:

@@ -122,8 +122,8 @@ class PromiseReview:
 
     def _is_narrowed(self) -> bool:
         """True unless each old promise's instance is still searched as it was."""
-        present = [new for new in self._new.instances.values() if new.is_promise]
-        earlier = (old for old in self._old.instances.values() if old.is_promise)
+        present = [new for new in self._new.instances.values() if new.entry.is_promise]
+        earlier = (old for old in self._old.instances.values() if old.entry.is_promise)
         is_lost = any(all(_differing(old, new) for new in present) for old in earlier)
         return is_lost or self._is_constrained or bool(self._new_bounds)
 
@@ -138,7 +138,7 @@ class PromiseReview:
         """The searches for a claim in its old instances, with some old checks in the steps."""
         recheck = _Recheck(name, successor)
         for key, old in self._old.instances.items():
-            if old.is_promise and name in (*old.claims, ASSERTIONS):
+            if old.entry.is_promise and name in (*old.claims, ASSERTIONS):
                 title = f"the earlier instance {key}"
                 self._add(recheck, self._for_today(old), title, is_old=True)
         recheck.bounds = [replace(bounds, undone=undone) for bounds in recheck.bounds]
@@ -164,12 +164,12 @@ class PromiseReview:
         elif recheck.successor != name:
             recheck.happened.append(f"was renamed to {recheck.successor}")
         for instance in self._old.instances.values():
-            if instance.is_promise and name in instance.claims:
+            if instance.entry.is_promise and name in instance.claims:
                 self._plan_instance(recheck, instance)
         if recheck.successor is None:
             for key, instance in self._new.instances.items():
                 is_asked = name in instance.claims or key not in self._old.instances
-                if instance.is_promise and is_asked and not self._old.claims[name].is_witness:
+                if instance.entry.is_promise and is_asked and not self._old.claims[name].is_witness:
                     self._add(recheck, instance, f"the instance {key}")
         return recheck
 
@@ -185,7 +185,7 @@ class PromiseReview:
         """Add the search in an old instance, unless one of today's is just that."""
         name = old.entry.name
         is_covered = any(
-            new.is_promise
+            new.entry.is_promise
             and recheck.successor in new.claims
             and (new.entry.fast or not old.entry.fast)
             and not _differing(old, new)
@@ -213,7 +213,7 @@ class PromiseReview:
             yield f"has lost its instance {name}"
         elif new.entry.violates == recheck.successor:
             yield f"is now expected to fail in {name}"
-        elif not new.is_promise or recheck.successor not in new.claims:
+        elif not new.entry.is_promise or recheck.successor not in new.claims:
             yield f"is no longer checked in {name}"
         elif old.entry.fast and not new.entry.fast:
             yield f"is now checked in {name} only with --slow"
