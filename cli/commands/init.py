@@ -22,10 +22,12 @@ from quorate.traces.display.fitting import Line
 
 from ..scaffolding.languages import LANGUAGES
 from ..scaffolding.project import ProjectScaffold, plan_scaffold, write
-from ..terminal.options import path_argument
+from ..terminal.options import path_argument, text_option
 from ..terminal.screen import heading, present
 from ..terminal.status import guarded, tell
 
+_NODES = f"Write a project that tests your own Raft instead: {', '.join(LANGUAGES)}."
+_LANGUAGE = f"For a spec, write a test of the code here: {', '.join(TEST_LANGUAGES)}."
 _NEXT = """\
   quorate check election                      the design holds
   quorate check election --flaw forgetful     a lost vote gives two leaders
@@ -53,22 +55,8 @@ def command(
     schema: Annotated[
         bool, typer.Option("--schema", help="Only print the JSON schema of manifests.")
     ] = False,
-    nodes: Annotated[
-        str | None,
-        typer.Option(
-            "--nodes",
-            metavar="LANGUAGE",
-            help=f"Write a project that tests your own Raft instead: {', '.join(LANGUAGES)}.",
-        ),
-    ] = None,
-    language: Annotated[
-        str | None,
-        typer.Option(
-            "--language",
-            metavar="LANGUAGE",
-            help=f"For a spec, write a test of the code here: {', '.join(TEST_LANGUAGES)}.",
-        ),
-    ] = None,
+    nodes: Annotated[str | None, text_option("LANGUAGE", _NODES, "--nodes")] = None,
+    language: Annotated[str | None, text_option("LANGUAGE", _LANGUAGE, "--language")] = None,
     renew: Annotated[
         bool,
         typer.Option(
