@@ -49,7 +49,6 @@ from .releases.packages import installed
 from .releases.remote import RemoteAdapter
 
 if TYPE_CHECKING:
-    from quorate.language.base.kinds import Kind
     from quorate.language.bound_parameters import SizeAttributes
     from quorate.reports.contents import SpecGlossary
 
