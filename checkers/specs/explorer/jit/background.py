@@ -36,9 +36,12 @@ class SubprocessCall:
     _process: SupervisedProcess | None = None
 
     def __init__(self, function: str, given: bytes) -> None:
-        """Start. Raises OSError where no process can be started."""
-        if not sys.executable:
-            raise OSError("the path of this Python is unknown")
+        """Start. Where no process can be started, the call is done, and has no answer."""
+        if sys.executable:
+            with contextlib.suppress(OSError):
+                self._start(function, given)
+
+    def _start(self, function: str, given: bytes) -> None:
         self._answer = tempfile.TemporaryFile()  # noqa: SIM115 - a pipe could fill up
         command = [sys.executable, "-P", "-c", _START, json.dumps(sys.path), function]
         with tempfile.TemporaryFile() as question:
@@ -59,7 +62,8 @@ class SubprocessCall:
 
     def answer(self) -> bytes | None:
         """Wait for the answer; None where there is none: it failed. An interrupt gives it up."""
-        assert self._process is not None
+        if self._process is None:
+            return None
         try:
             status = self._process.wait()
         except BaseException:

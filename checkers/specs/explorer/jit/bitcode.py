@@ -82,10 +82,7 @@ def made_of(family: bytes) -> bytes:
 
 def made(family: str) -> bytes:
     """`made_of`, if possible in another process: Numba loses interrupts."""
-    try:
-        found = SubprocessCall(f"{__name__}:made_of", family.encode()).answer()
-    except OSError:
-        found = None
+    found = SubprocessCall(f"{__name__}:made_of", family.encode()).answer()
     return found or made_of(family.encode())
 
 

@@ -7,7 +7,6 @@ import functools
 import hashlib
 import itertools
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -71,10 +70,8 @@ def machine_for(triple: str, processor: str, features: str, level: int) -> llvm.
 
 def object_code(text: str, level: int) -> bytes:
     """The object code of a module. LLVM hears no interrupt, so a long job gets its own process."""
-    if len(text) > _LONGEST_TEXT[level]:
-        with suppress(OSError):
-            if code := start_object_code(text, level).answer():
-                return code
+    if len(text) > _LONGEST_TEXT[level] and (code := start_object_code(text, level).answer()):
+        return code
     return _object_code(text, level)
 
 
@@ -136,7 +133,7 @@ def _jit(generation: int) -> llvm.LLJIT:
 
 
 def start_object_code(text: str, level: int = FAST) -> SubprocessCall:
-    """`object_code` in another process. Raises OSError."""
+    """`object_code` in another process."""
     return SubprocessCall(f"{__name__}:_answer", bytes([level]) + text.encode())
 
 

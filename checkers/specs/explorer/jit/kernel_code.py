@@ -16,7 +16,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import llvmlite
-from llvmlite import binding as llvm
 
 from quorate.support.cache import cache_directory, read_sealed, write_sealed
 
@@ -28,7 +27,7 @@ from .codegen import (
     FAST,
     QUICK,
     LinkedCode,
-    host_processor,
+    generator_version,
     linked,
     object_code_of_bitcode,
     target_machine,
@@ -103,10 +102,7 @@ class BackgroundKernelBuild:
         self._family = _family(wide)
         self._is_finished = False
         self._bitcode = _bitcode(self._family)
-        try:
-            self._call: SubprocessCall | None = SubprocessCall(f"{__name__}:fast", self._bitcode)
-        except OSError:
-            self._call = None
+        self._call = SubprocessCall(f"{__name__}:fast", self._bitcode)
 
     @classmethod
     def start(cls, wide: bool) -> BackgroundKernelBuild:
@@ -121,22 +117,21 @@ class BackgroundKernelBuild:
 
     def done(self) -> bool:
         """True if no compilation is pending."""
-        return self._call is None or self._call.done()
+        return self._call.done()
 
     def finish(self) -> None:
         """Have `load_kernels` give the fast ones from now on, in later processes too."""
         if self._is_finished:
             return
         self._is_finished = True
-        code = None if self._call is None else self._call.answer()
-        _ready[self._family] = _new(self._family, FAST, code or fast(self._bitcode))
+        code = self._call.answer() or fast(self._bitcode)
+        _ready[self._family] = _new(self._family, FAST, code)
 
     def give_up(self) -> None:
         """Do without."""
         self._is_finished = True
         _ahead.pop((os.getpid(), self._family), None)
-        if self._call is not None:
-            self._call.give_up()
+        self._call.give_up()
 
 
 def fast(bitcode: bytes) -> bytes:
@@ -218,13 +213,5 @@ def _path(family: str, level: int) -> Path:
 
 def _digest(family: str, *facts: str) -> str:
     """A digest of all that code of the kernels depends on, and of more facts."""
-    digest = hashlib.sha256(Path(__file__).read_bytes())
-    for item in (
-        carried.sources(family),
-        llvmlite.__version__,
-        llvm.get_default_triple(),
-        *host_processor(),
-        *facts,
-    ):
-        digest.update(item.encode() + b"\0")
-    return digest.hexdigest()[:24]
+    text = repr((carried.sources(family), generator_version(), facts))
+    return hashlib.sha256(Path(__file__).read_bytes() + text.encode()).hexdigest()[:24]

@@ -218,33 +218,26 @@ class BackgroundSpecBuild:
     """Fast code for a spec, under way in another process."""
 
     spec: NativeSpec
-    text: LlvmModuleText
-    call: SubprocessCall | None  # None where no process could be started
+    call: SubprocessCall
 
     @classmethod
     def start(cls, spec: NativeSpec) -> BackgroundSpecBuild:
         """Start to compile anew what was compiled quickly."""
-        text = spec.source.text
-        try:
-            return cls(spec, text, start_object_code(text.text))
-        except OSError:
-            return cls(spec, text, None)
+        return cls(spec, start_object_code(spec.source.text.text))
 
     def done(self) -> bool:
         """True if no compilation is pending."""
-        return self.call is None or self.call.done()
+        return self.call.done()
 
     def finish(self) -> NativeSpec:
         """Wait for the fast code, cache it, and return the spec that uses it."""
-        code = None if self.call is None else self.call.answer()
-        if code is None:
-            code = object_code(self.text.text, FAST)
-        return self.spec.source.linked(FAST, (code,))
+        source = self.spec.source
+        code = self.call.answer()
+        return source.compiled(FAST) if code is None else source.linked(FAST, (code,))
 
     def give_up(self) -> None:
         """Do without."""
-        if self.call is not None:
-            self.call.give_up()
+        self.call.give_up()
 
 
 class BackgroundMediumBuild(units.BackgroundUnits):

@@ -12,7 +12,6 @@ import marshal
 import re
 from collections import Counter, defaultdict
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -164,17 +163,16 @@ class BackgroundUnits:
         self._cache = cache
         self._calls: list[SubprocessCall] = []
         missing = [unit for unit in units if cache.kept(unit, MEDIUM) is None]
-        with suppress(OSError):  # `objects` compiles what no other process has.
-            for share in _shares(missing):
-                given = marshal.dumps((str(cache.folder), share))
-                self._calls.append(SubprocessCall(f"{__name__}:_compile_share", given))
+        for share in _shares(missing):
+            given = marshal.dumps((str(cache.folder), share))
+            self._calls.append(SubprocessCall(f"{__name__}:_compile_share", given))
 
     def done(self) -> bool:
         """True if no compilation is pending."""
         return all(call.done() for call in self._calls)
 
     def objects(self) -> tuple[bytes, ...]:
-        """Wait for the code of all units."""
+        """Wait for the code of all units, and compile what no other process has."""
         made: dict[str, bytes] = {}
         for call in self._calls:
             if answer := call.answer():
