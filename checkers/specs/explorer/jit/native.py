@@ -133,11 +133,6 @@ class NativeSpec:
         return self.source.sites
 
     @property
-    def layout(self) -> StateCodec:
-        """The codec: `pack` and `unpack`."""
-        return self.codec
-
-    @property
     def expand_by(self) -> Mapping[tuple[str, ...], int]:
         """Addresses of the functions that expand by some of the actions only."""
         return {names: self.addresses[f"expand_by_{i}"] for i, names in enumerate(self.subsets)}
@@ -175,7 +170,7 @@ def compile_instance(
     `optimise` is the level (`codegen.py`). Raises LayoutError for a type that is too large and
     NativeCompileError for too many properties.
     """
-    source = _CompilationInput.of(ir, universe, cache_dir, subsets)
+    source = _CompilationInput(ir, universe, cache_dir, subsets)
     return source.kept(optimise) or source.compiled(optimise)
 
 
@@ -201,7 +196,7 @@ def compile_quickly(
     can skip single transitions (`lowering/marks.py`). `lenient` code is like `abstract` code, but
     still reports a trap that may be a lack of room. `sites` are those of a `NarrowSpec`.
     """
-    source = _CompilationInput.of(
+    source = _CompilationInput(
         ir, universe, cache_dir, subsets, layout, abstract, marked, lenient, sites, compared
     )
     if once:
@@ -279,68 +274,44 @@ class LlvmModuleText:
         return units.split(self.text)
 
 
-def module_text(
-    ir: SpecIR,
-    layout: StateLayout,
-    subsets: Sequence[tuple[str, ...]] = (),
-    *,
-    abstract: bool = False,
-    marked: bool = False,
-    lenient: bool = False,
-    sites: tuple[str, ...] = (),
-    compared: ComparedUnits = NOTHING_COMPARED,
-) -> LlvmModuleText:
+def module_text(source: _CompilationInput) -> LlvmModuleText:
     """Write the LLVM IR of a spec."""
     module = LlvmModule()
-    traps = TrapTable(sites)
-    functions = SpecFunctionEmitter(ir, layout, module, traps, abstract, marked, lenient, compared)
-    functions.write_all(subsets)
-    return LlvmModuleText(module.text(), tuple(module.exported()), tuple(traps.traps))
+    traps = TrapTable(source.sites)
+    kinds = source.abstract, source.marked, source.lenient, source.compared
+    SpecFunctionEmitter(source.ir, source.layout, module, traps, *kinds).write_all(source.subsets)
+    return LlvmModuleText(module.text(), tuple(module.exported()), tuple(traps.numbers))
 
 
-@dataclass(frozen=True)
+@dataclass
 class _CompilationInput:
-    """The input of a compilation, and its cache location."""
+    """The input of a compilation, and its cache location. See `compile_quickly`."""
 
     ir: SpecIR
-    layout: StateLayout
-    universe: Universe
-    subsets: tuple[tuple[str, ...], ...]
-    folder: Path
-    abstract: bool
-    marked: bool
-    lenient: bool
-    sites: tuple[str, ...]
-    compared: ComparedUnits
-    facts: str  # all that the code depends on, the level left out
+    universe: Universe | None
+    cache_dir: Path | None
+    subsets: Sequence[tuple[str, ...]]
+    given_layout: StateLayout | None = None
+    abstract: bool = False
+    marked: bool = False
+    lenient: bool = False
+    sites: tuple[str, ...] = ()
+    compared: ComparedUnits = NOTHING_COMPARED
 
-    @classmethod
-    def of(
-        cls,
-        ir: SpecIR,
-        universe: Universe | None,
-        folder: Path | None,
-        subsets: Sequence[tuple[str, ...]],
-        layout: StateLayout | None = None,
-        abstract: bool = False,
-        marked: bool = False,
-        lenient: bool = False,
-        sites: tuple[str, ...] = (),
-        compared: ComparedUnits = NOTHING_COMPARED,
-    ) -> _CompilationInput:
+    def __post_init__(self) -> None:
+        ir = self.ir
         states = len(state_properties(ir)) + len(excuses(ir))
         if max(states, len(step_properties(ir))) > MOST_PROPERTIES:
             told = f"more than {MOST_PROPERTIES} claims at once: choose some of them"
             raise NativeCompileError(told)
-        wanted = tuple(tuple(names) for names in subsets)
-        kinds = " abstract" * abstract + " marked" * marked + " lenient" * lenient
-        facts = _facts(ir, wanted, layout) + kinds + repr(sites) + repr(compared)
-        layout = layout or StateLayout.of_spec(ir)
-        universe = universe or Universe.of(ir)
-        folder = folder or cache_directory()
-        return cls(
-            ir, layout, universe, wanted, folder, abstract, marked, lenient, sites, compared, facts
-        )
+        self.layout = self.given_layout or StateLayout.of_spec(ir)
+        self.folder = self.cache_dir or cache_directory()
+        self._codec = StateCodec(ir.variables, self.layout, self.universe or Universe.of(ir))
+        places = [(part.word, part.shift) for part in self.layout.parts.values()]
+        kinds = self.abstract, self.marked, self.lenient, self.compared
+        options = repr((tuple(self.subsets), places, kinds, self.sites))
+        # All that the code depends on, the level left out.
+        self.facts = "\0".join((_compiler(), generator_version(), options, fingerprint(ir)))
 
     def key(self, level: int) -> str:
         return hashlib.sha256(f"{level}\0{self.facts}".encode()).hexdigest()[:40]
@@ -348,10 +319,7 @@ class _CompilationInput:
     @functools.cached_property
     def text(self) -> LlvmModuleText:
         """The LLVM IR, which code of every level is made from."""
-        kinds = {"abstract": self.abstract, "marked": self.marked, "lenient": self.lenient}
-        return module_text(
-            self.ir, self.layout, self.subsets, sites=self.sites, compared=self.compared, **kinds
-        )
+        return module_text(self)
 
     def kept(self, level: int) -> NativeSpec | None:
         """The code of a level that the cache has, if it is sound."""
@@ -397,10 +365,6 @@ class _CompilationInput:
         imports = {EFFECT_SYMBOL: callback_for(self._codec)}
         return linked(entry.code, entry.names, f"spec_{key}", imports)
 
-    @functools.cached_property
-    def _codec(self) -> StateCodec:
-        return StateCodec(self.ir.variables, self.layout, self.universe)
-
     def _native(
         self, level: int, entry: _CachedObjectCode, code: LinkedCode, *, from_cache: bool
     ) -> NativeSpec:
@@ -413,7 +377,7 @@ class _CompilationInput:
             step_names=tuple(item.name for item in step_properties(self.ir)),
             excuse_names=tuple(item.name for item in excuses(self.ir)),
             traps=entry.traps,
-            subsets=self.subsets,
+            subsets=tuple(self.subsets),
             addresses=code.addresses,
             level=level,
             size=entry.size,
@@ -442,17 +406,6 @@ def _compiler() -> str:
     for file in files:
         digest.update(file.read_bytes())
     return digest.hexdigest()
-
-
-def _facts(ir: SpecIR, subsets: tuple[tuple[str, ...], ...], layout: StateLayout | None) -> str:
-    facts = [
-        _compiler(),
-        generator_version(),
-        repr(subsets),
-        "" if layout is None else repr([(p.word, p.shift) for p in layout.parts.values()]),
-        fingerprint(ir),
-    ]
-    return "\0".join(facts)
 
 
 def _load(path: Path) -> _CachedObjectCode | None:

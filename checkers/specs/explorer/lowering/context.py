@@ -61,15 +61,11 @@ class TrapTable:
 
     def __init__(self, sites: tuple[str, ...] = ()) -> None:
         self.sites = sites
-        self.traps: list[Trap] = []
-        self._numbers: dict[Trap, int] = {}
+        self.numbers: dict[Trap, int] = {}
 
     def number(self, trap: Trap) -> int:
         """The number of a trap, new or not."""
-        if trap not in self._numbers:
-            self.traps.append(trap)
-            self._numbers[trap] = len(self.traps)
-        return self._numbers[trap]
+        return self.numbers.setdefault(trap, len(self.numbers) + 1)
 
 
 @dataclass
