@@ -137,9 +137,7 @@ class FairnessLogEmitter:
         size = f.ENTRY_KEY + key_words(self.every)
         own = [(number, self.every[number]) for number in self.own]
         fill, limit = (fn.load(fn.offset(self.log, at)) for at in (f.LOG_FILL, f.LOG_LIMIT))
-        fits = fn.block()
-        fn.branch(fn.compare("sle", fn.add(fill, size * len(own)), limit), fits, self.full)
-        fn.at(fits)
+        fn.go_on_if(fn.compare("sle", fn.add(fill, size * len(own)), limit), self.full)
         for position, (number, role) in enumerate(own):
             words = [place, number, *(word for one in role.key for word in self._words(one))]
             entry = fn.offset(self.log, fn.add(fill, f.LOG_ENTRIES + size * position))

@@ -18,6 +18,7 @@ from quorate.language.values.labels import Trap
 
 from .context import TrapTable
 from .llvm_builder import LlvmFunction, LlvmModule, Pointer, Word
+from .order import same_words
 
 STOPPED = -1
 """Returned by an action's function when the buffer is full. Trap `n` returns `-2 - n`."""
@@ -159,7 +160,7 @@ class EquivarianceEmitter:
 
             def attempt(candidate: Word, _after: str) -> None:
                 unequal = fn.block()
-                self._jump_if_unequal(fn, wanted, successor(candidate), unequal)
+                fn.go_on_if(same_words(fn, wanted, successor(candidate), self.words), unequal)
                 fn.copy(successor(candidate), successor(first_unpaired), self.words)
                 fn.jump(paired)
                 fn.at(unequal)
@@ -169,13 +170,6 @@ class EquivarianceEmitter:
             fn.at(paired)
 
         fn.count("%start", middle, pair)
-
-    def _jump_if_unequal(self, fn: LlvmFunction, left: Pointer, right: Pointer, block: str) -> None:
-        def compare(at: Word, _after: str) -> None:
-            differs = fn.compare("ne", fn.load(fn.offset(left, at)), fn.load(fn.offset(right, at)))
-            fn.when(differs, lambda: fn.jump(block))
-
-        fn.count(0, self.words, compare)
 
     def _for_each_renaming(self, fn: LlvmFunction, body: Callable[[Pointer], None]) -> None:
         """Write a loop over all renamings but the identity, which comes first in their table."""

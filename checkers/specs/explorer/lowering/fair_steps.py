@@ -8,11 +8,11 @@ are then the spec's successors. A successor of the step that is among them is wr
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
 
 from .claims import FairnessLogEmitter
 from .equivariance import STOPPED
 from .llvm_builder import Bit, LlvmFunction, Pointer, Word
+from .order import same_words
 from .statements import LlvmStateSlots
 
 PARAMETERS = (
@@ -62,23 +62,7 @@ class TransitionMatcher:
         return self._fn.offset("%out", self._fn.mul(number, self._words))
 
     def _is_at(self, state: Pointer) -> Bit:
-        return self._fn.compare("ne", same_state(self._fn, state, self._successor, self._words), 0)
-
-
-def same_state(fn: LlvmFunction, one: Pointer, other: Pointer, words: int) -> Word:
-    """1 if two states are equal, and else 0."""
-    fill = partial(_fill_same, words)
-    name = fn.module.helper(("same_successor",), "ptr %a, ptr %b", "i64", fill)
-    return fn.call(name, f"ptr {one}, ptr {other}")
-
-
-def _fill_same(words: int, fn: LlvmFunction) -> None:
-    def compare(word: Word, _after: str) -> None:
-        differs = fn.compare("ne", fn.load(fn.offset("%a", word)), fn.load(fn.offset("%b", word)))
-        fn.when(differs, lambda: fn.give(0))
-
-    fn.count(0, words, compare)
-    fn.give(1)
+        return same_words(self._fn, state, self._successor, self._words)
 
 
 def log_all(fn: LlvmFunction, roles: Sequence[int], real: Word, limit: Word, log: Pointer) -> None:

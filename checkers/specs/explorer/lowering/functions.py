@@ -82,7 +82,6 @@ from .equivariance import (
 from .expressions import (
     condition,
     each_of_type,
-    jump_if,
     lower,
     lower_as,
     narrowed,
@@ -91,6 +90,7 @@ from .expressions import (
 from .fusion import fused
 from .llvm_builder import LlvmFunction, LlvmModule, Pointer, Word, signed
 from .masks import SetFilterMaskBuilder
+from .order import same_words
 from .restriction import variants
 from .safety import cannot_trap
 from .statements import LlvmStateSlots, StatementEmitter, conditionals, write_guard
@@ -428,7 +428,7 @@ class SpecFunctionEmitter:
             def compare(following: str) -> None:
                 working.give(fn, "%state", successor)
                 other = "%after" if atom.of_steps else "%state"
-                same = fair_steps.same_state(fn, other, successor, self.layout.words)
+                same = fn.word(same_words(fn, other, successor, self.layout.words))
                 counts = same if atom.of_steps else fn.sub(1, same)
                 fn.store(found, fn.either(fn.load(found), counts))
                 fn.jump(following)
@@ -537,13 +537,11 @@ class _SuccessorEmitter:
         self._words = words
         self._keep = keep
         self.mark: Pointer | None = None
-        self._count = fn.slot()
-        self._steps = fn.slot()
+        self._count = fn.variable(start)
+        self._steps = fn.variable(0)
         self.full = fn.block()
         self.log: FairnessLogEmitter | None = None
         self._reserved = False
-        fn.store(self._count, start)
-        fn.store(self._steps, 0)
 
     def count(self) -> Word:
         """The number of states in the buffer."""
@@ -559,9 +557,7 @@ class _SuccessorEmitter:
         if most is None or most > AT_ONCE:
             return
         fn = self._fn
-        fits = fn.block()
-        fn.branch(fn.compare("sle", fn.add(self.count(), most), "%limit"), fits, self.full)
-        fn.at(fits)
+        fn.go_on_if(fn.compare("sle", fn.add(self.count(), most), "%limit"), self.full)
         self._reserved = True
 
     def emit(self, working: LlvmStateSlots, state: str | None, following: str) -> None:
@@ -569,9 +565,7 @@ class _SuccessorEmitter:
         fn = self._fn
         count = self.count()
         if not self._reserved:
-            fits = fn.block()
-            fn.branch(fn.compare("slt", count, "%limit"), fits, self.full)
-            fn.at(fits)
+            fn.go_on_if(fn.compare("slt", count, "%limit"), self.full)
         target = fn.offset("%out", fn.mul(count, self._words))
         working.give(fn, state, target)
         new = 1 if state is None else fn.either(working.moved(fn, state), self._keep)
@@ -638,9 +632,7 @@ class _ParameterLoopEmitter:
         self.cx.step_ends_at(following)
         unbound = {parameter.name for parameter in self.parameters[depth:]}
         for guard in self._ready(unbound):
-            enabled = fn.block()
-            jump_if(self.cx, guard.condition, enabled, following)
-            fn.at(enabled)
+            write_guard(self.cx, guard, following)
             self.known = self.known.after(guard.condition, True)
         if depth == len(self.parameters):
             self.body(following)

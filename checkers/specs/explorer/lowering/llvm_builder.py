@@ -276,6 +276,12 @@ class LlvmFunction:
         self._note_jump(orelse, (condition, False))
         self._end(f"br i1 {condition}, label %{then}, label %{orelse}")
 
+    def go_on_if(self, condition: Bit, otherwise: str) -> None:
+        """Go on where a condition holds, and else jump to a block."""
+        following = self.block()
+        self.branch(condition, following, otherwise)
+        self.at(following)
+
     def give(self, value: Word | None = None) -> None:
         """End the block with the return of a word, or of nothing."""
         self._end("ret void" if value is None else f"ret i64 {value}")

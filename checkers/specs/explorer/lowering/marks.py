@@ -16,7 +16,7 @@ from quorate.language.ir.types import NodeType, RecordType, Type, cardinality
 from ..states.layout import enumerable
 from .access import LlvmValue, MemoryLocation, part_named
 from .llvm_builder import LlvmFunction, Pointer, Word
-from .order import ordinal
+from .order import ordinal, same_words
 
 MOST = 2048
 """Transitions of one action, at most."""
@@ -76,16 +76,7 @@ def mark_of(
 
 def note_step(fn: LlvmFunction, mark: Pointer, before: Pointer, after: Pointer, words: int) -> Word:
     """Record a step in its mark. Gives 1 if it is to be left out."""
-    moves = fn.variable(0)
     fn.store(fn.offset(mark, ENABLED), 1)
-
-    def moved() -> None:
-        fn.store(moves, 1)
-        fn.store(fn.offset(mark, MOVES), 1)
-
-    def compare(at: Word, _: str) -> None:
-        old, new = (fn.load(fn.offset(state, at)) for state in (before, after))
-        fn.when(fn.compare("ne", old, new), moved)
-
-    fn.count(0, words, compare)
-    return fn.masked(fn.load(moves), fn.load(fn.offset(mark, SKIP)))
+    moves = fn.negated(same_words(fn, before, after, words))
+    fn.when(moves, lambda: fn.store(fn.offset(mark, MOVES), 1))
+    return fn.masked(fn.word(moves), fn.load(fn.offset(mark, SKIP)))

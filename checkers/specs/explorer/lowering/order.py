@@ -32,7 +32,7 @@ from .access import (
     part_named,
     part_of,
 )
-from .llvm_builder import Bit, LlvmFunction, Word
+from .llvm_builder import Bit, LlvmFunction, Pointer, Word
 
 
 def ordinal(fn: LlvmFunction, value: LlvmValue) -> Word:
@@ -196,25 +196,22 @@ def equal(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Bit:
     assert a.layout == b.layout
     if a.layout.small:
         return fn.compare("eq", a.raw, b.raw)
-    words = a.layout.words
+    return same_words(fn, a.address, b.address, a.layout.words)
+
+
+def same_words(fn: LlvmFunction, a: Pointer, b: Pointer, words: int) -> Bit:
+    """Equality of so many words at two addresses."""
 
     def make(helper: LlvmFunction) -> None:
-        different = helper.block()
+        def compare(index: Word, _after: str) -> None:
+            left, right = (helper.load(helper.offset(one, index)) for one in ("%a", "%b"))
+            helper.when(helper.compare("ne", left, right), lambda: helper.give(0))
 
-        def body(index: Word, _after: str) -> None:
-            same = helper.block()
-            left = helper.load(helper.offset("%a", index))
-            right = helper.load(helper.offset("%b", index))
-            helper.branch(helper.compare("eq", left, right), same, different)
-            helper.at(same)
-
-        helper.count(0, words, body)
+        helper.count(0, words, compare)
         helper.give(1)
-        helper.at(different)
-        helper.give(0)
 
     name = fn.module.helper(("equal", words), "ptr %a, ptr %b", "i64", make)
-    return fn.compare("ne", fn.call(name, f"ptr {a.raw}, ptr {b.raw}"), 0)
+    return fn.compare("ne", fn.call(name, f"ptr {a}, ptr {b}"), 0)
 
 
 def monotone(layout: ValueLayout) -> bool:

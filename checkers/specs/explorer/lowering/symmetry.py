@@ -294,9 +294,7 @@ def _fill_sort(fn: LlvmFunction) -> None:
             at = fn.load(hole)
             before = fn.sub(at, 1)
             other = fn.load(fn.offset("%keys", before))
-            move = fn.block()
-            fn.branch(fn.compare("ult", key, other), move, after)
-            fn.at(move)
+            fn.go_on_if(fn.compare("ult", key, other), after)
             fn.store(fn.offset("%keys", at), other)
             fn.store(fn.offset("%items", at), fn.load(fn.offset("%items", before)))
             fn.store(hole, before)
@@ -368,10 +366,8 @@ def _fill_permutation(fn: LlvmFunction) -> None:
             fn.store(right, one)
 
     def reverse(first: Word) -> None:
-        low = fn.slot()
-        high = fn.slot()
-        fn.store(low, first)
-        fn.store(high, fn.sub("%hi", 1))
+        low = fn.variable(first)
+        high = fn.variable(fn.sub("%hi", 1))
 
         def exchange(_after: str) -> None:
             a = fn.load(low)

@@ -101,9 +101,7 @@ class _StateCellReadEmitter:
             fn.store(target, 0)
             value = read(fn, self._variables[cell.route[0][1]])
             for step in cell.route[1:]:
-                there = fn.block()
-                fn.branch(self._has(value, step), there, end)
-                fn.at(there)
+                fn.go_on_if(self._has(value, step), end)
                 value = self._part(value, step, cell)
             word = value.raw
             low = cell.classes[0]
