@@ -5,22 +5,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from quorate.language.ir.atoms import count_of_bindings
 from quorate.language.ir.nodes import (
     Action,
+    Apply,
     Atom,
     AtomCase,
+    Binder,
     Expr,
     Fairness,
+    Op,
     Parameter,
     Property,
     PropertyKind,
     SpecIR,
 )
+from quorate.language.ir.types import SetType
 from quorate.language.ltl import formulas as ltl
 from quorate.language.ltl.formulas import Formula, Operator
 from quorate.language.progress import ClaimWithArguments, cases
@@ -31,7 +35,7 @@ from ..kernels.graph import fields as f
 from ..states.layout import layout_of
 from .access import LlvmValue, words_of
 from .context import LoweringContext, adapted
-from .expressions import condition, each_of_type
+from .expressions import condition, over
 from .llvm_builder import Pointer, Word
 
 ATOM_PARAMETERS = "ptr noalias %state, ptr noalias %after, ptr noalias %letter, ptr noalias %trap"
@@ -201,15 +205,7 @@ def write_bits(cx: LoweringContext, atom: Atom, first: int) -> None:
         write_bit(cx, bit, truth)
         fn.store(position, fn.add(bit, 1))
 
-    def bind(parameters: Sequence[Parameter]) -> None:
-        if not parameters:
-            evaluate()
-            return
-
-        def bound(value: LlvmValue) -> None:
-            cx.locals[parameters[0].name] = value
-            bind(parameters[1:])
-
-        each_of_type(cx, parameters[0].type, bound)
-
-    bind(atom.parameters)
+    binders = (
+        Binder(one.name, one.type, Apply(SetType(one.type), Op.DOMAIN)) for one in atom.parameters
+    )
+    over(cx, tuple(binders), evaluate)

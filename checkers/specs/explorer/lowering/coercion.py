@@ -6,19 +6,7 @@ from quorate.language.ir import types
 
 from ..states.layout import ArrayLayout, BitLayout, ValueLayout, layout_of
 from . import collections, shapes
-from .access import (
-    LlvmValue,
-    as_array,
-    item_of,
-    item_place,
-    length_of,
-    part_named,
-    read,
-    set_length,
-    structure,
-    temporary,
-    write,
-)
+from .access import LlvmValue, as_array, length_of, part_named, read, structure, temporary, write
 from .collections import Refuse
 from .llvm_builder import LlvmFunction, Word
 
@@ -31,8 +19,8 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
         case types.IntType(), types.IntType():
             fn.unless(collections.is_within(fn, value, layout), bound)
             return LlvmValue(layout, value.raw)
-        case types.OptionType(), types.OptionType():
-            return _option(fn, value, layout, bound)
+        case (types.OptionType(), types.OptionType()) | (types.UnionType(), types.UnionType()):
+            return _content(fn, value, layout, bound)
         case _, types.OptionType(inner):
             return shapes.present(fn, layout, coerce(fn, value, layout_of(inner), bound))
         case types.RecordType(), types.RecordType(_, fields):
@@ -47,10 +35,9 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
             if not set(ours) <= set(theirs):
                 fn.when(fn.compare("eq", position, -1), bound)
             return LlvmValue(layout, position)
-        case types.RecordType(), types.UnionType():
-            return _tagged(fn, value, layout, bound)
-        case types.UnionType(), types.UnionType():
-            return _union(fn, value, layout, bound)
+        case types.RecordType(name), types.UnionType():
+            variant = structure(layout).parts[name].layout
+            return shapes.tagged(fn, layout, coerce(fn, value, variant, bound))
         case (types.SetType(), types.SetType()) | (types.BagType(), types.BagType()):
             return _set_or_bag(fn, value, layout, bound)
         case (types.SeqType(), types.SeqType()) | (types.MapType(), types.MapType()):
@@ -58,43 +45,26 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
     raise AssertionError(f"no coercion from {value.layout.kind} to {layout.kind}")
 
 
-def _option(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    assert isinstance(layout.kind, types.OptionType)
-    inner = layout_of(layout.kind.inner)
+def _content(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
+    """What an option or a union holds, in another one."""
+
+    def has_place(inner: LlvmValue) -> bool:
+        match inner.layout.kind, layout.kind:
+            case types.RecordType(name), types.UnionType() as union:
+                return union.tag(name) is not None
+        return True
+
+    for known in filter(has_place, value.known.values()):
+        return coerce(fn, known, layout, bound)
     result = temporary(fn, layout)
 
-    def there() -> None:
-        wanted = coerce(fn, shapes.unwrapped(fn, value), inner, bound)
-        write(fn, result, shapes.present(fn, layout, wanted))
+    def keep(inner: LlvmValue) -> None:
+        if has_place(inner):
+            write(fn, result, coerce(fn, inner, layout, bound))
+        else:
+            bound()
 
-    fn.when(fn.negated(shapes.is_none(fn, value)), there)
-    return read(fn, result)
-
-
-def _tagged(fn: LlvmFunction, record: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    assert isinstance(record.layout.kind, types.RecordType)
-    variant = structure(layout).parts[record.layout.kind.name].layout
-    return shapes.tagged(fn, layout, coerce(fn, record, variant, bound))
-
-
-def _union(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    source = value.layout.kind
-    target = layout.kind
-    assert isinstance(source, types.UnionType)
-    assert isinstance(target, types.UnionType)
-    for name, known in value.known.items():
-        if target.tag(name) is not None:
-            return _tagged(fn, known, layout, bound)
-    result = temporary(fn, layout)
-    for record in source.variants:
-
-        def keep(name: str = record.name) -> None:
-            if target.tag(name) is None:
-                bound()
-                return
-            write(fn, result, _tagged(fn, shapes.variant(fn, value, name), layout, bound))
-
-        fn.when(shapes.has_variant(fn, value, record.name), keep)
+    shapes.with_content(fn, value, keep)
     return read(fn, result)
 
 
@@ -114,16 +84,6 @@ def _set_or_bag(
 
 def _items(fn: LlvmFunction, value: LlvmValue, layout: ArrayLayout, bound: Refuse) -> LlvmValue:
     """The items of a sequence or a map one by one."""
-    length = layout.count if layout.header is None else length_of(fn, value)
     if layout.count < as_array(value.layout).count:
-        fn.when(fn.compare("slt", layout.count, length), bound)
-    result = temporary(fn, layout)
-
-    def convert(index: Word, _after: str) -> None:
-        converted = coerce(fn, item_of(fn, value, index), layout.item, bound)
-        write(fn, item_place(fn, result, index), converted)
-
-    fn.count(0, length, convert)
-    if layout.header is not None:
-        set_length(fn, result, length)
-    return read(fn, result)
+        fn.when(fn.compare("slt", layout.count, length_of(fn, value)), bound)
+    return shapes.with_changed_items(fn, value, layout, lambda e: coerce(fn, e, layout.item, bound))

@@ -498,7 +498,8 @@ def combine(
     """`union`, `intersection` or `difference` of two sets, in a layout of the caller's choice."""
     both_dense = isinstance(a.layout, BitLayout) and isinstance(b.layout, BitLayout)
     if both_dense and isinstance(layout, BitLayout):
-        return _combine_bits(fn, how, a, b, layout)
+        words = map(partial(_BITWISE[how], fn), words_of(fn, a), words_of(fn, b))
+        return from_words(fn, layout, words)
     result = temporary(fn, layout)
 
     def keep(element: LlvmValue, _after: str) -> None:
@@ -520,20 +521,6 @@ _BITWISE: dict[str, Callable[[LlvmFunction, Word, Word], Word]] = {
     "intersection": LlvmFunction.masked,
     "difference": LlvmFunction.without,
 }
-
-
-def _combine_bits(
-    fn: LlvmFunction, how: str, a: LlvmValue, b: LlvmValue, layout: BitLayout
-) -> LlvmValue:
-    operator = _BITWISE[how]
-    if layout.small:
-        return LlvmValue(layout, operator(fn, a.raw, b.raw))
-    pointer = fn.slot(layout.words)
-    for index in range(layout.words):
-        left = fn.load(fn.offset(a.address, index))
-        right = fn.load(fn.offset(b.address, index))
-        fn.store(fn.offset(pointer, index), operator(fn, left, right))
-    return LlvmValue(layout, pointer)
 
 
 def subset(fn: LlvmFunction, a: LlvmValue, b: LlvmValue) -> Bit:

@@ -185,15 +185,10 @@ def jump_if(cx: LoweringContext, expr: Expr, yes: str, no: str) -> None:
 def _look_for(cx: LoweringContext, binder: Binder, body: Expr, hit: str) -> None:
     """Jump to a block if one of the binder's elements fulfils the body, else go on."""
     fn = cx.fn
-    conditions = conjuncts(binder.condition) + conjuncts(body)
-    source = None if _lazy(binder.source) else lower(cx, binder.source)
-    if source is not None:
-        source, conditions = narrowed(cx, source, binder.name, binder.type, conditions)
-        if not conditions and isinstance(source.layout, BitLayout):
-            following = fn.block()
-            fn.branch(nonempty(fn, source), hit, following)
-            fn.at(following)
-            return
+    source, conditions = _filtered(cx, binder, conjuncts(binder.condition) + conjuncts(body))
+    if not conditions and isinstance(source, LlvmValue) and isinstance(source.layout, BitLayout):
+        fn.when(nonempty(fn, source), lambda: fn.jump(hit))
+        return
 
     def test(value: LlvmValue) -> None:
         following = fn.block()
@@ -205,11 +200,17 @@ def _look_for(cx: LoweringContext, binder: Binder, body: Expr, hit: str) -> None
             jump_if(cx, test, hit, following)
         fn.at(following)
 
-    if source is None:
-        each_element(cx, binder.source, test)
-    else:
-        collections.iterate(fn, source, lambda element, _: test(element))
+    each_element(cx, source, test)
     cx.locals.pop(binder.name, None)
+
+
+def _filtered(
+    cx: LoweringContext, binder: Binder, conditions: list[Expr]
+) -> tuple[Expr | LlvmValue, list[Expr]]:
+    """A binder's source, `narrowed` unless it is lazy, and the remaining conditions."""
+    if _lazy(binder.source):
+        return binder.source, conditions
+    return narrowed(cx, lower(cx, binder.source), binder.name, binder.type, conditions)
 
 
 def _lazy(source: Expr) -> bool:
@@ -354,9 +355,7 @@ def _field(cx: LoweringContext, expr: Apply) -> LlvmValue:
             union = lower(cx, source)
             assert isinstance(inner.type, RecordType)
             _check_variant(cx, union, inner)
-            in_place = not union.layout.small and inner.type.name not in union.known
-            variant = shapes.variant_place if in_place else shapes.variant
-            return part_named(cx.fn, variant(cx.fn, union, inner.type.name), expr.name)
+            return part_named(cx.fn, part_named(cx.fn, union, inner.type.name), expr.name)
     return part_named(cx.fn, lower(cx, inner), expr.name)
 
 
@@ -522,34 +521,36 @@ def over(cx: LoweringContext, binders: tuple[Binder, ...], body: Callable[[], No
 
 def with_elements(cx: LoweringContext, binder: Binder, body: Callable[[], None]) -> None:
     """The body with the binder's name bound to each element that its condition admits."""
-    conditions = conjuncts(binder.condition)
-    source = None if _lazy(binder.source) else lower(cx, binder.source)
-    if source is not None:
-        source, conditions = narrowed(cx, source, binder.name, binder.type, conditions)
-    condition = conjunction(conditions)
+    source, conditions = _filtered(cx, binder, conjuncts(binder.condition))
 
     def bound(value: LlvmValue) -> None:
         cx.locals[binder.name] = value
-        if condition is None:
-            body()
-            return
-        run = cx.fn.block()
-        following = cx.fn.block()
-        jump_if(cx, condition, run, following)
-        cx.fn.at(run)
-        body()
-        cx.fn.begin(following)
+        _only_if(cx, conjunction(conditions), body)
 
-    if source is None:
-        each_element(cx, binder.source, bound)
-    else:
-        collections.iterate(cx.fn, source, lambda element, _: bound(element))
+    each_element(cx, source, bound)
     cx.locals.pop(binder.name, None)
 
 
-def each_element(cx: LoweringContext, source: Expr, body: Callable[[LlvmValue], None]) -> None:
+def _only_if(cx: LoweringContext, test: Expr | None, body: Callable[[], None]) -> None:
+    """The body where a condition holds, or there is none."""
+    if test is None:
+        body()
+        return
+    run = cx.fn.block()
+    following = cx.fn.block()
+    jump_if(cx, test, run, following)
+    cx.fn.at(run)
+    body()
+    cx.fn.begin(following)
+
+
+def each_element(
+    cx: LoweringContext, source: Expr | LlvmValue, body: Callable[[LlvmValue], None]
+) -> None:
     """The body for each element of a collection; domains and ranges are not built."""
     match source:
+        case LlvmValue():
+            collections.iterate(cx.fn, source, lambda element, _: body(element))
         case Apply(op=Op.DOMAIN, type=SetType(element)):
             each_of_type(cx, element, body)
         case Apply(op=Op.RANGE, args=(low, high), type=SetType(element)):
@@ -558,7 +559,7 @@ def each_element(cx: LoweringContext, source: Expr, body: Callable[[LlvmValue], 
             stop = word_of(cx, high)
             cx.fn.count(start, stop, lambda number, _: body(LlvmValue(layout, number)))
         case _:
-            collections.iterate(cx.fn, lower(cx, source), lambda element, _: body(element))
+            each_element(cx, lower(cx, source), body)
 
 
 def each_of_type(cx: LoweringContext, kind: Type, body: Callable[[LlvmValue], None]) -> None:
@@ -626,9 +627,8 @@ def _sum(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
 
 def _extremum(cx: LoweringContext, expr: Comprehension) -> LlvmValue:
     fn = cx.fn
-    best = fn.slot()
+    best = fn.variable(0)
     found = fn.bit_slot()
-    fn.store(best, 0)
     fn.store_bit(found, False)
 
     def improve() -> None:
@@ -769,22 +769,11 @@ def for_each(cx: LoweringContext, loop: For, body: Callable[[], None]) -> None:
     def bound(value: LlvmValue) -> None:
         cx.note_change(of_locals=own, of_state=written)  # by an earlier round
         cx.locals[binder.name] = value
-        if binder.condition is None:
-            body()
-            return
-        run = cx.fn.block()
-        following = cx.fn.block()
-        jump_if(cx, binder.condition, run, following)
-        cx.fn.at(run)
-        body()
-        cx.fn.begin(following)
+        _only_if(cx, binder.condition, body)
 
-    if _lazy(binder.source):
-        each_element(cx, binder.source, bound)
-    else:
-        value = lower(cx, binder.source)
-        value = snapshot(cx, value) if changed else value
-        collections.iterate(cx.fn, value, lambda element, _: bound(element))
+    needs_copy = changed and not _lazy(binder.source)
+    source = snapshot(cx, lower(cx, binder.source)) if needs_copy else binder.source
+    each_element(cx, source, bound)
     cx.locals.pop(binder.name, None)
 
 

@@ -39,10 +39,8 @@ from .access import (
     item_of,
     item_place,
     item_shift,
-    length_of,
     part_named,
     read,
-    set_length,
     temporary,
     write,
 )
@@ -84,13 +82,14 @@ class NodePermutationEmitter:
         layout = value.layout
         if not mentions(layout.kind):
             return value
+        renamed = partial(self.value, fn, permutation=permutation)
         match layout:
             case ScalarLayout(kind=NodeType(sort)):
                 return LlvmValue(layout, self._node(fn, sort, value.raw, permutation))
             case NullableLayout():
                 return self._nullable(fn, value, permutation)
             case StructLayout(kind=RecordType(_, fields)):
-                parts = [self.value(fn, part_named(fn, value, n), permutation) for n, _ in fields]
+                parts = [renamed(part_named(fn, value, name)) for name, _ in fields]
                 return shapes.record(fn, layout, parts)
             case StructLayout():
                 return self._alternative(fn, value, permutation)
@@ -99,7 +98,7 @@ class NodePermutationEmitter:
             case ArrayLayout(header=None):
                 return self._dense(fn, value, permutation)
             case ArrayLayout(kind=SeqType()):
-                return self._sequence(fn, value, permutation)
+                return shapes.with_changed_items(fn, value, layout, renamed)
         return self._sparse(fn, value, permutation)
 
     def _node(self, fn: LlvmFunction, sort: NodeSort, index: Word, permutation: Pointer) -> Word:
@@ -119,20 +118,12 @@ class NodePermutationEmitter:
         layout = value.layout
         result = temporary(fn, layout)
 
-        def variant(name: str) -> None:
-            inner = self.value(fn, shapes.variant(fn, value, name), permutation)
-            write(fn, result, shapes.tagged(fn, layout, inner))
+        holding = shapes.tagged if isinstance(layout.kind, UnionType) else shapes.present
 
-        def some() -> None:
-            inner = self.value(fn, shapes.unwrapped(fn, value), permutation)
-            write(fn, result, shapes.present(fn, layout, inner))
+        def keep(inner: LlvmValue) -> None:
+            write(fn, result, holding(fn, layout, self.value(fn, inner, permutation)))
 
-        if isinstance(layout.kind, UnionType):
-            for record in layout.kind.variants:
-                here = shapes.has_variant(fn, value, record.name)
-                fn.when(here, partial(variant, record.name))
-        else:
-            fn.when(fn.negated(shapes.is_none(fn, value)), some)
+        shapes.with_content(fn, value, keep)
         return read(fn, result)
 
     def _bits(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
@@ -249,18 +240,6 @@ class NodePermutationEmitter:
             write(fn, item_place(fn, place, ordinal(fn, renamed)), item)
 
         fn.count(0, layout.count, move)
-        return read(fn, place)
-
-    def _sequence(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:
-        place = temporary(fn, value.layout)
-
-        def move(index: Word, _after: str) -> None:
-            item = self.value(fn, item_of(fn, value, index), permutation)
-            write(fn, item_place(fn, place, index), item)
-
-        length = length_of(fn, value)
-        fn.count(0, length, move)
-        set_length(fn, place, length)
         return read(fn, place)
 
     def _sparse(self, fn: LlvmFunction, value: LlvmValue, permutation: Pointer) -> LlvmValue:

@@ -2,24 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 
 from quorate.language.ir.types import RecordType, UnionType
 
 from ..states.layout import TAG, VALUE, WORD, ArrayLayout, NullableLayout, StructLayout, ValueLayout
 from .access import (
     LlvmValue,
-    MemoryLocation,
     code,
     code_in,
     copied,
     decoded,
     item_of,
     item_place,
+    length_of,
     part_named,
     part_place,
     put,
     read,
+    set_length,
     structure,
     temporary,
     write,
@@ -126,6 +128,19 @@ def unwrapped(fn: LlvmFunction, option: LlvmValue) -> LlvmValue:
     return part_named(fn, option, VALUE)
 
 
+def with_content(fn: LlvmFunction, value: LlvmValue, body: Callable[[LlvmValue], None]) -> None:
+    """The body for the record that a union is, or for the value of an option that is not None."""
+
+    def of_variant(name: str) -> None:
+        body(variant(fn, value, name))
+
+    if isinstance(value.layout.kind, UnionType):
+        for one in value.layout.kind.variants:
+            fn.when(has_variant(fn, value, one.name), partial(of_variant, one.name))
+    else:
+        fn.when(fn.negated(is_none(fn, value)), lambda: body(unwrapped(fn, value)))
+
+
 def each(fn: LlvmFunction, layout: ValueLayout, value: LlvmValue) -> LlvmValue:
     """A map with one value at every key."""
     assert isinstance(layout, ArrayLayout)
@@ -150,7 +165,21 @@ def with_item(fn: LlvmFunction, mapping: LlvmValue, key: LlvmValue, value: LlvmV
     return read(fn, place)
 
 
-def variant_place(fn: LlvmFunction, union: LlvmValue, name: str) -> LlvmValue:
-    """The record in a wide union as it lies there: good for reading fields, not as a value."""
-    part = structure(union.layout).parts[name]
-    return read(fn, part_place(fn, MemoryLocation(union.layout, union.address), part))
+def with_changed_items(
+    fn: LlvmFunction,
+    value: LlvmValue,
+    layout: ArrayLayout,
+    change: Callable[[LlvmValue], LlvmValue],
+) -> LlvmValue:
+    """A sequence or a map in a layout with room for it, made of the changed items of another."""
+    length = layout.count if layout.header is None else length_of(fn, value)
+    result = temporary(fn, layout)
+
+    def move(index: Word, _after: str) -> None:
+        item = change(item_of(fn, value, index))
+        write(fn, item_place(fn, result, index), item)
+
+    fn.count(0, length, move)
+    if layout.header is not None:
+        set_length(fn, result, length)
+    return read(fn, result)

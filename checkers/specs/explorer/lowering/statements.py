@@ -301,27 +301,20 @@ class StatementEmitter:
         fn = self.cx.fn
         source = binder.source
         lazy = isinstance(source, nodes.Apply) and source.op in (nodes.Op.DOMAIN, nodes.Op.RANGE)
-        elements = None if lazy else self._candidates(binder, rest)
+        elements = source if lazy else self._candidates(binder, rest)
         restore = self._saved(self._changing & self._set_after[id(binder)])
         target = local_slot(cx, binder.name, binder.type, lambda: most_elements(source))
 
         def chosen(value: LlvmValue) -> None:
             restore()
             set_local(cx, nodes.Local(binder.type, binder.name), target, value)
-            run = fn.block()
             after = fn.block()
-            if binder.condition is None:
-                fn.jump(run)
-            else:
-                jump_if(cx, binder.condition, run, after)
-            fn.at(run)
+            if binder.condition is not None:
+                write_guard(cx, nodes.Require(binder.condition), after)
             self.run(rest, after, then)
             fn.at(after)
 
-        if elements is None:
-            each_element(cx, source, chosen)
-        else:
-            collections.iterate(fn, elements, lambda element, _: chosen(element))
+        each_element(cx, elements, chosen)
         fn.jump(following)
 
     def _candidates(self, binder: nodes.Binder, rest: tuple[nodes.Stmt, ...]) -> LlvmValue:

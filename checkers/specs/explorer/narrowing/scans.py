@@ -94,22 +94,14 @@ class ExtremeStates:
     def _visit(self, fn: LlvmFunction, at: Word, value: LlvmValue) -> None:
         visit = partial(self._visit, fn, at)
         layout = value.layout
-
-        def variant(name: str) -> None:
-            visit(shapes.variant(fn, value, name))
-
         match layout.kind if _has_numbers(layout.kind) else None:
             case types.IntType():
                 self._note(fn, at, value.raw)
-            case types.OptionType():
-                there = fn.negated(shapes.is_none(fn, value))
-                fn.when(there, lambda: visit(shapes.unwrapped(fn, value)))
+            case types.OptionType() | types.UnionType():
+                shapes.with_content(fn, value, visit)
             case types.RecordType(_, fields):
                 for name, _ in fields:
                     visit(part_named(fn, value, name))
-            case types.UnionType(variants):
-                for one in variants:
-                    fn.when(shapes.has_variant(fn, value, one.name), partial(variant, one.name))
             case types.MapType():
                 assert isinstance(layout, ArrayLayout)
                 fn.count(0, layout.count, lambda index, _: visit(item_of(fn, value, index)))
