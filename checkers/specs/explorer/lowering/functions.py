@@ -310,7 +310,7 @@ class SpecFunctionEmitter:
         end = fn.block()
         cx = self._context(fn, on_trap)
         working = LlvmStateSlots.of(fn, self.layout, {one.name for one in self.spec.variables})
-        for slot, words in working.slots():
+        for slot, words in working.slots.values():
             fn.clear(slot, words)
         places = working.places({})
         successors = _SuccessorEmitter(fn, self.layout.words, 0)

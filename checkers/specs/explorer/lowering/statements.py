@@ -59,49 +59,35 @@ class LlvmStateSlots:
     """The state as an action changes it: slots for the words and wide variables that it changes."""
 
     layout: StateLayout
-    words: dict[int, Pointer]
-    wide: dict[str, Pointer]
+    slots: dict[int, tuple[Pointer, int]]
+    """Each with its size in words, by the first word that it stands for."""
 
     @classmethod
     def of(cls, fn: LlvmFunction, layout: StateLayout, changed: Collection[str]) -> LlvmStateSlots:
         """Slots for these variables, not initialised."""
-        words: dict[int, Pointer] = {}
-        wide: dict[str, Pointer] = {}
-        for name in sorted(changed):
-            part = layout.parts[name]
-            if not part.layout.small:
-                wide[name] = fn.slot(part.layout.words)
-            elif part.word not in words:
-                words[part.word] = fn.slot()
-        return cls(layout, words, wide)
+        sizes = {part.word: part.layout.size for n, part in layout.parts.items() if n in changed}
+        return cls(layout, {word: (fn.slot(size), size) for word, size in sizes.items()})
 
     def places(self, given: dict[str, MemoryLocation]) -> dict[str, MemoryLocation]:
         """The places of all variables: of unchanged ones the given."""
         found = dict(given)
         for name, part in self.layout.parts.items():
-            if name in self.wide:
-                found[name] = MemoryLocation(part.layout, self.wide[name])
-            elif part.layout.small and part.word in self.words:
-                found[name] = MemoryLocation(part.layout, self.words[part.word], part.shift)
+            if part.word in self.slots:
+                slot, _ = self.slots[part.word]
+                found[name] = MemoryLocation(part.layout, slot, part.shift)
         return found
 
     def take(self, fn: LlvmFunction, state: Pointer) -> None:
         """Begin with a state."""
-        for word, slot in self.words.items():
-            fn.store(slot, fn.load(fn.offset(state, word)))
-        for name, slot in self.wide.items():
-            part = self.layout.parts[name]
-            fn.copy(slot, fn.offset(state, part.word), part.layout.words)
+        for word, (slot, size) in self.slots.items():
+            fn.copy(slot, fn.offset(state, word), size)
 
     def give(self, fn: LlvmFunction, state: Pointer | None, target: Pointer) -> None:
         """Write the state as it is now; the words not changed come from `state`."""
-        changed: set[int] = set(self.words)
-        for name, slot in self.wide.items():
-            part = self.layout.parts[name]
-            fn.copy(fn.offset(target, part.word), slot, part.layout.words)
-            changed |= set(range(part.word, part.word + part.layout.words))
-        for word, slot in self.words.items():
-            fn.store(fn.offset(target, word), fn.load(slot))
+        changed: set[int] = set()
+        for word, (slot, size) in self.slots.items():
+            fn.copy(fn.offset(target, word), slot, size)
+            changed |= set(range(word, word + size))
         for start, stop in _runs([w for w in range(self.layout.words) if w not in changed]):
             if state is None:
                 fn.clear(fn.offset(target, start), stop - start)
@@ -110,22 +96,15 @@ class LlvmStateSlots:
 
     def moved(self, fn: LlvmFunction, state: Pointer) -> Word:
         """1 where the working state differs from `state`, else 0; 1 if that takes long to see."""
-        if sum(words for _, words in self.slots()) > _COMPARED + len(self.words):
+        if sum(size for _, size in self.slots.values() if size > 1) > _COMPARED:
             return 1
-        slots = dict(self.words)
-        for name, slot in self.wide.items():
-            part = self.layout.parts[name]
-            slots |= {part.word + at: fn.offset(slot, at) for at in range(part.layout.words)}
         difference: Word = 0
-        for word, slot in slots.items():
-            changed = fn.op("xor", fn.load(slot), fn.load(fn.offset(state, word)))
-            difference = fn.either(difference, changed)
+        for word, (slot, size) in self.slots.items():
+            for at in range(size):
+                now = fn.load(fn.offset(slot, at))
+                before = fn.load(fn.offset(state, word + at))
+                difference = fn.either(difference, fn.op("xor", now, before))
         return fn.word(fn.compare("ne", difference, 0))
-
-    def slots(self) -> list[tuple[Pointer, int]]:
-        """The slots with their sizes in words."""
-        wide = [(slot, self.layout.parts[name].layout.words) for name, slot in self.wide.items()]
-        return [(slot, 1) for slot in self.words.values()] + wide
 
 
 def _runs(words: list[int]) -> list[tuple[int, int]]:
@@ -334,7 +313,7 @@ class StatementEmitter:
     def _saved(self, names: Collection[str]) -> Callable[[], None]:
         """Remember the state and some locals; what is given writes the code that restores them."""
         fn = self.cx.fn
-        slots = self.working.slots() if self.cx.variables is self._copied else []
+        slots = list(self.working.slots.values()) if self.cx.variables is self._copied else []
         for name, place in self.cx.locals.items():
             if isinstance(place, MemoryLocation) and name in names:
                 slots.append((place.pointer, place.layout.size))
