@@ -15,14 +15,16 @@ from quorate.language.instance import Instance
 from quorate.language.ir import nodes
 from quorate.language.ir.analysis.guarded_parameters import leading_guards
 from quorate.language.ir.types import BOOL, OptionType, Type
+from quorate.language.ir.walk import find, has_choice, rewritten
 from quorate.language.values.labels import Label
 
 from ..jit.native import NativeSpec, compile_quickly
 from ..states.layout import StateLayout
 
 
-class _ChoiceInLoopError(Exception):
-    """A choice in a loop: how many there are is not known before the step is taken."""
+def _chooses_in_loop(action: nodes.Action) -> bool:
+    """True if the number of an action's choices is not known before the step is taken."""
+    return any(has_choice(loop.body) for loop in find(action.body, nodes.For))
 
 
 @dataclass
@@ -44,28 +46,16 @@ class _StepLabelVariables:
             value = nodes.Local(parameter.type, parameter.name)
             given.append(_store(self.parameters[-1], value))
         # Guards come first, as before: compiled code makes its loops of them.
-        rest = self._with_choices(body[guards:])
+        rest = rewritten(body[guards:], nodes.Choose, self._noted_choice)
         return replace(self.action, body=(*body[:guards], *given, *rest))
 
-    def _with_choices(self, body: Sequence[nodes.Stmt]) -> tuple[nodes.Stmt, ...]:
-        changed: list[nodes.Stmt] = []
-        for stmt in body:
-            match stmt:
-                case nodes.If():
-                    then = self._with_choices(stmt.then)
-                    orelse = self._with_choices(stmt.orelse)
-                    changed.append(replace(stmt, then=then, orelse=orelse))
-                case nodes.For() if self._with_choices(stmt.body) != stmt.body:
-                    raise _ChoiceInLoopError
-                case nodes.Choose(binder):
-                    made = self._variable(f"{len(self.choices)} made", BOOL)
-                    what = self._variable(f"{len(self.choices)}", binder.type)
-                    self.choices.append((made, what))
-                    value = nodes.Local(binder.type, binder.name)
-                    changed += [stmt, _store(made, nodes.Const(BOOL, True)), _store(what, value)]
-                case _:
-                    changed.append(stmt)
-        return tuple(changed)
+    def _noted_choice(self, choice: nodes.Choose) -> tuple[nodes.Stmt, ...]:
+        binder = choice.binder
+        made = self._variable(f"{len(self.choices)} made", BOOL)
+        what = self._variable(f"{len(self.choices)}", binder.type)
+        self.choices.append((made, what))
+        value = nodes.Local(binder.type, binder.name)
+        return choice, _store(made, nodes.Const(BOOL, True)), _store(what, value)
 
     def _variable(self, name: str, kind: Type) -> nodes.Variable:
         # No spec has a variable with a space in its name.
@@ -97,14 +87,11 @@ class LabelledStepper:
         With `only`, the steps of other actions have no labels.
         """
         ir = instance.ir
-        notes = tuple(_StepLabelVariables(action) for action in ir.actions)
-        try:
-            actions = tuple(
-                one.noted() if only is None or one.action.name in only else one.action
-                for one in notes
-            )
-        except _ChoiceInLoopError:
+        labelled = {one.name: one for one in ir.actions if only is None or one.name in only}
+        if any(map(_chooses_in_loop, labelled.values())):
             return None
+        notes = tuple(_StepLabelVariables(action) for action in ir.actions)
+        actions = tuple(one.noted() if one.action.name in labelled else one.action for one in notes)
         more = [
             variable for one in notes for variable in itertools.chain(one.parameters, *one.choices)
         ]
