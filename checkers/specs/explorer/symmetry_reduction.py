@@ -43,13 +43,14 @@ from quorate.language.symmetry.order_dependence import (
     SpecUnit,
     SymmetryBreak,
     dependences,
+    needs_graph,
     symmetric_sorts,
 )
 from quorate.language.values.labels import Trap
 
 from ...errors import AsymmetricSpec
 from ...result import SymmetryObstacle
-from .lowering.claims import needs_whole_graph, roles
+from .lowering.claims import roles
 from .lowering.equivariance import NOTHING_COMPARED, ComparedUnits, difference_in
 
 N = TypeVar("N")
@@ -151,7 +152,7 @@ class SymmetryReduction:
         if doubted:
             message = "the spec is not symmetric, since a counterexample was no real run"
             advice = "all states were searched instead"
-        elif needs_whole_graph(ir):
+        elif any(map(needs_graph, ir.properties)):  # A trusted reduction may not keep runs.
             message = "renaming may change the verdict on a claim of progress"
             advice = "check the other claims separately to keep the reduction for them"
         else:

@@ -100,7 +100,7 @@ class DistributedStateStore:
         self._team.call("begin", each)
         self._all("look_for", self._masks)
         if not self.levels:
-            self._one(0, "begin", self._initial)
+            self._one(0, "start", self._initial, None)  # The first round hands them on.
         else:
             self._send_records()
             rest = ExpandCounters([0] * len(self._closed.coverage), 0, self._closed.successors)

@@ -22,7 +22,7 @@ from ..store.interface import ExpandCounters, ExpandStatus, SavedCounts, SavedSt
 from ..store.local import LocalStateStore
 from ..store.table import KeyArray, scratch_for
 from ..threads.memory import AlignedBuffer, address_of, memory_budget, reserve_region
-from ..threads.workers import Candidates, SearchWorker, Words
+from ..threads.workers import Candidates, SearchWorker
 
 ROUND = 1.0
 """Seconds that an actor expands states before it reports."""
@@ -92,10 +92,6 @@ class StateShard(LocalStateStore):
         self._worked = 0.0
         self._sent = 0
         self.resume(0, self.counters())
-
-    def begin(self, states: Sequence[Words]) -> None:
-        """Take the initial states, which the first round hands on."""
-        self.start(states, None)
 
     def send(self, *, expand: bool) -> list[Parcel]:
         """Expand for a round, or until the table is flushed. Returns a parcel for each part."""

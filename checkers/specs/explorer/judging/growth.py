@@ -10,7 +10,8 @@ from dataclasses import replace
 
 from quorate.checkers.growing_parts import GrowingPart
 from quorate.language.ir.capacity import OutOfCapacity, cells, has_built_strings, is_open
-from quorate.language.ir.nodes import PropertyKind, Variable
+from quorate.language.ir.nodes import Variable
+from quorate.language.symmetry.order_dependence import needs_graph
 from quorate.support.limits import Deadline
 from quorate.support.memory import free_memory
 
@@ -75,10 +76,10 @@ class UnboundedGrowthMonitor:
         """A reason not to go on with more states than memory would hold uncompressed."""
         if states > self._graph_up_to:
             self._graph_up_to = math.inf
-            kinds = [(one.name, one.kind) for one in self.compiled.properties]
-            lost = [n for n, kind in kinds if kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE]
+            claims = self.compiled.properties
+            lost = [one.name for one in claims if needs_graph(one)]
             goals = self.search.goals
-            if len(lost) == len(kinds) and not goals.refinements and not goals.deadlock:
+            if len(lost) == len(claims) and not goals.refinements and not goals.deadlock:
                 return SearchEnd.MEMORY
             logging.getLogger("quorate").warning(
                 "warning: %s will stay undecided: that needs all states in the memory of one "

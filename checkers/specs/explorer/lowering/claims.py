@@ -58,12 +58,6 @@ def batches(spec: SpecIR) -> list[Batch]:
     return found
 
 
-def needs_whole_graph(spec: SpecIR) -> bool:
-    """True if a claim is about runs, which a reduction that is only trusted may not keep."""
-    kinds = (claim.kind for claim in spec.properties)
-    return any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
-
-
 def keeps_view(spec: SpecIR) -> bool:
     """True if no claim needs the hidden variables. Only the product with an automaton has views."""
     return not any(needs_graph(claim) and not claim.formulas for claim in spec.properties)
