@@ -16,7 +16,7 @@ from quorate.language.values.labels import Label, Trap, Trapped
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
 from ..automaton_products import EMPTY_CLAIM
 from .search import CPythonStateSearch, EvidenceRun, PathToState
-from .step_fairness import FairnessFailure, Obligation, neglected, obligations_of
+from .step_fairness import ClaimRaised, Obligation, neglected, obligations_of
 
 Walk = list[tuple[int, Label]]
 """Steps, each with the state that it leads to."""
@@ -38,10 +38,6 @@ class LivenessVerdict(NamedTuple):
     remark: str = ""
     is_unrefuted: bool = False
     is_unconfirmed: bool = False
-
-
-class ClaimRaised(Exception):
-    """A method of a claim has raised. The argument is the finding."""
 
 
 def answer(search: CPythonStateSearch, claim: PropertyRule) -> LivenessVerdict:
@@ -75,9 +71,7 @@ def trapping(judge: Callable[[], LivenessVerdict]) -> LivenessVerdict:
     try:
         return judge()
     except ClaimRaised as failure:
-        return LivenessVerdict(failure.args[0])
-    except FairnessFailure as failure:
-        path = PathToState(failure.state)
+        path = PathToState(failure.state, failure.beyond)
         return LivenessVerdict(EvidenceRun(failure.name, "trap", path, failure.trap))
 
 
@@ -91,8 +85,7 @@ def _where(
             if search.machine.is_true(function, [state], case):
                 found.add(at)
         except Trapped as trapped:
-            finding = EvidenceRun(claim.name, "trap", PathToState(at), trapped.trap)
-            raise ClaimRaised(finding) from None
+            raise ClaimRaised(claim.name, at, trapped.trap) from None
         search.require_limits()
     return found
 

@@ -26,9 +26,9 @@ from ..automaton_products import (
     Step,
     ungranted,
 )
-from .cycles import ClaimRaised, LivenessVerdict, components, is_budget, trapping, unfollowed
+from .cycles import LivenessVerdict, components, is_budget, trapping, unfollowed
 from .search import CPythonStateSearch, EvidenceRun, PathToState
-from .step_fairness import FairnessFailure, Obligation, StepFairness, neglected, obligations_of
+from .step_fairness import ClaimRaised, Obligation, StepFairness, neglected, obligations_of
 
 _FIRST_LOOK = 1000  # states; a smaller search is finished, so that each claim gets its verdict
 _GROWTH = 8  # of a search between two looks
@@ -91,7 +91,7 @@ class EarlyJudge:
             return
         self._next_look = _GROWTH * search.expanded
         for claim in self._claims:
-            with suppress(ClaimRaised, FairnessFailure):  # A complete search reports these.
+            with suppress(ClaimRaised):  # A complete search reports this.
                 if finding := _Graph(search, claim).finite_finding():
                     search.failures[claim.name] = finding
 
@@ -206,7 +206,7 @@ class _Graph(LabelledGraph[MachineState]):
             for at in range(found.loop, len(states) - 1):
                 met = met.union(fairness.met(at, states[at + 1], met))
             return not neglected(map(fairness.enabled, range(found.loop, len(states))), met)
-        except (Trapped, FairnessFailure):
+        except (Trapped, ClaimRaised):
             return False
 
     def is_true(self, atom: Any, state: MachineState, after: MachineState | None) -> bool:
@@ -265,10 +265,8 @@ class _Graph(LabelledGraph[MachineState]):
                 if (edge.target if edge else at) >= self.inside:
                     self.is_undefined_beyond = True
                     return None
-                path = PathToState(at, ((edge.labels[0], edge.after),) if edge else ())
-                raise ClaimRaised(
-                    EvidenceRun(self._claim.name, "trap", path, trapped.trap)
-                ) from None
+                beyond = [(edge.labels[0], edge.after)] if edge else []
+                raise ClaimRaised(self._claim.name, at, trapped.trap, *beyond) from None
 
         own = letter(Operator.PREDICATE, None)
         letters = [own]

@@ -32,17 +32,23 @@ def neglected(
     return due[0].intersection(*due) | {it for here in due for it in here if it[0].strong}
 
 
-class FairnessFailure(Exception):
-    """The fairness `name` cannot be evaluated in a state, or on a step from it."""
+class ClaimRaised(Exception):
+    """The claim or fairness `name` has no value in a state, or on a step from it.
 
-    def __init__(self, name: str, state: int, trap: Trap) -> None:
+    `beyond` has that step, if the trace is to show it.
+    """
+
+    def __init__(
+        self, name: str, state: int, trap: Trap, *beyond: tuple[Label, MachineState]
+    ) -> None:
         self.name = name
         self.state = state
         self.trap = trap
+        self.beyond = beyond
 
 
 class StepFairness:
-    """The obligations of formulas in numbered states. Methods raise `FairnessFailure`."""
+    """The obligations of formulas in numbered states. Methods raise `ClaimRaised`."""
 
     def __init__(self, machine: Machine, states: Sequence[MachineState]) -> None:
         self._machine = machine
@@ -78,4 +84,4 @@ class StepFairness:
         try:
             return self._machine.is_true(predicate, states, formula.cases[case])
         except Trapped as trapped:
-            raise FairnessFailure(rule.name, at, trapped.trap) from None
+            raise ClaimRaised(rule.name, at, trapped.trap) from None
