@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import assert_never
 
@@ -38,6 +39,14 @@ class ProblemSink:
     def __call__(self, message: str, span: nodes.SourceSpan | None = None) -> None:
         """Note a problem."""
         self.problems.append(IRProblem(self.where, message, span))
+
+    @contextmanager
+    def type_errors(self, span: nodes.SourceSpan | None) -> Iterator[None]:
+        """Turn a broken type rule into a problem."""
+        try:
+            yield
+        except IllTypedError as error:
+            self(str(error), span)
 
 
 @dataclass
@@ -75,7 +84,7 @@ class BodyVerifier:
             case nodes.Apply():
                 for arg in expr.args:
                     self.expression(arg, scope)
-                with _TypeErrorCatcher(self.report, expr.span):
+                with self.report.type_errors(expr.span):
                     kinds = [arg.type for arg in expr.args]
                     check_apply(expr.op, kinds, expr.name, expr.type)
             case nodes.Comprehension():
@@ -110,7 +119,7 @@ class BodyVerifier:
         if expr.default is not None:
             self.expression(expr.default, scope)
         default = None if expr.default is None else expr.default.type
-        with _TypeErrorCatcher(self.report, expr.span):
+        with self.report.type_errors(expr.span):
             sources = [binder.source.type for binder in expr.binders]
             check_fold(expr.fold, sources, expr.body.type, default, expr.type)
         if not expr.binders:
@@ -120,7 +129,7 @@ class BodyVerifier:
 
     def _binder(self, binder: nodes.Binder, scope: Scope) -> None:
         self.expression(binder.source, scope)
-        with _TypeErrorCatcher(self.report, binder.source.span):
+        with self.report.type_errors(binder.source.span):
             if element_type(binder.source.type) != binder.type:
                 self.report(f"{binder.name!r} has not the type of an element", binder.source.span)
         if binder.name in scope:
@@ -159,7 +168,7 @@ class BodyVerifier:
                 self._place(place, scope)
                 for arg in args:
                     self.expression(arg, scope)
-                with _TypeErrorCatcher(self.report, stmt.span):
+                with self.report.type_errors(stmt.span):
                     check_change(change, place.type, [arg.type for arg in args])
             case nodes.Bind(name, kind, value):
                 self.value(value, kind, scope)
@@ -224,23 +233,6 @@ class BodyVerifier:
                     return
         if kind != place.type:
             self.report(f"the place is of {shown(kind)}, not {shown(place.type)}", place.span)
-
-
-@dataclass
-class _TypeErrorCatcher:
-    """Turns a broken type rule into a problem."""
-
-    report: ProblemSink
-    span: nodes.SourceSpan | None
-
-    def __enter__(self) -> None:
-        return
-
-    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> bool:
-        if not isinstance(error, IllTypedError):
-            return False
-        self.report(str(error), self.span)
-        return True
 
 
 def _constant_fits(expr: nodes.Const) -> bool:

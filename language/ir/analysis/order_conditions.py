@@ -62,16 +62,12 @@ def commute_condition(
             return None
         condition = conjuncts(last.condition)
         body = last.then
-        inner = inner.after(last.condition, True)
     tests = tuple(test for test in condition if not changed.read_by(test))
     held = tuple(test for test in condition if changed.read_by(test))
     # All rounds but one do nothing, if there is only one such element.
     alone = CommuteCondition(tuple(binds), tests, (), (Local(loop.binder.type, loop.binder.name),))
     claim = _of_store(body, held, alone, changed) or (alone if tests else None)
-    after = known.behind(loop.body).within(loop.binder)
-    for bind in binds:
-        after = after.bound(bind.name, bind.value)
-    return claim if claim is not None and _all_defined(claim, after) else None
+    return claim if claim is not None and _all_defined(claim, inner) else None
 
 
 def _all_defined(claim: CommuteCondition, known: KnownFacts) -> bool:

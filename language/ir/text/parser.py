@@ -65,6 +65,10 @@ Scope = dict[str, types.Type]
 
 DIGITS = 4000
 """Digits of a number, at most: Python reads no more than 4,300."""
+_DECLARATIONS = (
+    "sort, enum, record, variable, start, action, constraint, property, assumed, refinement, "
+    "weak_fairness, strong_fairness, hidden, trusts_symmetry"
+)
 
 
 def parse_ir(text: str) -> SpecIR:
@@ -144,68 +148,56 @@ class _SpecParser:
     """Reads one spec: its declarations in order, so a name is declared before it is used."""
 
     def __init__(self) -> None:
-        self.name = ""
         self.sorts: dict[str, types.NodeSort] = {}
         self.types: dict[str, types.EnumType | types.RecordType] = {}
         self.variables: dict[str, Variable] = {}
-        self.start: tuple[Stmt, ...] = ()
-        self.actions: list[Action] = []
-        self.constraint: Expr | None = None
-        self.properties: list[Property] = []
-        self.assumed: list[Property] = []
-        self.refinements: list[Refinement] = []
-        self.fairness: list[Fairness] = []
-        self.hidden: tuple[str, ...] = ()
-        self.trusts_symmetry = False
 
     def read(self, node: Node) -> SpecIR:
         """The spec in a `(spec ...)` form."""
         word, items = _head(node, "(spec NAME ...)")
         if word != "spec" or not items:
             raise error("(spec NAME ...) is needed here", node)
-        self.name = _name(items[0])
-        readers: dict[str, Callable[[Node, Sequence[Node]], None]] = {
-            "sort": self._sort,
-            "enum": self._enum,
-            "record": self._record,
-            "variable": self._variable,
-            "start": self._start,
-            "action": self._action,
-            "constraint": self._constraint,
-            "property": self._property,
-            "assumed": self._assumed,
-            "refinement": self._refinement,
-            "weak_fairness": self._fairness,
-            "strong_fairness": self._fairness,
-            "hidden": self._hidden,
-            "trusts_symmetry": self._trusts_symmetry,
-        }
+        spec = SpecIR(_name(items[0]), (), (), ())
         for item in items[1:]:
-            word, parts = _head(item, "a declaration")
-            if word not in readers:
-                raise error(f"{word!r} is not one of {', '.join(readers)}", item)
-            readers[word](item, parts)
-        return SpecIR(
-            name=self.name,
-            sorts=tuple(self.sorts.values()),
-            variables=tuple(self.variables.values()),
-            actions=tuple(self.actions),
-            start=self.start,
-            constraint=self.constraint,
-            properties=tuple(self.properties),
-            refinements=tuple(self.refinements),
-            fairness=tuple(self.fairness),
-            hidden=self.hidden,
-            trusts_symmetry=self.trusts_symmetry,
-            assumed=tuple(self.assumed),
-        )
+            spec = self._declared(spec, item)
+        sorts = tuple(self.sorts.values())
+        return replace(spec, sorts=sorts, variables=tuple(self.variables.values()))
 
-    def _hidden(self, node: Node, parts: Sequence[Node]) -> None:
-        self.hidden = tuple(map(_name, parts))
-
-    def _trusts_symmetry(self, node: Node, parts: Sequence[Node]) -> None:
-        _exactly(node, parts, 0)
-        self.trusts_symmetry = True
+    def _declared(self, spec: SpecIR, node: Node) -> SpecIR:
+        """A spec with one more declaration. Sorts, types and variables are only noted."""
+        word, parts = _head(node, "a declaration")
+        match word:
+            case "sort":
+                self._sort(node, parts)
+            case "enum":
+                self._enum(node, parts)
+            case "record":
+                self._record(node, parts)
+            case "variable":
+                self._variable(node, parts)
+            case "start":
+                return replace(spec, start=_BodyParser(self).statements(parts, {}))
+            case "action":
+                return replace(spec, actions=(*spec.actions, self._action(node, parts)))
+            case "constraint":
+                _exactly(node, parts, 1)
+                return replace(spec, constraint=_BodyParser(self).expr(parts[0], {}))
+            case "property":
+                return replace(spec, properties=(*spec.properties, self._claim(node, parts)))
+            case "assumed":
+                return replace(spec, assumed=(*spec.assumed, self._claim(node, parts)))
+            case "refinement":
+                return replace(spec, refinements=(*spec.refinements, self._refinement(node, parts)))
+            case "weak_fairness" | "strong_fairness":
+                return replace(spec, fairness=(*spec.fairness, self._fairness(node, parts)))
+            case "hidden":
+                return replace(spec, hidden=tuple(map(_name, parts)))
+            case "trusts_symmetry":
+                _exactly(node, parts, 0)
+                return replace(spec, trusts_symmetry=True)
+            case _:
+                raise error(f"{word!r} is not one of {_DECLARATIONS}", node)
+        return spec
 
     def _sort(self, node: Node, parts: Sequence[Node]) -> None:
         _exactly(node, parts, 2, 3)
@@ -243,29 +235,13 @@ class _SpecParser:
         initial = _BodyParser(self).expr(parts[-1], {})
         self.variables[name] = Variable(name, self.type(parts[1]), initial, durability)
 
-    def _start(self, node: Node, parts: Sequence[Node]) -> None:
-        self.start = _BodyParser(self).statements(parts, {})
-
-    def _action(self, node: Node, parts: Sequence[Node]) -> None:
-        self.actions.append(self._read_action(node, parts))
-
-    def _read_action(self, node: Node, parts: Sequence[Node]) -> Action:
+    def _action(self, node: Node, parts: Sequence[Node]) -> Action:
         _exactly(node, parts, 3, len(parts) + 3)
         kind = _member(Kind, parts[1])
         scope = dict(map(self._typed, _items(parts[2], "a list of parameters")))
         parameters = tuple(Parameter(name, kind) for name, kind in scope.items())
         body = _BodyParser(self).statements(parts[3:], scope)
         return Action(_name(parts[0]), kind, parameters, body)
-
-    def _constraint(self, node: Node, parts: Sequence[Node]) -> None:
-        _exactly(node, parts, 1)
-        self.constraint = _BodyParser(self).expr(parts[0], {})
-
-    def _property(self, node: Node, parts: Sequence[Node]) -> None:
-        self.properties.append(self._claim(node, parts))
-
-    def _assumed(self, node: Node, parts: Sequence[Node]) -> None:
-        self.assumed.append(self._claim(node, parts))
 
     def _atom(self, kind: Node, typed: Node, predicate: Node) -> Atom:
         scope = dict(map(self._typed, _items(typed, "a list of parameters")))
@@ -323,7 +299,7 @@ class _SpecParser:
         kind = _member(PropertyKind, parts[1])
         return Property(_name(parts[0]), kind, predicate, **options)
 
-    def _fairness(self, node: Node, parts: Sequence[Node]) -> None:
+    def _fairness(self, node: Node, parts: Sequence[Node]) -> Fairness:
         _exactly(node, parts, 2, len(parts) + 2)
         strong = _head(node, "a declaration")[0] == "strong_fairness"
         each = isinstance(parts[1], SexprAtom) and parts[1].text == "each"
@@ -333,16 +309,14 @@ class _SpecParser:
             word, rest = _head(parts[2], "(action ...)")
             if word != "action":
                 raise error("(action ...) is needed here", parts[2])
-            step = self._read_action(parts[2], rest)
-            self.fairness.append(Fairness(name, strong, (), per, step=step))
-        else:
-            self.fairness.append(Fairness(name, strong, tuple(map(_name, parts[2:])), per))
+            return Fairness(name, strong, (), per, step=self._action(parts[2], rest))
+        return Fairness(name, strong, tuple(map(_name, parts[2:])), per)
 
-    def _refinement(self, node: Node, parts: Sequence[Node]) -> None:
+    def _refinement(self, node: Node, parts: Sequence[Node]) -> Refinement:
         _exactly(node, parts, 2, len(parts) + 2)
         abstract = _SpecParser().read(parts[1])
         mapping = tuple(_BodyParser(self).expr(part, {}) for part in parts[2:])
-        self.refinements.append(Refinement(_name(parts[0]), abstract, mapping))
+        return Refinement(_name(parts[0]), abstract, mapping)
 
     # --- Types ---
 
