@@ -5,22 +5,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from quorate.language.ir.atoms import count_of_bindings
 from quorate.language.ir.nodes import (
     Action,
+    Apply,
     Atom,
     AtomCase,
+    Binder,
     Expr,
     Fairness,
+    Op,
     Parameter,
     Property,
     PropertyKind,
     SpecIR,
 )
+from quorate.language.ir.types import SetType
 from quorate.language.ltl import formulas as ltl
 from quorate.language.ltl.formulas import Formula, Operator
 from quorate.language.progress import ClaimWithArguments, cases
@@ -31,7 +35,7 @@ from ..kernels.graph import fields as f
 from ..states.layout import layout_of
 from .access import LlvmValue, words_of
 from .context import LoweringContext, adapted
-from .expressions import condition, each_of_type
+from .expressions import condition, over
 from .llvm_builder import Pointer, Word
 
 ATOM_PARAMETERS = "ptr noalias %state, ptr noalias %after, ptr noalias %letter, ptr noalias %trap"
@@ -52,12 +56,6 @@ def batches(spec: SpecIR) -> list[Batch]:
         every = [(one, case) for one in claims for case in cases(one, universe)]
         found += [every[start : start + f.BATCH] for start in range(0, len(every), f.BATCH)]
     return found
-
-
-def needs_whole_graph(spec: SpecIR) -> bool:
-    """True if a claim is about runs, which a reduction that is only trusted may not keep."""
-    kinds = (claim.kind for claim in spec.properties)
-    return any(kind.of_runs or kind is PropertyKind.ALWAYS_POSSIBLE for kind in kinds)
 
 
 def keeps_view(spec: SpecIR) -> bool:
@@ -137,9 +135,7 @@ class FairnessLogEmitter:
         size = f.ENTRY_KEY + key_words(self.every)
         own = [(number, self.every[number]) for number in self.own]
         fill, limit = (fn.load(fn.offset(self.log, at)) for at in (f.LOG_FILL, f.LOG_LIMIT))
-        fits = fn.block()
-        fn.branch(fn.compare("sle", fn.add(fill, size * len(own)), limit), fits, self.full)
-        fn.at(fits)
+        fn.go_on_if(fn.compare("sle", fn.add(fill, size * len(own)), limit), self.full)
         for position, (number, role) in enumerate(own):
             words = [place, number, *(word for one in role.key for word in self._words(one))]
             entry = fn.offset(self.log, fn.add(fill, f.LOG_ENTRIES + size * position))
@@ -203,15 +199,7 @@ def write_bits(cx: LoweringContext, atom: Atom, first: int) -> None:
         write_bit(cx, bit, truth)
         fn.store(position, fn.add(bit, 1))
 
-    def bind(parameters: Sequence[Parameter]) -> None:
-        if not parameters:
-            evaluate()
-            return
-
-        def bound(value: LlvmValue) -> None:
-            cx.locals[parameters[0].name] = value
-            bind(parameters[1:])
-
-        each_of_type(cx, parameters[0].type, bound)
-
-    bind(atom.parameters)
+    binders = (
+        Binder(one.name, one.type, Apply(SetType(one.type), Op.DOMAIN)) for one in atom.parameters
+    )
+    over(cx, tuple(binders), evaluate)
