@@ -56,7 +56,7 @@ def _clauses(formula: z3.BoolRef, names: Iterator[int]) -> list[_UniversalClause
 
 
 def opened(
-    formula: z3.QuantifierRef, names: Iterator[int]
+    formula: z3.QuantifierRef, names: Iterator[int], stage: str = "clause"
 ) -> tuple[tuple[z3.ExprRef, ...], z3.BoolRef]:
     """The body of a quantifier, with variables that no other has: side by side, two are never one.
 
@@ -65,7 +65,7 @@ def opened(
     """
     stems = [formula.var_name(place).partition("!")[0] for place in range(formula.num_vars())]
     variables = tuple(
-        z3.Const(f"{stem}!clause{next(names)}", formula.var_sort(place))
+        z3.Const(f"{stem}!{stage}{next(names)}", formula.var_sort(place))
         for place, stem in enumerate(stems)
     )
     return variables, z3.substitute_vars(formula.body(), *reversed(variables))

@@ -123,23 +123,19 @@ class LogicValueComparer(FreshSymbolFactory):
                 return self._earlier(sort, term, other)
             case OrdinalValue(), OrdinalValue():
                 return self._before(first, second)
-            case OrdinalValue(parameter, _, term, offset), KnownInt(value):
+            case OrdinalValue(parameter, term, offset), KnownInt(value):
                 there, point = self.numbered(parameter, value - offset)
                 if value - offset < self.extents[parameter].low:
                     return False
                 return bits.implies(there, self.logic.less(parameter, term, point.term))
-            case KnownInt(value), OrdinalValue(parameter, _, term, offset):
+            case KnownInt(value), OrdinalValue(parameter, term, offset):
                 there, point = self.numbered(parameter, value - offset)
                 if value - offset < self.extents[parameter].low:
                     return True
                 return bits.both(there, self.logic.less(parameter, point.term, term))
-            case OrdinalValue(parameter, _, term, offset), ParamOffset(of, above) if (
-                of == parameter
-            ):
+            case OrdinalValue(parameter, term, offset), ParamOffset(of, above) if of == parameter:
                 return self._before_end(parameter, term, above - offset)
-            case ParamOffset(of, above), OrdinalValue(parameter, _, term, offset) if (
-                of == parameter
-            ):
+            case ParamOffset(of, above), OrdinalValue(parameter, term, offset) if of == parameter:
                 return bits.negation(self._before_end(parameter, term, above - offset + 1))
             case KnownInt(value), ParamOffset(parameter, above):
                 return self._reaches(parameter, above, value + 1)
@@ -276,11 +272,11 @@ class LogicValueComparer(FreshSymbolFactory):
         match then, otherwise:
             case SortElement(sort, term), SortElement(_, other):
                 return SortElement(sort, _chosen_term(condition, term, other))
-            case OrdinalValue(parameter, low, term, offset), OrdinalValue():
+            case OrdinalValue(parameter, term, offset), OrdinalValue():
                 if offset != otherwise.offset or parameter != otherwise.parameter:
                     raise NotFirstOrder("two ordered values of which one has a number added")
                 merged = _chosen_term(condition, term, otherwise.term)
-                return OrdinalValue(parameter, min(low, otherwise.low), merged, offset)
+                return OrdinalValue(parameter, merged, offset)
             case (UnboundedInt(), _) | (_, UnboundedInt()):
                 return UnboundedInt(_chosen_term(condition, term_of(then), term_of(otherwise)))
             case MaybeOrdinal(), _:

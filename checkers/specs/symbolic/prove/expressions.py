@@ -61,6 +61,9 @@ from .values import (
     as_tuple,
 )
 
+_OF_TWO_SETS = Op.SUBSET, Op.QUORUM, Op.UNION, Op.INTERSECTION, Op.DIFFERENCE
+_OF_SETS = Op.SET, Op.SEQ, Op.RANGE, Op.CONCAT, Op.CONTAINS, Op.SIZE, *_OF_TWO_SETS
+
 
 @dataclass(frozen=True)
 class LogicScope:
@@ -217,7 +220,8 @@ class LogicExpressionEncoder:
     def _apply(self, expr: Apply, frame: LogicScope) -> Meaning:
         match expr.op:
             case Op.AND | Op.OR:
-                return self._junction(expr, frame)
+                joined = bits.every if expr.op is Op.AND else bits.some
+                return joined(self.bit(arg, frame) for arg in expr.args)
             case Op.IF:
                 condition = self.bit(expr.args[0], frame)
                 if isinstance(condition, bool):
@@ -240,29 +244,32 @@ class LogicExpressionEncoder:
             isinstance(arg, SetCardinality | SortSize) for arg in args
         ):
             return counting.computed(expr.op, args)
-        apply = _OPERATORS.get(expr.op)
-        if apply is None:
-            raise NotFirstOrder(f"the operator {expr.op.value}")
-        return apply(self, expr, args)
+        return self._strict(expr, args)
 
-    def _junction(self, expr: Apply, frame: LogicScope) -> Bit:
-        deciding = expr.op is Op.OR
-        found: list[Bit] = []
-        for arg in expr.args:
-            found.append(self.bit(arg, frame))
-            if found[-1] is deciding:
-                return deciding
-        return bits.some(found) if deciding else bits.every(found)
-
-    def equality(self, _: Apply, args: list[Meaning]) -> Meaning:
-        """EQ."""
-        return self.meanings.equal(args[0], args[1])
-
-    def comparison(self, expr: Apply, args: list[Meaning]) -> Meaning:
-        """LT, LE."""
-        first, second = args if expr.op is Op.LT else reversed(args)
-        less = self.meanings.less(first, second)
-        return less if expr.op is Op.LT else bits.negation(less)
+    def _strict(self, expr: Apply, args: list[Meaning]) -> Meaning:
+        """Apply an operator whose arguments have all been translated."""
+        match expr.op:
+            case Op.NOT:
+                return bits.negation(as_bit(args[0]))
+            case Op.EQ:
+                return self.meanings.equal(args[0], args[1])
+            case Op.LT:
+                return self.meanings.less(args[0], args[1])
+            case Op.LE:
+                return bits.negation(self.meanings.less(args[1], args[0]))
+            case Op.COERCE:
+                return self._coerced(args[0], expr.args[0].type, expr.type)
+            case Op.RECORD:
+                return self.record(expr, args)
+            case Op.ADD | Op.SUB:
+                return self.sum_of(expr, args)
+            case Op.FIELD | Op.IS | Op.IS_NONE | Op.NARROW:
+                return self.part(expr, args)
+            case Op.GET | Op.WITH | Op.EACH:
+                return self.on_map(expr, args)
+            case op if op in _OF_SETS:
+                return self.on_set(expr, args)
+        raise NotFirstOrder(f"the operator {expr.op.value}")
 
     def _below(self, first: Expr, one: LogicScope, second: Expr, other: LogicScope) -> Bit:
         """The formula for `<` of ints, of which a minimum or maximum is compared by its items."""
@@ -328,10 +335,6 @@ class LogicExpressionEncoder:
                     return self.meanings.unknown(kind, f"nothing of {kind.name}")
                 return cases[place][1]
         raise NotFirstOrder(f"the operator {expr.op.value}")
-
-    def coerced(self, expr: Apply, args: list[Meaning]) -> Meaning:
-        """COERCE."""
-        return self._coerced(args[0], expr.args[0].type, expr.type)
 
     def _coerced(self, value: Meaning, source: Any, target: Any) -> Meaning:
         match source, target:
@@ -648,19 +651,3 @@ def element_of(kind: Any) -> Any:
     if not isinstance(kind, types.SetType):
         raise NotFirstOrder("a collection that is not a set")
     return kind.element
-
-
-_OPERATORS: dict[Op, Callable[[LogicExpressionEncoder, Apply, list[Meaning]], Meaning]] = {
-    Op.NOT: lambda _, __, args: bits.negation(as_bit(args[0])),
-    Op.EQ: LogicExpressionEncoder.equality,
-    Op.COERCE: LogicExpressionEncoder.coerced,
-    Op.RECORD: LogicExpressionEncoder.record,
-    **dict.fromkeys((Op.LT, Op.LE), LogicExpressionEncoder.comparison),
-    **dict.fromkeys((Op.ADD, Op.SUB), LogicExpressionEncoder.sum_of),
-    **dict.fromkeys((Op.FIELD, Op.IS, Op.IS_NONE, Op.NARROW), LogicExpressionEncoder.part),
-    **dict.fromkeys((Op.GET, Op.WITH, Op.EACH), LogicExpressionEncoder.on_map),
-    **dict.fromkeys((Op.SET, Op.SEQ, Op.RANGE), LogicExpressionEncoder.on_set),
-    **dict.fromkeys((Op.CONTAINS, Op.SIZE, Op.SUBSET, Op.QUORUM), LogicExpressionEncoder.on_set),
-    **dict.fromkeys((Op.UNION, Op.INTERSECTION, Op.DIFFERENCE), LogicExpressionEncoder.on_set),
-    Op.CONCAT: LogicExpressionEncoder.on_set,
-}

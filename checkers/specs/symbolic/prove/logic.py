@@ -145,9 +145,7 @@ class FirstOrderSignature:
         found = []
         for sort, order in self.orders.items():
             found.append(Axiom(f"{sort} are totally ordered", self._total_order(sort, order)))
-        for sort, numbers in self._numbers.items():
-            if len(numbers) > 0:
-                found.append(Axiom(self._least_sentence(sort), self._least(sort)))
+        found += [Axiom(self._least_sentence(sort), self._least(sort)) for sort in self._numbers]
         for sort, largest in self._largest.items():
             x = z3.Const(f"{sort}.x!largest", self.sort(sort))
             none_above = z3.ForAll([x], bits.term(bits.negation(self.less(sort, largest, x))))

@@ -11,12 +11,13 @@ the spec has, and what holds in all of them holds in the spec's. (Padon, Losa, S
 from __future__ import annotations
 
 import itertools
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 import z3
 
 from ..terms import applications, innermost_function, joined, negated, operands_of, operator_of
+from .clauses import opened
 from .logic import occurs
 
 _Bound = tuple[z3.ExprRef, ...]
@@ -52,7 +53,7 @@ class RelationalEncoder:
     _promises: list[_ExistenceAxiom] = field(default_factory=list)
     _known: dict[tuple[str, int], z3.ExprRef] = field(default_factory=dict)
     _named: list[z3.ExprRef] = field(default_factory=list)  # so that no other term gets their id
-    _count: int = 0
+    _numbers: Iterator[int] = field(default_factory=lambda: itertools.count(1))
 
     def rewritten(
         self, axioms: Sequence[z3.BoolRef], formula: z3.BoolRef
@@ -108,8 +109,7 @@ class RelationalEncoder:
         )
 
     def _quantified(self, formula: z3.QuantifierRef, positive: bool, bound: _Bound) -> z3.BoolRef:
-        variables = [self._variable(formula, i) for i in range(formula.num_vars())]
-        body = z3.substitute_vars(formula.body(), *reversed(variables))
+        variables, body = opened(formula, self._numbers, "relation")
         universal = formula.is_forall() is positive
         if not universal and not bound:
             return self._formula(body, positive, bound)  # the variables are constants now
@@ -121,11 +121,6 @@ class RelationalEncoder:
                 return self._postponed(exists, used)
         inner = self._formula(body, positive, (*bound, *variables))
         return z3.ForAll(variables, inner) if universal else z3.Exists(variables, inner)
-
-    def _variable(self, formula: z3.QuantifierRef, place: int) -> z3.ExprRef:
-        self._count += 1
-        name = formula.var_name(place).partition("!")[0]
-        return z3.Const(f"{name}!relation{self._count}", formula.var_sort(place))  # NOTE(names)
 
     # --- Bounded instantiation ---
 
@@ -178,8 +173,7 @@ class RelationalEncoder:
         compared = self._compared(literal, applied)
         if compared is not None:
             return self._formula(compared, True, bound)
-        self._count += 1
-        value = z3.Const(f"{applied.decl().name()}!relation{self._count}", applied.sort())
+        value = z3.Const(f"{applied.decl().name()}!relation{next(self._numbers)}", applied.sort())
         rest = self._literal(z3.substitute(literal, (applied, value)), (*bound, value))
         other = self._formula(self._is(applied, value), False, bound)
         return z3.ForAll([value], z3.Or(other, rest))

@@ -122,7 +122,7 @@ class _FiniteSolverModel:
                 return members[self._place(term)]
             case SortElement(sort, term), _:
                 return f"{singular(sort)}{self._place(term) + 1}"
-            case OrdinalValue(parameter, _, term, offset), _:
+            case OrdinalValue(parameter, term, offset), _:
                 low = self.claims.theory.meanings.extents[parameter].low
                 return str(low + self._place(term) + offset)
             case UnboundedInt(term), _:

@@ -88,10 +88,9 @@ class FreshSymbolFactory(ABC):
             case KnownInt(number):
                 return self.certain(kind.parameter, number)
             case ParamOffset(parameter, above) if parameter == kind.parameter:
-                extent = self.extents[parameter]
-                if above == extent.above:
-                    return OrdinalValue(parameter, extent.low, self.logic.largest(parameter))
-            case OrdinalValue(parameter, _, _, 0) if parameter == kind.parameter:
+                if above == self.extents[parameter].above:
+                    return OrdinalValue(parameter, self.logic.largest(parameter))
+            case OrdinalValue(parameter, _, 0) if parameter == kind.parameter:
                 return value
         raise NotFirstOrder(f"a number that is not known to be one of {kind.parameter}")
 
@@ -108,11 +107,7 @@ class FreshSymbolFactory(ABC):
         if value - low > MOST:
             raise NotFirstOrder(f"{value} among the values of {parameter}")
         there = low <= value and self.logic.there(parameter, value)
-        return there, self.as_point(parameter, low, max(low, value))
-
-    def as_point(self, parameter: str, low: int, value: int) -> OrdinalValue:
-        term = self.logic.number(parameter, self.extents[parameter].low, value)
-        return OrdinalValue(parameter, low, term)
+        return there, OrdinalValue(parameter, self.logic.number(parameter, low, max(low, value)))
 
     @abstractmethod
     def chosen(self, condition: Bit, then: Meaning, otherwise: Meaning) -> Meaning:
@@ -131,9 +126,9 @@ class FreshSymbolFactory(ABC):
             case types.EnumType():
                 sort = self.logic.members(kind)[0].sort()
                 return SortElement(kind.name, self._symbol(name, columns, sort))
-            case OrderedIntType(parameter, low, _):
+            case OrderedIntType(parameter):
                 term = self._symbol(name, columns, self.logic.sort(parameter))
-                return OrdinalValue(parameter, low, term)
+                return OrdinalValue(parameter, term)
             case types.IntType() if is_wide(kind):
                 return UnboundedInt(self._symbol(name, columns, z3.IntSort()))
             case types.OptionType(inner):
@@ -228,7 +223,7 @@ class FreshSymbolFactory(ABC):
         match kind, value:
             case types.IntType(), UnboundedInt() if exactly:
                 raise NotFirstOrder(f"all {describe(kind)}")
-            case OrderedIntType(), OrdinalValue(_, _, term, 0):
+            case OrderedIntType(), OrdinalValue(_, term, 0):
                 return self.within(kind, term, exactly=exactly)
             case OrderedIntType(), _:
                 raise NotFirstOrder("a number that may be beyond its type")
@@ -272,10 +267,10 @@ class FreshSymbolFactory(ABC):
                 sort = self.logic.members(kind)[0].sort()
                 variable = self.logic.variable(sort, name or kind.name)
                 return [QuantifiedValues((variable,), SortElement(kind.name, variable))]
-            case OrderedIntType(parameter, low, _):
+            case OrderedIntType(parameter):
                 variable = self.logic.variable(self.logic.sort(parameter), name or parameter)
                 fits = self.within(kind, variable, exactly=exactly)
-                return [QuantifiedValues((variable,), OrdinalValue(parameter, low, variable), fits)]
+                return [QuantifiedValues((variable,), OrdinalValue(parameter, variable), fits)]
             case types.IntType() if is_wide(kind):
                 variable = self.logic.variable(z3.IntSort(), name or "int")
                 return [QuantifiedValues((variable,), UnboundedInt(variable))]

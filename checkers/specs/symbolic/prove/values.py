@@ -44,7 +44,6 @@ class OrdinalValue:
     """A value of an ordered parameter, `offset` steps further on."""
 
     parameter: str
-    low: int
     term: z3.ExprRef
     offset: int = 0
 

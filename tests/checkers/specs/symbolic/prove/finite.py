@@ -131,8 +131,9 @@ class Finite:
                 return SortElement(sort.name, self.node(sort.name, value.index))
             case EnumType(name, members):
                 return SortElement(name, logic.members(kind)[members.index(value.name)])
-            case OrderedIntType(parameter, low, _):
-                return OrdinalValue(parameter, low, meanings.as_point(parameter, low, value).term)
+            case OrderedIntType(parameter):
+                low = meanings.extents[parameter].low
+                return OrdinalValue(parameter, logic.number(parameter, low, value))
             case IntType():
                 return UnboundedInt(z3.IntVal(value))
             case DictType(_, ((_, held),)):
