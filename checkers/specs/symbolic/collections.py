@@ -119,22 +119,10 @@ def of_items(kind: SetType | BagType, elements: Iterable[Item], types: TypeEncod
     return found
 
 
-def in_form(collection: Collection, kind: SetType | BagType, types: TypeEncoder) -> SetOrBag:
-    """A set or bag in the form of a type with the same elements; a set is given by anything."""
-    match collection:
-        case DenseSet() | DenseBag() if is_dense(kind):
-            return collection
-        case SparseSet() | SparseBag() if not is_dense(kind):
-            return collection
-        case DenseBag(domain, copies):
-            made: Symbolic = SparseBag(())
-            for element, number in zip(domain.constants, copies, strict=True):
-                made = with_copies(made, element, True, number)
-            assert isinstance(made, SparseBag)
-            return made
-        case SparseBag():
-            domain = types.domain(kind.element)
-            return DenseBag(domain, tuple(count(collection, v) for v in domain.constants))
+def in_form(collection: Collection, kind: SetType, types: TypeEncoder) -> SetOrBag:
+    """A set in the form of a type with the same elements."""
+    if isinstance(collection, DenseSet if is_dense(kind) else SparseSet):
+        return collection
     return of_items(kind, items(collection), types)
 
 

@@ -69,12 +69,7 @@ def equal(first: Symbolic, second: Symbolic) -> Bit:
 
 
 def _all_equal(first: Sequence[Symbolic], second: Sequence[Symbolic]) -> Bit:
-    found: list[Bit] = []
-    for one, other in zip(first, second, strict=True):
-        found.append(equal(one, other))
-        if found[-1] is False:
-            return False
-    return bits.every(found)
+    return bits.every(equal(one, other) for one, other in zip(first, second, strict=True))
 
 
 def _equal_slots(first: tuple[SetSlot, ...], second: tuple[SetSlot, ...]) -> Bit:

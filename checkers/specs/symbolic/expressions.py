@@ -199,7 +199,8 @@ class ExpressionEncoder:
     def _apply(self, expr: Apply, frame: SmtScope) -> Symbolic:
         match expr.op:
             case Op.AND | Op.OR:
-                return self._shortcut(expr, frame)
+                operands = (self.bit(arg, frame) for arg in expr.args)
+                return self._shortcut(operands, decides=expr.op is Op.OR)
             case Op.IF:
                 return self._conditional(expr, frame)
             case Op.DOMAIN:
@@ -224,14 +225,12 @@ class ExpressionEncoder:
                     return SparseSet(tuple(SetSlot(*item) for item in self._bodies(made, frame)))
         return None
 
-    def _shortcut(self, expr: Apply, frame: SmtScope) -> Bit:
-        """`and`, `or`: each argument is looked at only where those before leave it open."""
-        decides = expr.op is Op.OR
+    def _shortcut(self, operands: Iterator[Bit], *, decides: bool) -> Bit:
+        """`or` if True `decides`, else `and`. An operand is evaluated where none before decides."""
         found: list[Bit] = []
         held = len(self.path.conditions)
         try:
-            for arg in expr.args:
-                bit = self.bit(arg, frame)
+            for bit in operands:
                 found.append(bit)
                 if bit is decides:
                     return decides
@@ -272,19 +271,10 @@ class ExpressionEncoder:
         assert_never(expr.fold)
 
     def _quantified(self, expr: Comprehension, frame: SmtScope) -> Bit:
-        decides = expr.fold is Fold.ANY
-        found: list[Bit] = []
-        held = len(self.path.conditions)
-        try:
-            for there, body in self._bodies(expr, frame):
-                bit = bits.both(there, as_bit(body) if decides else bits.negation(as_bit(body)))
-                found.append(bit)
-                if bit is True:
-                    break
-                self.path.conditions.append(bits.negation(bit))
-        finally:
-            del self.path.conditions[held:]
-        return bits.some(found) if decides else bits.negation(bits.some(found))
+        is_any = expr.fold is Fold.ANY
+        bodies = self._bodies(expr, frame)
+        deciding = (bits.both(there, bits.same(as_bit(body), is_any)) for there, body in bodies)
+        return bits.same(self._shortcut(deciding, decides=True), is_any)
 
     def _extreme(self, expr: Comprehension, frame: SmtScope) -> SmtInt:
         best: SmtInt | None = None
