@@ -98,7 +98,9 @@ def mutations_at(node: Any) -> Iterator[SpecMutation]:
         case Require(condition):
             for part in conjuncts(condition):
                 if part.span is not None:
-                    yield SpecMutation("a guard is missing", part.span, _unguarded(part.span))
+                    yield SpecMutation(
+                        "a guard is missing", part.span, partial(_unguarded, part.span)
+                    )
         case (
             Assign(place, span=SourceSpan() as span)
             | Mutate(place=place, span=SourceSpan() as span)
@@ -109,7 +111,7 @@ def mutations_at(node: Any) -> Iterator[SpecMutation]:
             span = condition.span
             for always in (True, False):
                 said = f"the condition is {'always' if always else 'never'} taken for true"
-                yield SpecMutation(said, span, _decided(span, always))
+                yield SpecMutation(said, span, partial(_decided, span, always))
         case Apply(op=Op.QUORUM, span=SourceSpan() as span):
             yield SpecMutation("half is taken for a quorum", span, _at(Apply, span, _half))
         case Apply(op=op, span=SourceSpan() as span) if op in _OTHER:
@@ -131,29 +133,23 @@ def _at(kind: type[Any], span: SourceSpan, wrong: Callable[[Any], Any]) -> Calla
     return lambda node: wrong(node) if isinstance(node, kind) and node.span == span else None
 
 
-def _unguarded(span: SourceSpan) -> Callable[[Any], Any]:
-    def wrong(node: Any) -> Any:
-        if not isinstance(node, Require):
-            return None
-        parts = conjuncts(node.condition)
-        left = tuple(part for part in parts if part.span != span)
-        if len(left) == len(parts):
-            return None
-        if not left:
-            return ()
-        joined = left[0] if len(left) == 1 else Apply(BOOL, Op.AND, left, span=node.condition.span)
-        return replace(node, condition=joined)
-
-    return wrong
-
-
-def _decided(span: SourceSpan, always: bool) -> Callable[[Any], Any]:
-    def wrong(node: Any) -> Any:
-        if isinstance(node, If) and node.condition.span == span:
-            return replace(node, condition=Const(BOOL, always))
+def _unguarded(span: SourceSpan, node: Any) -> Any:
+    if not isinstance(node, Require):
         return None
+    parts = conjuncts(node.condition)
+    left = tuple(part for part in parts if part.span != span)
+    if len(left) == len(parts):
+        return None
+    if not left:
+        return ()
+    joined = left[0] if len(left) == 1 else Apply(BOOL, Op.AND, left, span=node.condition.span)
+    return replace(node, condition=joined)
 
-    return wrong
+
+def _decided(span: SourceSpan, always: bool, node: Any) -> Any:
+    if isinstance(node, If) and node.condition.span == span:
+        return replace(node, condition=Const(BOOL, always))
+    return None
 
 
 def _other_op(op: Op, node: Apply) -> Apply | None:
