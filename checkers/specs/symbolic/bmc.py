@@ -53,7 +53,7 @@ from . import bits
 from .bits import Bit
 from .crosscheck import cross_checked
 from .lassos import LassoSearch
-from .queries import SmtSolver, SolverGaveUp, without_flattening
+from .queries import SolverGaveUp, timed, without_flattening
 from .selection import PropertySelection, select
 from .steps import any_trap, with_value
 from .system import SmtPredicate
@@ -128,8 +128,15 @@ class _BmcGoal:
     level: int
     literal: z3.BoolRef
     shown: Bit
-    length: int
-    """The length of the run that reaches it, in states."""
+
+    @property
+    def length(self) -> int:
+        """The length of the run that reaches it, in states."""
+        return self.level + 1 if self.item is not None and self.item.kind.of_steps else self.level
+
+    @property
+    def is_witness(self) -> bool:
+        return self.item is not None and self.item.kind in _WITNESSES and not self.valueless
 
 
 @dataclass
@@ -143,7 +150,7 @@ class _BoundedModelChecker:
     def __post_init__(self) -> None:
         self.properties = self.selection.chosen
         self.queries: list[SolverQuery] = []
-        self.solver = SmtSolver(self.deadline, self.queries)
+        self._say = timed(self.progress, self.deadline)
         self.confirmed = TraceConfirmer(self.instance, ENGINE, self.properties)
         self.depth = 0  # levels whose states have all been looked at
         self.violations: list[Violation] = []
@@ -171,8 +178,8 @@ class _BoundedModelChecker:
     def _rounds(self) -> str:
         """Level by level. Why the search ended before all was covered, or nothing."""
         self._say("encoding")
-        self.formulas = TransitionUnrolling(self.instance, self.deadline)
-        lassos = LassoSearch(self.formulas, self.confirmed, self.deadline, self.queries)
+        self.formulas = TransitionUnrolling(self.instance, self.deadline, self.queries)
+        lassos = LassoSearch(self.formulas, self.confirmed)
         self.judged = [(p, self.formulas.judged(p)) for p in self.properties if not p.kind.of_runs]
         self.judged += [(claim.item, claim.of_a_state) for claim in lassos.claims]
         self._begin()
@@ -197,19 +204,16 @@ class _BoundedModelChecker:
     def _begin(self) -> None:
         """The initial states, and the properties of states in them."""
         formulas = self.formulas
-        self.solver.add(formulas.initial())
-        self.solver.add(formulas.state(1).fits)
+        self.solver = formulas.solver(formulas.initial(), formulas.state(1).fits)
         for condition, trap in formulas.start.endings:
-            alone = SmtSolver(self.deadline, self.queries)
-            alone.add(condition)
-            if alone.finds(f"the start: {trap.message}"):
+            if formulas.solver(condition).finds(f"the start: {trap.message}"):
                 if isinstance(self.instance, TranslatedInstance):
                     self.instance.require_listable_start()
                 self.violations.append(assertions.start_failure(self.instance, trap))
                 self.trapped = True
                 break
         if self._goes_on("an initial state", ()):
-            self._find(list(self._goals_of_states(1, ())))
+            self._find(list(self._goals_of_states(1, True)))
             self.depth = 1
         else:
             self.covered = True
@@ -221,7 +225,7 @@ class _BoundedModelChecker:
         arrives = bits.both(formulas.at(formulas.transition, level), formulas.state(level + 1).fits)
         steps = self.solver.literal(arrives)
         moves = self.solver.literal(bits.both(steps, formulas.differ(level + 1, level)))
-        goals = [*self._goals_of_steps(level, steps), *self._goals_of_states(level + 1, (moves,))]
+        goals = [*self._goals_of_steps(level, steps), *self._goals_of_states(level + 1, moves)]
         self._find(goals)
         if self.violations:
             self.depth += 1
@@ -253,51 +257,38 @@ class _BoundedModelChecker:
 
     # -- goals -------------------------------------------------------------------------------------
 
-    def _goals_of_states(self, level: int, given: tuple[z3.BoolRef, ...]) -> Iterator[_BmcGoal]:
+    def _goals_of_states(self, level: int, given: Bit) -> Iterator[_BmcGoal]:
         """The violations and witnesses to look for in a level's state, assuming `given`."""
-        wanted = [(item, p) for item, p in self.judged if not item.kind.of_steps]
-        constraint = (None, self.formulas.constraint)
-        for item, predicate in (*wanted, constraint):
-            if item is not None:
-                shown = self._shown(item, predicate)
-                yield from self._goal(item, False, level, shown, given, level)
-            yield from self._goal(item, True, level, any_trap(predicate.traps), given, level)
+        yield from self._goals_of_properties(level, given, of_steps=False)
+        yield from self._goal(None, True, level, any_trap(self.formulas.constraint.traps), given)
 
-    def _goals_of_steps(self, level: int, steps: z3.BoolRef) -> Iterator[_BmcGoal]:
+    def _goals_of_steps(self, level: int, steps: Bit) -> Iterator[_BmcGoal]:
         """The violations and witnesses to look for in a step out of a level."""
-        yield from self._goal(None, False, level, any_trap(self.formulas.endings), (), level)
-        for item, predicate in self.judged:
-            if item.kind.of_steps:
-                traps = any_trap(predicate.traps)
-                shown = self._shown(item, predicate)
-                yield from self._goal(item, False, level, shown, (steps,), level + 1)
-                yield from self._goal(item, True, level, traps, (steps,), level + 1)
+        yield from self._goal(None, False, level, any_trap(self.formulas.endings), True)
+        yield from self._goals_of_properties(level, steps, of_steps=True)
 
-    def _shown(self, item: Property, predicate: SmtPredicate) -> Bit:
-        wanted = predicate.holds if item.kind in _WITNESSES else bits.negation(predicate.holds)
-        return with_value(SmtPredicate(wanted, predicate.traps))
+    def _goals_of_properties(self, level: int, given: Bit, *, of_steps: bool) -> Iterator[_BmcGoal]:
+        for item, predicate in self.judged:
+            if item.kind.of_steps != of_steps:
+                continue
+            if item.name not in self.lengths:
+                wanted = bits.same(predicate.holds, item.kind in _WITNESSES)
+                shown = with_value(SmtPredicate(wanted, predicate.traps))
+                yield from self._goal(item, False, level, shown, given)
+            yield from self._goal(item, True, level, any_trap(predicate.traps), given)
 
     def _goal(
-        self,
-        item: Property | None,
-        valueless: bool,
-        level: int,
-        bit: Bit,
-        given: tuple[z3.BoolRef, ...],
-        length: int,
+        self, item: Property | None, valueless: bool, level: int, bit: Bit, given: Bit
     ) -> Iterator[_BmcGoal]:
-        if item is not None and item.name in self.lengths and not valueless:
-            return
         moved = self.formulas.at(bit, level)
-        if moved is False:
-            return
-        literal = self.solver.literal(bits.every((moved, *given)))
-        yield _BmcGoal(item, valueless, level, literal, moved, length)
+        if moved is not False:
+            literal = self.solver.literal(bits.both(moved, given))
+            yield _BmcGoal(item, valueless, level, literal, moved)
 
     def _find(self, goals: Sequence[_BmcGoal]) -> None:
         """Find what there is of the goals of a round."""
-        bad = [g for g in goals if not self._is_witness(g)]
-        good = [g for g in goals if self._is_witness(g)]
+        bad = [g for g in goals if not g.is_witness]
+        good = [g for g in goals if g.is_witness]
         for goal in self._reached(bad, "a violation"):
             self._violated(goal)
         for goal in self._reached(good, "a witness"):
@@ -311,9 +302,6 @@ class _BoundedModelChecker:
             # What cannot be wrong here helps to show that nothing is wrong later. It is so of the
             # runs that go on, whose steps and states are asserted next.
             self.solver.add(bits.negation(goal.shown))
-
-    def _is_witness(self, goal: _BmcGoal) -> bool:
-        return goal.item is not None and goal.item.kind in _WITNESSES and not goal.valueless
 
     def _reached(self, goals: Sequence[_BmcGoal], what: str) -> Iterator[_BmcGoal]:
         """Those of the goals that are reached; while one is looked at, the model shows it."""
@@ -380,10 +368,6 @@ class _BoundedModelChecker:
         return [Transition(run.labels[-1], run.last)]
 
     # -- the answer --------------------------------------------------------------------------------
-
-    def _say(self, text: str) -> None:
-        if self.progress is not None:
-            self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
     def _result(self, reason: str) -> CheckResult:
         self._decide()

@@ -43,7 +43,7 @@ from ..string_coverage import untried_strings
 from . import bits, bmc, reach
 from .conjuncts import PropertyConjunct, conjuncts
 from .crosscheck import cross_checked
-from .queries import SmtSolver, SolverAnswer
+from .queries import SolverAnswer, timed
 from .selection import PropertySelection, select
 from .steps import InductionFailure, InductionStepChecker, judged, left_bounds
 from .translated.proof import TranslatedProof
@@ -108,6 +108,7 @@ class _InductionProof:
     progress: Callable[[str], None] | None
 
     def __post_init__(self) -> None:
+        self._say = timed(self.progress, self.deadline)
         self.parts = tuple(part for item in self.selection.chosen for part in conjuncts(item))
         self.queries: list[SolverQuery] = []
         self.obligations: list[ProofObligation] = []
@@ -137,13 +138,9 @@ class _InductionProof:
     def _base(self) -> str:
         """The first k levels. Why it was not decided, or nothing."""
         self._say("the start")
-        formulas = TransitionUnrolling(self.instance, self.deadline)
-        self.steps = InductionStepChecker(
-            formulas, self.parts, self.confirmed, self.deadline, self.queries, k=self.k
-        )
-        solver = SmtSolver(self.deadline, self.queries)
-        solver.add(formulas.initial())
-        solver.add(formulas.state(1).fits)
+        formulas = TransitionUnrolling(self.instance, self.deadline, self.queries)
+        self.steps = InductionStepChecker(formulas, self.parts, self.confirmed, self.k)
+        solver = formulas.solver(formulas.initial(), formulas.state(1).fits)
         for number, part in enumerate(self.parts):
             fails = bits.negation(formulas.at(self.steps.conditions[number], 1))
             broken = solver.literal(fails)
@@ -214,10 +211,6 @@ class _InductionProof:
         return Violation(name, "inductive", None, "\n".join([first, *lines]))
 
     # -- the answer --------------------------------------------------------------------------------
-
-    def _say(self, text: str) -> None:
-        if self.progress is not None:
-            self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
 
     def _result(self, reason: str) -> CheckResult:
         failed = [one for one in self.obligations if one.answer != "proved"]

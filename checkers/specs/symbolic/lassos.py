@@ -20,16 +20,14 @@ from quorate.language.ir.nodes import Fairness, Property, PropertyKind
 from quorate.language.progress import FairnessObligation, assumed_fairness, cases, obligations_met
 from quorate.language.semantics import FairnessSemantics
 from quorate.language.values.core import State
-from quorate.support.limits import Deadline
 from quorate.support.plurals import counted
 from quorate.traces.claims.lassos import judge_lasso
 
-from ...result import SolverQuery, Violation
+from ...result import Violation
 from ..confirmation import TraceConfirmer
 from . import bits, compare
 from .bits import Bit
 from .names import added, numbered
-from .queries import SmtSolver
 from .system import SmtPredicate, SmtTransition
 from .unrolling import TransitionUnrolling, unknowns
 
@@ -43,12 +41,12 @@ class LivenessFormulas:
         self.item = item
         self.cases = [
             (
-                formulas.predicate(case.predicate, steps=False),
-                formulas.predicate(case.when, steps=False) if case.when else _TRUE,
+                formulas.predicate(case.predicate),
+                formulas.predicate(case.when) if case.when else _TRUE,
             )
             for case in cases(item, formulas.system.types.universe)
         ]
-        self.once = formulas.predicate(item.once, steps=False) if item.once else _TRUE
+        self.once = formulas.predicate(item.once) if item.once else _TRUE
         self._fairness_traps = [
             (bits.both(formulas.constraint.holds, condition), trap)
             for name, step in formulas.fair_steps.items()
@@ -78,13 +76,7 @@ class LassoSearch:
     `exhausted` says that no run is longer than that.
     """
 
-    def __init__(
-        self,
-        formulas: TransitionUnrolling,
-        confirmed: TraceConfirmer,
-        deadline: Deadline,
-        queries: list[SolverQuery],
-    ) -> None:
+    def __init__(self, formulas: TransitionUnrolling, confirmed: TraceConfirmer) -> None:
         claims = (one for one in confirmed.properties if one.kind.of_runs)
         self.claims = [LivenessFormulas(one, formulas) for one in claims]
         self.searched = 0
@@ -92,9 +84,7 @@ class LassoSearch:
         self._formulas = formulas
         self._confirmed = confirmed
         self._ir = confirmed.instance.ir
-        self._deadline = deadline
-        self._queries = queries
-        self._solver = SmtSolver(deadline, queries)
+        self._solver = formulas.solver()
         self._in_loop: dict[int, z3.BoolRef] = {}  # by level
         self._known: dict[FairnessObligation, _FairnessFormulas] = {}
 
@@ -231,8 +221,7 @@ class LassoSearch:
         known = self._known[obligation]
         ways = (bits.both(given, self._leaves(step)) for step, _, given in self._steps(obligation))
         enabled = bits.term(bits.some(ways))
-        solver = SmtSolver(self._deadline, self._queries)
-        solver.add(formulas.before.fits)
+        solver = formulas.solver(formulas.before.fits)
         solver.add(system.is_state(system.known(state).variables, formulas.before))
         solver.add(bits.both(enabled, bits.negation(bits.some(known.enabling))))
         if not solver.finds(f"a step of {obligation.fairness.name}"):

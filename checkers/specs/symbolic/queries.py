@@ -9,7 +9,7 @@ from __future__ import annotations
 import gc
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from enum import Enum
 
@@ -46,6 +46,13 @@ class SolverAnswer(Enum):
 
 class SolverGaveUp(Exception):
     """Z3 gave up before the deadline. The message has its reason."""
+
+
+def timed(progress: Callable[[str], None] | None, deadline: Deadline) -> Callable[[str], None]:
+    """A function that reports an activity with the seconds spent so far, if anyone listens."""
+    if progress is None:
+        return lambda _: None
+    return lambda activity: progress(f"{activity}, {deadline.elapsed:.0f} s")
 
 
 @contextmanager

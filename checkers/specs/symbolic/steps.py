@@ -22,14 +22,14 @@ from quorate.language.values.labels import Trap, Trapped
 from quorate.support.interrupts import allowing_interrupts
 from quorate.support.limits import Deadline, Limit
 
-from ...result import SolverQuery, Verdict, Violation
+from ...result import Verdict, Violation
 from ..assertions import TRAP_KINDS, failure
 from ..confirmation import ReferenceRun, TraceConfirmer
 from . import bits
 from .bits import Bit
 from .conjuncts import PropertyConjunct
 from .crosscheck import explore_within
-from .queries import SmtSolver, SolverAnswer
+from .queries import SolverAnswer
 from .system import SmtPredicate
 from .unrolling import TransitionUnrolling
 
@@ -59,16 +59,9 @@ class InductionQueries:
     `taken` has a literal for each action, which says that it leads on to the last state.
     """
 
-    def __init__(
-        self,
-        formulas: TransitionUnrolling,
-        conditions: Sequence[Bit],
-        deadline: Deadline,
-        queries: list[SolverQuery],
-        k: int,
-    ) -> None:
+    def __init__(self, formulas: TransitionUnrolling, conditions: Sequence[Bit], k: int) -> None:
         self._formulas = formulas
-        self.solver = solver = SmtSolver(deadline, queries)
+        self.solver = solver = formulas.solver()
         for level in range(1, k + 2):
             solver.add(formulas.state(level).fits)
         for level in range(1, k + 1):
@@ -120,16 +113,14 @@ class InductionStepChecker:
         formulas: TransitionUnrolling,
         parts: Sequence[PropertyConjunct],
         confirmed: TraceConfirmer,
-        deadline: Deadline,
-        queries: list[SolverQuery],
         k: int = 1,
     ) -> None:
         self.formulas = formulas
         self.parts = parts
         self.confirmed = confirmed
         self.k = k
-        self.conditions = [with_value(formulas.predicate(it.expr, steps=False)) for it in parts]
-        self._queries = InductionQueries(formulas, self.conditions, deadline, queries, k)
+        self.conditions = [with_value(formulas.predicate(it.expr)) for it in parts]
+        self._queries = InductionQueries(formulas, self.conditions, k)
         self._solver = self._queries.solver
         self._fails = [
             self._solver.literal(bits.negation(formulas.at(condition, k + 1)))

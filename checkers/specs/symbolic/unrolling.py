@@ -18,9 +18,11 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 from quorate.support.limits import Deadline
 
+from ...result import SolverQuery
 from . import bits
 from .bits import Bit
 from .names import added, named
+from .queries import SmtSolver
 from .system import SmtPredicate, SmtTransition, SmtTransitionSystem, SymbolicState
 from .terms import applications
 
@@ -40,8 +42,14 @@ class TransitionUnrolling:
     steps are constrained by nothing: `fits` of a state has to be asserted once for each level.
     """
 
-    def __init__(self, instance: Instance, deadline: Deadline | None = None) -> None:
+    def __init__(
+        self,
+        instance: Instance,
+        deadline: Deadline | None = None,
+        log: list[SolverQuery] | None = None,
+    ) -> None:
         """Raises UsageError where the instance is too large for formulas, and LimitReached."""
+        self._log = [] if log is None else log
         self.system = SmtTransitionSystem.of(instance, deadline)
         self.before = self.system.snapshot("x")
         self.after = self.system.snapshot("y")
@@ -52,16 +60,24 @@ class TransitionUnrolling:
         )
         self.constraint = SmtPredicate(True, ())
         if instance.ir.constraint is not None:
-            self.constraint = self.predicate(instance.ir.constraint, steps=False)
+            self.constraint = self.predicate(instance.ir.constraint)
         self._unknowns: dict[int, tuple[z3.ExprRef, dict[str, z3.ExprRef]]] = {}
 
-    def predicate(self, expr: Expr, *, steps: bool) -> SmtPredicate:
-        """An expression over a state `x`, or (`steps`) over the step from it to `y`."""
-        return self.system.predicate(expr, self.before, self.after if steps else None)
+    def solver(self, *facts: Bit) -> SmtSolver:
+        """A new solver that is told some facts. It has the deadline and the log of the formulas."""
+        solver = SmtSolver(self.system.types.deadline, self._log)
+        for fact in facts:
+            solver.add(fact)
+        return solver
+
+    def predicate(self, expr: Expr) -> SmtPredicate:
+        """An expression over a state `x`."""
+        return self.system.predicate(expr, self.before)
 
     def judged(self, item: Property) -> SmtPredicate:
         """The predicate of a property over `x`, or over the step from `x` to `y`."""
-        return self.predicate(item.predicate, steps=item.kind.of_steps)
+        after = self.after if item.kind.of_steps else None
+        return self.system.predicate(item.predicate, self.before, after)
 
     @cached_property
     def fair_steps(self) -> dict[str, SmtTransition]:

@@ -35,7 +35,7 @@ from quorate.language import (
     within,
 )
 from quorate.support.errors import UsageError
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import NO_DEADLINE
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import progress_instance, progress_source
 from quorate.tests.generated.sources import instance_of
@@ -209,7 +209,7 @@ def test_bmc_finds_exactly_the_short_lassos(seed: int) -> None:
     small = "number: Annotated[int, between(0, 2)]"  # Z3 takes long for remainders of 64 bits
     instance = instance_of(progress_source(seed, claims=8).replace("number: int", small), nodes=2)
     confirmed = TraceConfirmer(instance, "bmc", instance.ir.properties)
-    lassos = LassoSearch(TransitionUnrolling(instance), confirmed, Deadline(), [])
+    lassos = LassoSearch(TransitionUnrolling(instance), confirmed)
     found: dict[str, int] = {}
     for _ in range(LENGTH):
         found |= {one.property: len(one.trace) for one in lassos.longer()}

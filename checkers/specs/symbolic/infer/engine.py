@@ -35,7 +35,7 @@ from ...second_opinion.entry_points import engine_alone
 from .. import induction
 from ..prove.engine import prove
 from ..prove.generalizing import SizeDependentSpec, SizeGenericSpec, generalize_sizes
-from ..queries import SolverGaveUp
+from ..queries import SolverGaveUp, timed
 from ..unrolling import TransitionUnrolling
 from .atoms import AtomGrammar, Tier
 from .clauses import MOST_IN_CLAUSE, CandidateClause, ClauseTemplate
@@ -95,6 +95,9 @@ class _InvariantSearch:
     states: int = 0
     samples: int = 0
 
+    def __post_init__(self) -> None:
+        self._say = timed(self.progress, self.deadline)
+
     def run(self, larger: int) -> InferenceResult:
         """Look for clauses until they make a proof for any size, or nothing more can be done."""
         self.lifted = self._lifted()
@@ -125,7 +128,8 @@ class _InvariantSearch:
         if not only_lemmas and (result.verdict is not Verdict.INCONCLUSIVE or result.stopped_by):
             return answer
         if choice.open:
-            return replace(answer, result=replace(result, would_help=self._would_help(search)))
+            advice = would_help(search, [one.name for one in self.instance.ir.variables])
+            return replace(answer, result=replace(result, would_help=advice))
         if self.lifted is not None:  # The clauses do prove the instance at hand.
             self.lifted = None
             answer = self._answer(choice)
@@ -147,12 +151,6 @@ class _InvariantSearch:
         ]
         plain = [sizes[: count + 1] for count in range(len(sizes))]
         return [*plain, *(richer[: count + 1] for count in range(1, len(richer)))]
-
-    def _would_help(self, search: Strengthening) -> tuple[str, ...]:
-        patterns = range(len(self.grammar.patterns))
-        read = {place for number in patterns for place in self.grammar.variables_read(number)}
-        variables = enumerate(self.instance.ir.variables)
-        return would_help(search, [one.name for place, one in variables if place not in read])
 
     def so_far(self, reason: str, first: CheckResult) -> InferenceResult:
         """The clauses chosen when the search was ended, of which nothing is proved."""
@@ -212,8 +210,8 @@ class _InvariantSearch:
     def _filter(self, grammar: AtomGrammar) -> InductiveClauseFilter:
         by_name = {item.name: item for item in grammar.instance.ir.properties}
         goals = [by_name[name] for name in self.goals]
-        formulas = TransitionUnrolling(grammar.instance, self.deadline)
-        return InductiveClauseFilter(grammar, formulas, goals, self.deadline, self.queries)
+        formulas = TransitionUnrolling(grammar.instance, self.deadline, self.queries)
+        return InductiveClauseFilter(grammar, formulas, goals)
 
     def _answer(self, choice: InductiveClauseSet) -> InferenceResult:
         """The proof with what was found, as it is written."""
@@ -270,10 +268,6 @@ class _InvariantSearch:
             result = replace(result, stopped_by="")
         return replace(result, verdict=Verdict.INCONCLUSIVE, reason=store) if store else result
 
-    def _say(self, text: str) -> None:
-        if self.progress is not None:
-            self.progress(f"{text}, {self.deadline.elapsed:.0f} s")
-
 
 @deferring_interrupts()
 def infer(
@@ -326,12 +320,15 @@ def require_invariants(instance: Instance, goals: Sequence[str]) -> None:
         )
 
 
-def would_help(search: Strengthening, unread: Sequence[str]) -> tuple[str, ...]:
-    """The changes that may help where no clauses suffice. No atom reads the `unread` variables."""
+def would_help(search: Strengthening, variables: Sequence[str]) -> tuple[str, ...]:
+    """The changes that may help where no clauses suffice, for a spec with these `variables`."""
+    grammar = search.seen[0].grammar
+    defined = set(range(len(grammar.patterns))) - grammar.undefined
+    read = {place for number in defined for place in grammar.variables_read(number)}
     own = "an invariant of your own that rules out the step shown, named with --property"
-    if unread:
+    if unread := [name for place, name in enumerate(variables) if place not in read]:
         own += f"; no candidate can speak of {', '.join(unread)}"
-    larger = search.exhausted.larger(quantified=bool(search.seen[0].grammar.values))
+    larger = search.exhausted.larger(quantified=bool(grammar.values))
     found = [own]
     if max(larger.variables, larger.literals) <= MOST_IN_CLAUSE:
         found.append(f"longer clauses: {larger}")

@@ -9,7 +9,6 @@ from enum import Enum
 
 import z3
 
-from quorate.checkers.result import SolverQuery
 from quorate.language.ir.nodes import Property
 from quorate.language.values.core import State
 from quorate.support.limits import Deadline
@@ -17,7 +16,7 @@ from quorate.support.limits import Deadline
 from .. import bits
 from ..bits import Bit
 from ..conjuncts import conjuncts
-from ..queries import SmtSolver, SolverAnswer, SolverGaveUp
+from ..queries import SolverAnswer, SolverGaveUp
 from ..steps import with_value
 from ..unrolling import TransitionUnrolling
 from .atoms import AtomGrammar, ClauseLiteral, NoValue, Positions
@@ -70,19 +69,16 @@ class InductiveClauseFilter:
         grammar: AtomGrammar,
         formulas: TransitionUnrolling,
         goals: Sequence[Property],
-        deadline: Deadline,
-        queries: list[SolverQuery],
         *,
         valid: Bit = True,
         leaves_types: Bit = False,
     ) -> None:
         self.grammar = grammar
         self._formulas = formulas
-        self._states = SmtSolver(deadline, queries)
-        self._states.add(bits.both(formulas.before.fits, valid))
-        self._solver = solver = SmtSolver(deadline, queries)
+        self._states = formulas.solver(bits.both(formulas.before.fits, valid))
+        self._solver = solver = formulas.solver()
         parts = (part.expr for item in goals for part in conjuncts(item))
-        goal = bits.every(with_value(formulas.predicate(part, steps=False)) for part in parts)
+        goal = bits.every(with_value(formulas.predicate(part)) for part in parts)
         solver.add(formulas.at(bits.every((formulas.before.fits, valid, goal)), 1))
         solver.add(formulas.state(2).fits)
         self._goal_after = formulas.at(goal, 2)

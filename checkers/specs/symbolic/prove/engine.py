@@ -52,7 +52,7 @@ from ... import assertions
 from ...second_opinion.entry_points import entry_point
 from ...string_coverage import untried_strings
 from ..conjuncts import PropertyConjunct, conjuncts, place_of
-from ..queries import SolverAnswer
+from ..queries import SolverAnswer, timed
 from .asserted import has_all_keys, passes, returns
 from .crosscheck import CrossCheckCrashed, second_opinion, shown
 from .evidence import VacuityCheck, evidence
@@ -173,6 +173,7 @@ class _ProofForAllSizes:
     def __post_init__(self) -> None:
         instance = self.instance
         claims = self.claims
+        self._say = timed(self.progress, self.deadline)
         self.found = claims.theory.lifted
         self.asked = ProofQueryRunner(self.deadline)
         self.conditions: list[list[ProofQuery]] = []  # of each conjunct, and last of the assertions
@@ -212,10 +213,6 @@ class _ProofForAllSizes:
         except KeyboardInterrupt:
             reason = INTERRUPTED
         return self._result(reason)
-
-    def _say(self, what: str) -> None:
-        if self.progress is not None:
-            self.progress(f"{what}, {self.deadline.elapsed:.0f} s")
 
     def _prepare(self) -> None:
         """Build the conditions, and say whether Z3 can decide them all."""

@@ -106,8 +106,8 @@ class SmallCounterexampleFinder:
         try:
             self._starts(instance, [one for one in claims if not one.action], deadline, queries)
             parts = [part for item in items for part in conjuncts(item)]
-            formulas = TransitionUnrolling(instance, deadline)
-            steps = InductionStepChecker(formulas, parts, confirmed, deadline, queries)
+            formulas = TransitionUnrolling(instance, deadline, queries)
+            steps = InductionStepChecker(formulas, parts, confirmed)
             broken = self._broken(steps, [one for one in claims if one.action])
         finally:
             sizes = ", ".join(f"{name}={value}" for name, value in instance.parameters.items())

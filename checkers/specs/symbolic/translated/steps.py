@@ -71,29 +71,24 @@ class TranslatedSteps:
         self._instance = instance
         self._machine = instance.machine
         self._claims = claims
-        self._deadline = deadline
-        self._queries = queries
         self._k = k
         self._terms = instance.proof_terms()
-        self._formulas = formulas = TransitionUnrolling(instance, deadline)
+        self._formulas = formulas = TransitionUnrolling(instance, deadline, queries)
         self._judged = {claim.name: formulas.judged(claim) for claim in claims}
         self._invariants = [claim.name for claim in claims if not claim.kind.of_steps]
         self._hold = bits.every(with_value(self._judged[name]) for name in self._invariants)
-        self._is_valid = formulas.predicate(self._terms.is_valid(), steps=False).holds
+        self._is_valid = formulas.predicate(self._terms.is_valid()).holds
         self._is_broken = False
         self._chosen: set[int] = set()  # the numbers that the solver has chosen in its last run
         self.obligations: list[ProofObligation] = []
 
     def _solver(self, *facts: Bit) -> SmtSolver:
-        solver = SmtSolver(self._deadline, self._queries)
-        for fact in (self._formulas.state(1).fits, *facts):
-            solver.add(self._formulas.at(fact, 1))
-        return solver
+        at_first = (self._formulas.at(fact, 1) for fact in facts)
+        return self._formulas.solver(self._formulas.state(1).fits, *at_first)
 
     @cached_property
     def _steps(self) -> InductionQueries:
-        assumed = [self._is_valid, self._hold]
-        return InductionQueries(self._formulas, assumed, self._deadline, self._queries, self._k)
+        return InductionQueries(self._formulas, [self._is_valid, self._hold], self._k)
 
     @cached_property
     def _start(self) -> State | None:

@@ -33,7 +33,7 @@ from quorate.support.plurals import counted
 from ... import reach
 from ...guessed_types import for_solvers, leaves_types, make_room, widen
 from ...induction import ENGINE
-from ...queries import SolverGaveUp
+from ...queries import SolverGaveUp, timed
 from ...shapes import TooLargeForFormulas
 from ...unrolling import TransitionUnrolling
 from ..atoms import Tier
@@ -154,10 +154,9 @@ class _ModuleInference:
 
     def __post_init__(self) -> None:
         self._deadline = Deadline(self.time_limit or SECONDS)
-        specification = self.instance.specification
-        evaluator = self.instance.module_evaluator
-        self._scope = ModuleScope(specification, evaluator, self.goals)
-        self._sampler = RandomSampler(specification, evaluator, self.goals, self._deadline)
+        self._say = timed(self.progress, self._deadline)
+        self._scope = ModuleScope(self.instance, self.goals)
+        self._sampler = RandomSampler(self.instance, self.goals, self._deadline)
 
     def result(self) -> InferenceResult:
         try:
@@ -214,9 +213,7 @@ class _ModuleInference:
         """True if runs leave the guessed types, also after these were widened for earlier ones."""
         if not compiled.proof_terms().open_ends():
             return False
-        sampler = RandomSampler(
-            self.instance.specification, self.instance.module_evaluator, self.goals, self._deadline
-        )
+        sampler = RandomSampler(self.instance, self.goals, self._deadline)
         for _ in range(_OUTGROWN):
             if (state := sampler.first_outside(compiled.admits)) is None:
                 return False
@@ -247,14 +244,12 @@ class _ModuleInference:
         self.strengthening = None
         samples = list(filter(compiled.admits, self.states))[:LEARNT]
         self._grammar = grammar = ModuleGrammar(compiled, self._scope, samples)
-        formulas = TransitionUnrolling(compiled, deadline)
+        formulas = TransitionUnrolling(compiled, deadline, self.queries)
         size = InductiveClauseFilter(
             grammar,
             formulas,
             compiled.ir.properties,
-            deadline,
-            self.queries,
-            valid=formulas.predicate(compiled.proof_terms().is_valid(), steps=False).holds,
+            valid=formulas.predicate(compiled.proof_terms().is_valid()).holds,
             leaves_types=leaves_types(formulas),
         )
         truth = TruthTable(grammar, samples, deadline)
@@ -291,7 +286,9 @@ class _ModuleInference:
         if result.verdict is Verdict.HOLDS:
             result = self._confirmed(result, proved, self._written(proved, formulas, purpose))
         if result.proof.counterexamples and choice.open and choice.open.after is not None:
-            result = replace(result, would_help=self._would_help())
+            assert self.strengthening is not None
+            variables = [one.name for one in self._scope.module.variables]
+            result = replace(result, would_help=would_help(self.strengthening, variables))
             purpose = f"Kept as long as {goals} is, but not enough to prove it."
         elif result.verdict is not Verdict.HOLDS:
             purpose = f"Not proved: {result.reason}."
@@ -327,14 +324,6 @@ class _ModuleInference:
         if constants := compiled.proof_terms().constants():
             covered += f", for {', '.join(constants)}"
         return replace(result, covered=covered, assumptions=())  # The text has the types.
-
-    def _would_help(self) -> tuple[str, ...]:
-        assert self.strengthening is not None
-        grammar = self._grammar
-        numbers = set(range(len(grammar.patterns))) - grammar.undefined
-        read = {place for number in numbers for place in grammar.variables_read(number)}
-        unread = [one.name for one in self._scope.module.variables if one.index not in read]
-        return would_help(self.strengthening, unread)
 
     def _searched(self, *, is_broken: bool) -> CheckResult:
         self._say("searching for a violation")
@@ -388,10 +377,6 @@ class _ModuleInference:
         queries = (*self.queries, *result.proof.queries)
         proof = replace(result.proof, queries=queries)
         return replace(result, seconds=self._deadline.elapsed, proof=proof)
-
-    def _say(self, text: str) -> None:
-        if self.progress is not None:
-            self.progress(f"{text}, {self._deadline.elapsed:.0f} s")
 
 
 def _only_grows(compiled: CompiledModule, state: State) -> bool:

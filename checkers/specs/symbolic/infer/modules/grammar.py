@@ -96,7 +96,7 @@ class ModuleGrammar(AtomGrammar):
             encoder = formulas.system.types
             records = {**added, **encoder.universe.records}
             encoder.universe = replace(encoder.universe, records=records)
-            return formulas.predicate(expr, steps=False)
+            return formulas.predicate(expr)
         except (SpecErrors, UsageError):
             raise NoValue from None
 

@@ -7,10 +7,9 @@ import random
 from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
 
-from quorate.language.tlaplus.core.specification import Specification
 from quorate.language.tlaplus.core.values import State
 from quorate.language.tlaplus.evaluation.errors import EvaluationError
-from quorate.language.tlaplus.evaluation.evaluator import Evaluator
+from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.support.limits import Deadline
 
 STEPS = 8000
@@ -30,15 +29,10 @@ class BrokenGoal(Exception):
 class RandomSampler:
     """Takes runs inside the constraints. The last state of one may lie outside."""
 
-    def __init__(
-        self,
-        specification: Specification,
-        evaluator: Evaluator,
-        goals: Sequence[str],
-        deadline: Deadline,
-    ) -> None:
+    def __init__(self, instance: ModuleInstance, goals: Sequence[str], deadline: Deadline) -> None:
+        specification = instance.specification
         self._init = specification.init
-        self._evaluator = evaluator
+        self._evaluator = evaluator = instance.module_evaluator
         self._deadline = deadline
         self._actions = [evaluator.steps(action.body) for action in specification.actions]
         claims = (claim for claim in specification.claims if claim.name in goals)

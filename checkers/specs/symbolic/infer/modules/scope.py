@@ -10,14 +10,13 @@ from typing import NamedTuple
 
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.tlaplus.core import terms
-from quorate.language.tlaplus.core.specification import Specification
 from quorate.language.tlaplus.core.structure import parts_of
 from quorate.language.tlaplus.core.terms import Name, Term
 from quorate.language.tlaplus.core.uses import Level, UseTable
 from quorate.language.tlaplus.core.values import ModelValue, Value
 from quorate.language.tlaplus.evaluation.errors import EvaluationError
-from quorate.language.tlaplus.evaluation.evaluator import Evaluator
 from quorate.language.tlaplus.inspection.texts import source_lines, text_at
+from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.tlaplus.translation.inference.notation import Vocabulary, operand
 
 from ..atoms import hole
@@ -44,11 +43,10 @@ class ModuleScope(Vocabulary):
     declared ones first. `domains` are the texts of those over which something is bound.
     """
 
-    def __init__(
-        self, specification: Specification, evaluator: Evaluator, goals: Sequence[str]
-    ) -> None:
+    def __init__(self, instance: ModuleInstance, goals: Sequence[str]) -> None:
+        specification = instance.specification
         super().__init__(specification.module, {})
-        self.evaluator = evaluator
+        self.evaluator = instance.module_evaluator
         self.uses = UseTable()
         roots = [specification.init, specification.constraint]
         roots += [action.body for action in specification.actions]
