@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from quorate.support.errors import UsageError
@@ -12,7 +13,7 @@ from quorate.traces.trace import Setting
 
 from ..user_errors import error_line
 from .copies import copied
-from .events import ClientAnswer, ClusterSetup, NodeSystem, Request
+from .events import ClientAnswer, Cluster, ClusterSetup, NodeSystem, Request
 
 
 class ClientRequest:
@@ -67,6 +68,23 @@ class FreeNode:
     def system(cls) -> NodeSystem:
         """The system that runs nodes of this class. Quorate calls this."""
         raise UsageError(f"{cls.__name__} must be a subclass of PlainNode or of SocketNode")
+
+
+@dataclass(eq=False)
+class ClassSystem(NodeSystem):
+    """The system of a class of nodes that keeps nothing between runs."""
+
+    node_class: type[FreeNode]
+    new_cluster: Callable[[Any, ClusterSetup], Cluster]
+    is_traceable: bool = False
+
+    def options(self) -> Mapping[str, object]:
+        """See `NodeSystem`."""
+        return options_of(self.node_class)
+
+    def open(self, setup: ClusterSetup) -> Cluster:
+        """See `NodeSystem`."""
+        return self.new_cluster(self.node_class, setup)
 
 
 def missing_method(node: FreeNode, signature: str) -> UsageError:

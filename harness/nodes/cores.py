@@ -14,7 +14,7 @@ from quorate.runtime.storage import MemoryLog
 from quorate.support.errors import UsageError
 
 from ..user_errors import error_line
-from .base import ClientRequest, FreeNode, introduce
+from .base import ClassSystem, ClientRequest, FreeNode, introduce
 from .events import ClientAnswer, ClusterSetup, EventKind, NodeEvent, NodeSystem, Outgoing, Reaction
 
 C = TypeVar("C", bound=contract.BaseCore[Any])
@@ -103,7 +103,7 @@ class CoreNode(FreeNode, Generic[C]):
     @classmethod
     def system(cls) -> NodeSystem:
         """The system that runs nodes of this class. Quorate calls this."""
-        return CoreSystem(cls)
+        return ClassSystem(cls, CoreCluster)
 
     def _react(self, event: NodeEvent) -> None:
         if event.kind is not EventKind.START and self.core.interface.clock:
@@ -163,21 +163,6 @@ class CoreNode(FreeNode, Generic[C]):
 
 def _timer_name(key: Hashable) -> str:
     return key.name.lower() if isinstance(key, Enum) else str(key)
-
-
-class CoreSystem(NodeSystem):
-    """The system of a subclass of `CoreNode`."""
-
-    def __init__(self, node_class: type[CoreNode[Any]]) -> None:
-        self._node_class = node_class
-
-    def options(self) -> Mapping[str, object]:
-        """See `NodeSystem`."""
-        return self._node_class.options
-
-    def open(self, setup: ClusterSetup) -> CoreCluster:
-        """See `NodeSystem`."""
-        return CoreCluster(self._node_class, setup)
 
 
 class CoreCluster:

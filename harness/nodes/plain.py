@@ -6,7 +6,7 @@ import errno
 import inspect
 import os
 import random
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from itertools import count
 from traceback import walk_tb
 from typing import Any
@@ -15,11 +15,11 @@ from quorate.support.errors import UsageError
 from quorate.support.suggestions import brief, unknown
 
 from .base import (
+    ClassSystem,
     ClientRequest,
     FreeNode,
     introduce,
     missing_method,
-    options_of,
     reported_state,
     require_plain_methods,
 )
@@ -94,27 +94,10 @@ class PlainNode(FreeNode):
     @classmethod
     def system(cls) -> NodeSystem:
         """The system that runs nodes of this class. Quorate calls this."""
-        return PlainSystem(cls)
-
-
-class PlainSystem(NodeSystem):
-    """The system of a subclass of `PlainNode`."""
-
-    is_traceable = True
-
-    def __init__(self, node_class: type[PlainNode]) -> None:
         require_plain_methods(
-            node_class, "start", "request", "state", "receive", "tick", "timeout", "disconnected"
+            cls, "start", "request", "state", "receive", "tick", "timeout", "disconnected"
         )
-        self._node_class = node_class
-
-    def options(self) -> Mapping[str, object]:
-        """See `NodeSystem`."""
-        return options_of(self._node_class)
-
-    def open(self, setup: ClusterSetup) -> PlainCluster:
-        """See `NodeSystem`."""
-        return PlainCluster(self._node_class, setup)
+        return ClassSystem(cls, PlainCluster, is_traceable=True)
 
 
 class PlainCluster:
