@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import OrderedDict, deque
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from quorate.language.collections.frozen import freeze
@@ -22,7 +22,7 @@ from quorate.language.values.tla import (
 )
 from quorate.language.values.tuples import is_row
 
-from .formatting import FEW, record_fields, record_name, show, sorted_values
+from .formatting import FEW, part_name, record_fields, record_name, show, sorted_values
 from .partial_states import IGNORE, AnyOf, Named
 from .plain_values import as_mapping, in_form_of, stands_for
 
@@ -59,10 +59,11 @@ def differences(left: Value, right: Value, field: str) -> Iterator[FieldDiff]:
             yield from _bags(left, right, field)
         case OrderedItems(), OrderedItems() | OrderedDict() if list(left) != list(right):
             shared = [key for key in left if key in right], [key for key in right if key in left]
-            by_key = len(left) > FEW and shared[0] == shared[1] and [*_keys(left, right, field)]
+            is_by_key = len(left) > FEW and shared[0] == shared[1]
+            by_key = is_by_key and [*entry_differences(left, dict(right), field)]
             yield from by_key or [FieldDiff(field, (show(left),), (show(OrderedItems.of(right)),))]
         case Mapping(), Mapping():
-            yield from _keys(left, {as_viewed(key): right[key] for key in right}, field)
+            yield from entry_differences(left, {as_viewed(key): right[key] for key in right}, field)
         case frozenset(), frozenset() | set():
             right = set(map(as_viewed, right))
             ours, theirs = _apart(sorted_values(left - right), sorted_values(right - left))
@@ -241,16 +242,22 @@ def unified(found: Sequence[FieldDiff], left: str, right: str) -> tuple[str, ...
     return tuple(lines)
 
 
-def _keys(left: Mapping[Value, Value], right: Named, field: str) -> Iterator[FieldDiff]:
+def entry_differences(
+    left: Value,
+    right: Value,
+    field: str,
+    compare: Callable[[Value, Value, str], Iterable[FieldDiff]] = differences,
+) -> Iterator[FieldDiff]:
+    """Yield the entries that only one of two maps has, and what `compare` finds in the others."""
     for key in sorted_values(left):
-        inner = f"{field}[{show(key)}]"
         if key in right:
-            yield from differences(left[key], right[key], inner)
+            yield from compare(left[key], right[key], part_name(field, left, key))
         else:
-            yield FieldDiff(inner, (show(left[key]),), ())
-    for key in sorted_values(one for one in right if one not in left):
+            yield FieldDiff(part_name(field, left, key), (show(left[key]),), ())
+    added = [key for key in right if key not in left]
+    for key in added if isinstance(right, OrderedItems) else sorted_values(added):
         if right[key] is not IGNORE:
-            yield FieldDiff(f"{field}[{show(key)}]", (), (show(right[key]),))
+            yield FieldDiff(part_name(field, right, key), (), (show(right[key]),))
 
 
 def _spliced(left: Sequence[Value], right: Sequence[Value], field: str) -> Iterator[FieldDiff]:

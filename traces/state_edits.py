@@ -10,8 +10,8 @@ from quorate.language.values.frozen_dicts import OrderedItems
 from quorate.language.values.tla import TlaFunction, TlaSequence, TlaValue, entries_of
 from quorate.language.values.tuples import is_row
 
-from .differences import FieldDiff, differences
-from .formatting import part_name, record_fields, record_name, show, sorted_values
+from .differences import FieldDiff, differences, entry_differences
+from .formatting import part_name, record_fields, record_name, show
 from .partial_states import IGNORE, Named
 
 _MOST_ALIGNED = 200
@@ -34,7 +34,7 @@ def edits(before: Value, after: Value, field: str) -> Iterator[FieldDiff]:
     if isinstance(before, TlaValue):
         yield from _in_tla(before, after, field)
     elif _is_dict(before) and _is_dict(after) and _keeps_order(before, after):
-        yield from _of_dict(before, after, field)
+        yield from entry_differences(before, after, field, edits)
     elif _have_same_fields(before, after):
         for (name, old), (_, new) in zip(record_fields(before), record_fields(after), strict=True):
             yield from edits(old, new, f"{field}.{name}")
@@ -52,7 +52,7 @@ def _in_tla(before: Value, after: Value, field: str) -> Iterator[FieldDiff]:
         case TlaSequence(), TlaSequence():
             yield from _of_list(before, after, field)
         case TlaFunction() | TlaSequence(), TlaFunction() | TlaSequence():
-            yield from _of_dict(entries_of(before), entries_of(after), field)
+            yield from entry_differences(entries_of(before), entries_of(after), field, edits)
         case frozenset(), frozenset():
             lost = tuple(show(element) for element in before if element not in after)
             gained = tuple(show(element) for element in after if element not in before)
@@ -82,17 +82,6 @@ def _keeps_order(before: Value, after: Value) -> bool:
     """False if a key has moved in a dict whose order matters."""
     kept = [key for key in before if key in after]
     return not isinstance(before, OrderedItems) or kept == list(after)[: len(kept)]
-
-
-def _of_dict(before: Value, after: Value, field: str) -> Iterator[FieldDiff]:
-    for key in sorted_values(before):
-        if key in after:
-            yield from edits(before[key], after[key], part_name(field, before, key))
-        else:
-            yield FieldDiff(part_name(field, before, key), (show(before[key]),), ())
-    for key in sorted_values(after):
-        if key not in before and after[key] is not IGNORE:
-            yield FieldDiff(part_name(field, after, key), (), (show(after[key]),))
 
 
 def _of_list(before: Sequence[Value], after: Sequence[Value], field: str) -> list[FieldDiff]:
