@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import json
 
-from quorate.language.values.core import FrozenMap, State, Value
 from quorate.support.escaping import plain
 
-from ..formatting import is_record, record_fields, step_text
+from ..differences import parts_of
+from ..formatting import step_text
 from ..participants.events import events, message_of
 from ..participants.numbered import with_named_nodes
 from ..trace import Trace
@@ -42,19 +42,7 @@ def _cause(trace: Trace, index: int, clocks: list[Clock]) -> Clock:
     message = message_of(trace.labels[index])
     if message is not None:
         for earlier in reversed(range(index)):
-            before = trace.states[earlier]
-            after = trace.states[earlier + 1]
-            if _holds(after, message) and not _holds(before, message):
+            before, after = map(parts_of, trace.states[earlier : earlier + 2])
+            if message in after and message not in before:
                 return clocks[earlier]
     return {}
-
-
-def _holds(value: State | Value, part: Value) -> bool:
-    """Return True if a value equals or contains the part."""
-    if value == part:
-        return True
-    if isinstance(value, FrozenMap):
-        return any(_holds(one, part) for item in value.items() for one in item)
-    if isinstance(value, frozenset | tuple):
-        return any(_holds(one, part) for one in value)
-    return is_record(value) and any(_holds(inner, part) for _, inner in record_fields(value))
