@@ -163,11 +163,12 @@ def _check_name(name: str, kind: str, ir: SpecIR) -> None:
         raise TraceError(f"the trace has {name} as {kind!r}; in {ir.name} it is {kinds[name]!r}")
 
 
-def _always(subject: _TraceUnderCheck) -> ClaimVerdict:
+def _state(subject: _TraceUnderCheck, wanted: bool = False) -> ClaimVerdict:
     name = subject.name
     if subject.semantics.holds(name, subject.last):
-        return ClaimVerdict(False, f"{name} holds in the last state")
-    return ClaimVerdict(True, f"{name} is violated in the last state")
+        return ClaimVerdict(wanted, f"{name} holds in the last state")
+    found = "does not hold" if wanted else "is violated"
+    return ClaimVerdict(not wanted, f"{name} {found} in the last state")
 
 
 def _inductive(subject: _TraceUnderCheck) -> ClaimVerdict:
@@ -184,13 +185,6 @@ def _inductive(subject: _TraceUnderCheck) -> ClaimVerdict:
     return ClaimVerdict(
         True, f"the last step breaks {name}; whether the first state is reachable is not looked at"
     )
-
-
-def _sometimes(subject: _TraceUnderCheck) -> ClaimVerdict:
-    name = subject.name
-    if subject.semantics.holds(name, subject.last):
-        return ClaimVerdict(True, f"{name} holds in the last state")
-    return ClaimVerdict(False, f"{name} does not hold in the last state")
 
 
 def _step(subject: _TraceUnderCheck, wanted: bool = False) -> ClaimVerdict:
@@ -355,9 +349,9 @@ def _lasso(subject: _TraceUnderCheck) -> ClaimVerdict:
 
 _Judge = Callable[[_TraceUnderCheck], ClaimVerdict]
 _JUDGES: dict[str, _Judge] = {
-    "always": _always,
+    "always": _state,
     "inductive": _inductive,
-    "sometimes": _sometimes,
+    "sometimes": partial(_state, wanted=True),
     "step": _step,
     "sometimes_step": partial(_step, wanted=True),
     "deadlock": _deadlock,
