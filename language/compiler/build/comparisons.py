@@ -7,6 +7,7 @@ from enum import Flag
 
 from ...base.diagnostics import Code
 from ...ir.nodes import Apply, Binder, Comprehension, Do, Expr, Fold, Local, Op, Stmt
+from ...ir.signatures import element_type
 from ...ir.types import (
     BOOL,
     BagType,
@@ -60,7 +61,6 @@ from ..values import (
     texts,
     tuples,
 )
-from ..values.comprehensions import element_type
 
 COMPARISONS = {ast.Lt: Op.LT, ast.LtE: Op.LE, ast.Gt: Op.LT, ast.GtE: Op.LE}
 
@@ -255,7 +255,7 @@ def _found(body: Builder, collection: Expr, value: Expr, left: ast.expr, node: a
     binds: list[Stmt] = []
     wanted = body.bind_local("wanted", value, binds, left)
     name = body.unit.fresh("element")
-    binder = Binder(name, element_type(collection), collection)
+    binder = Binder(name, element_type(collection.type), collection)
     same = construct.comparison(Op.EQ, *body.unify(Local(binder.type, name), wanted, node))
     span = body.span(node)
     return Do(BOOL, tuple(binds), Comprehension(BOOL, Fold.ANY, (binder,), same, span=span), span)

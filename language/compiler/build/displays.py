@@ -8,6 +8,7 @@ from dataclasses import replace
 from ...base.diagnostics import Code
 from ...ir import types
 from ...ir.nodes import Apply, Comprehension, Const, Expr, Fold, Local, Op
+from ...ir.signatures import element_type
 from ...syntax import scopes
 from ..analysis import aliases, ordering
 from ..core import construct
@@ -101,7 +102,7 @@ def _covers(source: Expr, kind: types.Type) -> bool:
         return False
     if source.op is Op.RANGE and isinstance(kind, types.IntType):
         return source.args == (construct.integer(kind.low), construct.integer(kind.high + 1))
-    listed = source.op is Op.SEQ and comprehensions.element_type(source) == kind
+    listed = source.op is Op.SEQ and element_type(source.type) == kind
     return listed and len(set(source.args)) == types.cardinality(kind)
 
 

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...ir.nodes import Apply, Bind, Binder, Expr, For, If, Local, Op, Stmt
+from ...ir.signatures import element_type
 from ...ir.types import BOOL, Type
 from ...ir.walk import find, has_choice, locals_bound, rewritten
 from ...syntax import scopes
@@ -32,7 +33,6 @@ from ..dispatch import hooks
 from ..dispatch.tables import BRANCHES, STATEMENTS
 from ..functions import assertions, returns, searches
 from ..values import targets
-from ..values.comprehensions import element_type
 from ..variables import local_variables
 from ..variables.widening import passes
 
@@ -248,7 +248,7 @@ def _plain_for(body: Builder, node: ast.For) -> list[Stmt]:
     for _ in passes(body, node, most_elements(source.type), names):
         body.unit.names = dict(taken)
         body.unit.ruled_out = set(ruled_out)
-        local = Local(element_type(source), body.unit.fresh("_".join(bound)))
+        local = Local(element_type(source.type), body.unit.fresh("_".join(bound)))
         body.names = dict(names)
         statements = []
         targets.bind(body, node.target, local, statements)

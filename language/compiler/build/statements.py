@@ -10,6 +10,7 @@ from ...base.diagnostics import Code
 from ...declare import declarations
 from ...evaluation.traps import place_name
 from ...ir.nodes import Binder, Choose, Const, Expr, If, Local, Require, Stmt
+from ...ir.signatures import element_type
 from ...ir.types import SetType, Type
 from ...schema.tables import SpecFeature
 from ...syntax import idioms, scopes
@@ -37,7 +38,7 @@ from ..dispatch.tables import BRANCHES, PROCEDURES, STATEMENTS
 from ..functions import assertions, returns
 from ..functions.inlining import inline_procedure
 from ..values import constants, eager_operands, streams, targets
-from ..values.comprehensions import element_type, set_comprehension
+from ..values.comprehensions import set_comprehension
 from ..variables import alternatives, empty_collections, retyping
 
 
@@ -227,7 +228,7 @@ def _choose(body: Builder, target: ast.expr, node: ast.Call, annotated: Type | N
         source: Expr = set_comprehension(body, options, None)
     else:
         source = streams.options(body, options)
-    element = element_type(source)
+    element = element_type(source.type)
     name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "chosen")
     choice = Choose(Binder(name, element, source), body.span(node))
     note_element(body.unit, name, element, source)

@@ -11,6 +11,7 @@ from ...base.diagnostics import Code
 from ...collections.frozen import UniformMap
 from ...evaluation.traps import place_name
 from ...ir import dicts, nodes, types
+from ...ir.signatures import element_type
 from ...schema.shape import VariableSchema
 from ...schema.tables import SpecFeature
 from ..analysis import aliases, narrowing, ordering
@@ -24,7 +25,6 @@ from ..core.typing_rules import describe, typed_dict
 from ..dispatch import refusals
 from ..dispatch.tables import changes_of, python_class
 from ..values import constants, dict_reads, fields, none_checks
-from ..values.comprehensions import element_type
 from ..variables import revisions
 
 MUTATIONS: dict[type, dict[str, nodes.Change]] = {
@@ -290,7 +290,7 @@ def popped(body: Builder, value: ast.expr) -> tuple[list[nodes.Stmt], nodes.Expr
             change = mutate(body, where, method, value)
             index = 0 if change.change is nodes.Change.POP_FIRST else -1
             at = (base, construct.integer(index))
-            element = nodes.Apply(element_type(base), nodes.Op.AT, at, label=place_name(where))
+            element = nodes.Apply(element_type(base.type), nodes.Op.AT, at, label=place_name(where))
             empty = construct.comparison(nodes.Op.EQ, construct.size(base), construct.integer(0))
             # Of an empty sequence the change says what is missing, not the index.
             out: list[nodes.Stmt] = [nodes.If(empty, (change,), span=change.span)]

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from ...base.diagnostics import Code
 from ...ir import types
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Stmt
+from ...ir.signatures import element_type
 from ...ir.unions import NUMBERS
 from ...syntax import scopes
 from ..analysis import aliases, narrowing, ordering
@@ -59,17 +60,11 @@ def as_set(body: Builder, node: ast.expr) -> Expr:
         return source
     if is_blank(source.type) and not construct.may_trap(source):
         return Apply(BLANK_SET, Op.SET, span=source.span)
-    local = Local(element_type(source), body.unit.fresh("element"))
+    local = Local(element_type(source.type), body.unit.fresh("element"))
     binder = Binder(local.name, local.type, source)
     return Comprehension(
         types.SetType(local.type), Fold.SET, (binder,), local, span=body.span(node)
     )
-
-
-def element_type(source: Expr) -> types.Type:
-    """The type of the elements of a collection."""
-    assert isinstance(source.type, types.SetType | types.SeqType | types.BagType)
-    return source.type.element
 
 
 @contextlib.contextmanager
@@ -103,7 +98,7 @@ def _binder(body: Builder, generator: ast.comprehension) -> Binder:
     source = pair[0] if pair else source_of(body, generator.iter)
     target = generator.target
     name = body.unit.fresh(target.id if isinstance(target, ast.Name) else "key")
-    local = Local(element_type(source), name)
+    local = Local(element_type(source.type), name)
     binder = Binder(name, local.type, source)
     if pair:
         binder = _bind_view(body, target, pair[1], binder)
