@@ -21,6 +21,7 @@ from .declared_types import (
     DeclaredStr,
     DeclaredType,
     DeclaredUnion,
+    variants_of,
 )
 from .guards import GuardError, guarded_values, late_values, mutating_names
 from .objects import StateRestorer
@@ -100,7 +101,7 @@ class ArgumentEnumerator:
         """The values of the small variants of a type, its ints, and the rest."""
         found: list[FrozenObject | _FreeParameter] = []
         large = []
-        for one in _variants(kind):
+        for one in variants_of([kind]):
             if one.count <= FEW and not (isinstance(one, DeclaredRecord) and one.is_mutable):
                 found += self._every(one)
             elif isinstance(one, DeclaredInt):
@@ -273,12 +274,6 @@ class ArgumentEnumerator:
             texts = (one for one in parts_of(self._objects.state(snapshot)) if isinstance(one, str))
             found = found + [self._frozen(one, None) for one in texts if open_.kind.has(one)]
         return [(at, found)]
-
-
-def _variants(kind: DeclaredType) -> list[DeclaredType]:
-    if not isinstance(kind, DeclaredUnion):
-        return [kind]
-    return [variant for one in kind.variants for variant in _variants(one)]
 
 
 def _samples(kind: DeclaredType) -> Iterator[Any]:

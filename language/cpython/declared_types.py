@@ -535,6 +535,12 @@ class DeclaredMap(DeclaredType):
         return type(None)
 
 
+def variants_of(kinds: Iterable[DeclaredType]) -> Iterator[DeclaredType]:
+    """Some types, with its variants in the place of each union."""
+    for kind in kinds:
+        yield from variants_of(kind.variants) if isinstance(kind, DeclaredUnion) else [kind]
+
+
 def holds_library(whole: DeclaredType) -> bool:
     """True if one of Python's own collections or objects has a place for one of the library's."""
     todo = [(whole, False)]

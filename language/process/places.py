@@ -30,6 +30,7 @@ from ..declare.class_tests import VALUES, Source, fits
 from ..declare.computed import ComputedDefault, parts_of
 from ..declare.declarations import InitialValue
 from ..declare.members import MISSING, evaluated, spec_classes, value_of
+from ..syntax.templates import root_of
 from ..syntax.wrappers import is_helper
 from .awaits import assignment
 from .call_graph import descendants, plain_classes, reached
@@ -542,10 +543,7 @@ class Places:
 
     def _trusts(self, node: ast.expr, cls: type = tuple) -> bool:
         """True if another class than the declared one would be seen: by a store, or by the loop."""
-        root = node
-        while isinstance(root, ast.Attribute | ast.Subscript):
-            root = root.value
-        is_stored = name_of(root) == self.own or issubclass(cls, MutableCollection)
+        is_stored = name_of(root_of(node)) == self.own or issubclass(cls, MutableCollection)
         return self._trusts_classes and (is_stored or node is self._source)
 
     def _is_private(

@@ -19,6 +19,7 @@ from ..cpython.declared_types import (
     DeclaredStr,
     DeclaredType,
     DeclaredUnion,
+    variants_of,
 )
 from ..values.core import FrozenBag, Node, Value
 from ..values.tuples import field_names, has_fields, is_record_class, is_row
@@ -46,7 +47,7 @@ class Place:
     def __init__(
         self, kinds: Iterable[DeclaredType], classes: Callable[[], Sequence[DeclaredType]] = tuple
     ) -> None:
-        self._declared = list(dict.fromkeys(_variants_of(kinds)))
+        self._declared = list(dict.fromkeys(variants_of(kinds)))
         self._classes = classes
         self.is_undeclared = ANYTHING in self._declared
         self._by_class: dict[type, tuple[list[DeclaredType], list[DeclaredType]]] = {}
@@ -66,7 +67,7 @@ class Place:
 
     @cached_property
     def _variants(self) -> list[DeclaredType]:
-        others = _variants_of(self._classes()) if self.is_undeclared else ()
+        others = variants_of(self._classes()) if self.is_undeclared else ()
         return list(dict.fromkeys([*self._declared, *others]))
 
     def _split(self, value: Value) -> tuple[list[DeclaredType], list[DeclaredType]]:
@@ -190,11 +191,6 @@ def _classes_of(program: SpecProgram) -> list[DeclaredType]:
     known = program.reach.by_name().values()
     own = [cls for cls in known if issubclass(cls, Enum) or is_record_class(cls)]
     return [program.hints.read(cls) for cls in (None, int, bool, str, list, Node, *own)]
-
-
-def _variants_of(kinds: Iterable[DeclaredType]) -> Iterator[DeclaredType]:
-    for kind in kinds:
-        yield from _variants_of(kind.variants) if isinstance(kind, DeclaredUnion) else [kind]
 
 
 def _fields_of(kind: DeclaredRecord) -> Mapping[Any, DeclaredType]:

@@ -62,6 +62,14 @@ def located(made: N, at: ast.AST) -> N:
     return ast.fix_missing_locations(ast.copy_location(made, at))
 
 
+def parsed_at(text: str, at: ast.AST) -> ast.expr:
+    """An expression in the author's own names, at a place in the source."""
+    made = ast.parse(text, mode="eval").body
+    for part in ast.walk(made):
+        ast.copy_location(part, at)
+    return made
+
+
 @lru_cache(maxsize=4096)
 def written(template: str, at: ast.AST, **holes: ast.expr) -> Any:
     """The statement or expression of a template, at a place in the source, with names replaced.

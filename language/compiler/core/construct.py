@@ -163,7 +163,7 @@ def conditional(condition: Expr, then: Expr, orelse: Expr, span: SourceSpan | No
 def size(collection: Expr, span: SourceSpan | None = None) -> Expr:
     """len(...) of a collection."""
     most = most_elements(collection.type)
-    if isinstance(collection, Apply) and collection.op is Op.DOMAIN:
+    if is_domain(collection):
         return integer(most, span)
     return Apply(types.IntType(0, most), Op.SIZE, (collection,), span=span)
 
@@ -173,14 +173,14 @@ def domain(element: types.Type, span: SourceSpan | None = None) -> Apply:
     return Apply(types.SetType(element), Op.DOMAIN, span=span)
 
 
+def is_domain(expr: Expr) -> bool:
+    """True if an expression is all values of a type."""
+    return isinstance(expr, Apply) and expr.op is Op.DOMAIN
+
+
 def is_node_domain(expr: Expr) -> bool:
     """True if an expression is a whole node set."""
-    return (
-        isinstance(expr, Apply)
-        and expr.op is Op.DOMAIN
-        and isinstance(expr.type, types.SetType)
-        and isinstance(expr.type.element, types.NodeType)
-    )
+    return is_domain(expr) and isinstance(getattr(expr.type, "element", None), types.NodeType)
 
 
 def none(kind: types.OptionType, span: SourceSpan | None = None) -> Const:

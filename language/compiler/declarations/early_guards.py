@@ -19,7 +19,7 @@ from ...schema.shape import SpecSchema
 from ...syntax.facts import SyntaxFact
 from ...syntax.scopes import without_docstring
 from ...syntax.source import SourceCache, SourceError
-from ...syntax.templates import N
+from ...syntax.templates import located, parsed_at
 from ..core.builder import Builder
 from ..dispatch.tables import STATEMENTS
 
@@ -63,7 +63,7 @@ def inserted(body: Builder, nodes: Sequence[ast.stmt], late: Sequence[LateGuard]
     added = len(nodes) - len(without_docstring(body.sources.function(body.function)[0]))
     for guard in reversed(late):
         argument = next(node for node in body.node.args.args if node.arg == guard.parameter)
-        statement = _placed(_EarlyGuard(ast.Constant(None)), argument)
+        statement = located(_EarlyGuard(ast.Constant(None)), argument)
         _GUARD.set(statement, guard)
         made.insert(added + guard.leading, statement)
     return made
@@ -91,11 +91,8 @@ def keeping_traps(body: Builder, action: Action, late: Sequence[LateGuard]) -> A
 
 @STATEMENTS.entry(_EarlyGuard)
 def _early_guard(body: Builder, node: _EarlyGuard) -> list[Stmt]:
-    def parsed(text: str) -> ast.expr:
-        return _placed(ast.parse(text, mode="eval").body, node)
-
     def entries(written: ast.expr, text: str) -> str:
-        is_list = isinstance(body.peek(parsed(ast.unparse(written))).type, types.SeqType)
+        is_list = isinstance(body.peek(parsed_at(ast.unparse(written), node)).type, types.SeqType)
         return text if is_list else f"{text}.values()"
 
     guard = _GUARD.get(node)
@@ -103,13 +100,7 @@ def _early_guard(body: Builder, node: _EarlyGuard) -> list[Stmt]:
     test = ast.unparse(guard.test)
     if guard.selects_entry:
         test = f"{guard.parameter} in {{{guard.collection(entries)[1:-1]}}}"
-    condition = body.condition(parsed(test))
+    condition = body.condition(parsed_at(test, node))
     if not defined(condition, KnownFacts()):
         body.fail(Code.SIZE, "this guard may fail without the statements before it", node)
     return [Require(condition, body.span(node))]
-
-
-def _placed(made: N, at: ast.AST) -> N:
-    for part in ast.walk(made):
-        ast.copy_location(part, at)
-    return made

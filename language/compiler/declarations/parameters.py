@@ -20,6 +20,7 @@ from ...ir.walk import locals_read
 from ...schema.annotations import sparse_literal_ints
 from ...syntax.imports import global_named
 from ...syntax.scopes import without_docstring
+from ...syntax.templates import parsed_at
 from ...syntax.wrappers import is_wrapper
 from ..core import symbols
 from ..core.builder import Builder
@@ -83,9 +84,7 @@ def literal_guards(body: Builder) -> Iterator[Stmt]:
     """A guard for each parameter of an action whose `Literal` has gaps."""
     for argument in body.node.args.args[1:]:
         if values := _listed(body, argument.annotation):
-            test = ast.parse(f"{argument.arg} in {values}", mode="eval").body
-            for part in ast.walk(test):
-                ast.copy_location(part, argument)
+            test = parsed_at(f"{argument.arg} in {values}", argument)
             yield Require(body.condition(test), body.span(argument))
 
 

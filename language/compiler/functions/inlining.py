@@ -30,6 +30,7 @@ from ..analysis.effects import effects_of
 from ..core import context
 from ..core.alias_facts import AliasTable, has_other_name, in_variable
 from ..core.builder import Builder, Closure, InlineTarget
+from ..core.construct import is_domain
 from ..dispatch import hooks
 from ..values import tuples
 from ..variables import optionals, revisions
@@ -169,7 +170,7 @@ def _argument(
     kind = None if annotation is None else child.hint(annotation)
     expr = _fitted(body, argument, kind)
     # A parameter stays one, so that a guard in the helper can say what its values are drawn from.
-    simple = isinstance(expr, Const) or _is_local(expr) or _is_domain(expr)
+    simple = isinstance(expr, Const) or _is_local(expr) or is_domain(expr)
     copied = aliases.may_be_live(expr.type) and aliases.is_new(body.unit, expr)
     if not rebound and not copied and (simple or (not by_value and _is_path(expr))):
         return expr
@@ -190,10 +191,6 @@ def _is_local(expr: Expr) -> bool:
         case Apply(UnionType(), Op.COERCE, (Local(UnionType() as own),)):
             return is_subtype(own, expr.type) and not aliases.may_be_live(own)
     return parameter_of(expr) is not None
-
-
-def _is_domain(expr: Expr) -> bool:
-    return isinstance(expr, Apply) and expr.op is Op.DOMAIN
 
 
 def _is_path(expr: Expr) -> bool:
