@@ -69,11 +69,6 @@ class _TranslationSource:
     again: Callable[[CapacityTable], Instance]
     request: _InstantiateArgs
 
-    @property
-    def followed(self) -> bool:
-        """See `instantiate`."""
-        return self.request.followed
-
 
 @dataclass(frozen=True)
 class SpecArguments:
@@ -220,7 +215,7 @@ class Instance:
     @property
     def is_followed(self) -> bool:
         """The option `followed` of `instantiate`."""
-        return self._origin is not None and self._origin.followed
+        return self._origin is not None and self._origin.request.followed
 
     @property
     def provisional(self) -> bool:
@@ -238,10 +233,10 @@ class Instance:
             raise CapacityLimitReached(short)
         capacities = origin.shape.resolver.capacities
         grown = self._surveyed(origin, short) or origin.again(
-            capacities.grown(short, followed=origin.followed)
+            capacities.grown(short, followed=self.is_followed)
         )
         sizes = [cells(one.type) for one in grown.ir.variables if is_growable(one.type)]
-        if not origin.followed and max(sizes, default=0) > MOST_CELLS:
+        if not self.is_followed and max(sizes, default=0) > MOST_CELLS:
             raise CapacityLimitReached(short)
         self._take_translation(grown)
 
@@ -256,7 +251,7 @@ class Instance:
             isinstance(key, Stored) or key is StringFact.JOINED
         ):
             return None
-        if self._reference is None or origin.followed or _ranges_over_strings(self.ir):
+        if self._reference is None or self.is_followed or _ranges_over_strings(self.ir):
             return None
         sizes = dict(capacities.sizes)
         left = MOST_STRINGS - len(capacities.stored)
@@ -321,7 +316,7 @@ class Instance:
         origin = self._origin
         sink = DiagnosticSink()
         assert origin is not None
-        translate = partial(build_ir, followed=origin.followed)
+        translate = partial(build_ir, followed=self.is_followed)
         shape = replace(origin.shape, unsafe={})
         other = on_large_stack(translate, shape, origin.properties, sources, sink)
         sink.raise_if_any()

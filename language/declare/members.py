@@ -100,10 +100,17 @@ def annotated_attributes(spec: type) -> list[DeclaredAttribute]:
     """The parameters and variables that have an annotation."""
     found: dict[str, DeclaredAttribute] = {}
     for owner in spec_classes(spec):
-        hints = _own_hints(owner)
-        for name in annotations_of(owner):
-            if (typing.get_origin(hints[name]) or hints[name]) not in _CONSTANTS:
-                found[name] = DeclaredAttribute(name, owner, hints[name], value_of(spec, name))
+        module = sys.modules.get(owner.__module__)
+        scope = dict(vars(module)) if module else {}
+        for name, annotation in annotations_of(owner).items():
+            try:
+                hint = evaluated(annotation, scope, vars(owner))
+            except Exception as error:  # noqa: BLE001 - whatever the annotation raises
+                message = f"the annotation of {name} cannot be evaluated: {error}"
+                advice = "declare specs, and the types they use, at the top of a module"
+                raise DeclarationError(message, owner, name, advice) from None
+            if (typing.get_origin(hint) or hint) not in _CONSTANTS:
+                found[name] = DeclaredAttribute(name, owner, hint, value_of(spec, name))
     return list(found.values())
 
 
@@ -114,21 +121,6 @@ def value_of(spec: type, name: str) -> Any:
 
 def _is_spec(owner: type) -> bool:
     return is_spec(owner) and not is_spec_itself(owner)
-
-
-def _own_hints(owner: type) -> dict[str, Any]:
-    module = sys.modules.get(owner.__module__)
-    scope = dict(vars(module)) if module else {}
-    hints: dict[str, Any] = {}
-    for name, annotation in annotations_of(owner).items():
-        try:
-            annotation = evaluated(annotation, scope, vars(owner))
-        except Exception as error:  # noqa: BLE001 - whatever the annotation raises
-            message = f"the annotation of {name} cannot be evaluated: {error}"
-            advice = "declare specs, and the types they use, at the top of a module"
-            raise DeclarationError(message, owner, name, advice) from None
-        hints[name] = annotation
-    return hints
 
 
 def type_variables(spec: type) -> dict[type, dict[Any, Any]]:
