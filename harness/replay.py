@@ -496,36 +496,25 @@ class CodeReplay:
         when = "the second time around the loop: " if len(self._seen) > last else ""
         return self._stopped(self._step, stop.stopped, when)
 
-    def _for_ever(self, runner: Runner, shown: Named, last: int) -> ReplayResult:
+    def _for_ever(self, runner: Runner, shown: Named) -> ReplayResult:
         """Decide if the code, which has followed a lasso, can stay in its loop in a fair run."""
         trace = self.trace
-        adapter = self.adapter
         agree = "all steps agree" + ("" if trace.stops else ", twice around the loop")
         if self.semantics is None or self.universe is None:
-            return self._agreed(
-                Outcome.INCONCLUSIVE,
-                last,
-                "all steps agree; nothing was tried that could end the loop",
-            )
-        if adapter.control is Control.CLIENT_ONLY:
+            reason = "all steps agree; nothing was tried that could end the loop"
+            return self._agreed(Outcome.INCONCLUSIVE, reason)
+        if self.adapter.control is Control.CLIENT_ONLY:
             reason = f"{agree}, but the adapter does not control what happens by itself"
-            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+            return self._agreed(Outcome.INCONCLUSIVE, reason)
         evaluator = semantics_of(self.ir, self.universe)
-        is_assumed = None if self.instance is None else GuardTrials(self.instance).is_assumed
+        trials = None if self.instance is None else GuardTrials(self.instance)
         loop = LassoCycle(trace, evaluator, self.ir)
-        tester = LassoExitTester(
-            loop=loop,
-            runner=runner,
-            evaluator=evaluator,
-            assumptions=Assumptions.of(adapter),
-            is_assumed=is_assumed,
-            is_scheduled=adapter.control is Control.SCHEDULED,
-        )
+        tester = LassoExitTester(loop, runner, evaluator, Assumptions.of(self.adapter), trials)
         try:
             tester.require_fair()
         except ReplayStopped as stopped:
-            return self._agreed(stopped.outcome, last, f"{agree}, but {stopped.reason}")
-        result = self._equal(runner, shown, last)
+            return self._agreed(stopped.outcome, f"{agree}, but {stopped.reason}")
+        result = self._equal(runner, shown)
         if result.outcome is not Outcome.REPRODUCED:
             return result
         reason = f"{agree}, and the implementation has no further step that fairness demands"
@@ -549,14 +538,13 @@ class CodeReplay:
         self._note_evidence(runner)
         if runner.compared.halfway:
             reason = f"all steps agree; {step_text(label)} is refused after a part of it was taken"
-            self._result = self._agreed(Outcome.INCONCLUSIVE, last, reason)
+            self._result = self._agreed(Outcome.INCONCLUSIVE, reason)
         else:
             reason = f"all steps agree, and nothing comes of {step_text(label)}, as in the spec"
-            self._result = self._agreed(Outcome.REPRODUCED, last, reason)
+            self._result = self._agreed(Outcome.REPRODUCED, reason)
 
     def _judged(self, runner: Runner, seen: Sequence[Named]) -> ReplayResult:
         """Check the trace's claim on the implementation, after all steps agreed."""
-        last = len(self.trace.states) - 1
         about = self.trace.meta
         shown = seen[-1]
         if about.trap is not None:
@@ -564,44 +552,44 @@ class CodeReplay:
                 f"all steps agree; the next, {step_text(about.trap.label)}, has no next state in "
                 f"the spec ({about.trap.trap.message}), so there is nothing to compare with"
             )
-            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+            return self._agreed(Outcome.INCONCLUSIVE, reason)
         if not about.property:
-            return self._agreed(Outcome.REPRODUCED, last, ALL_AGREE)
+            return self._agreed(Outcome.REPRODUCED, ALL_AGREE)
         if about.property_kind == TEMPORAL and self.trace.loop is None:
-            return self._equal(runner, shown, last)
+            return self._equal(runner, shown)
         if about.property_kind in OF_RUNS:
-            return self._for_ever(runner, shown, last)
+            return self._for_ever(runner, shown)
         try:
             told = runner.session.violates(about.property)
         except ReplayStopped as stopped:
-            return self._agreed(stopped.outcome, last, stopped.reason)
+            return self._agreed(stopped.outcome, stopped.reason)
         if told is None and self.judge is not None:
             told = self.judge(shown)
         if told is not None:
-            return changed(self._told(told, last), is_judged_by_code=True)
+            return changed(self._told(told), is_judged_by_code=True)
         if about.property_kind in _OF_WHAT_FOLLOWS and set(self._flaws) != set(about.flaws):
             reason = (
                 f"all steps agree, but {about.property} is about the steps that can follow, and "
                 "those are others with other flaws"
             )
-            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
-        result = self._equal(runner, shown, last)
+            return self._agreed(Outcome.INCONCLUSIVE, reason)
+        result = self._equal(runner, shown)
         is_doubtful = result.outcome is Outcome.INCONCLUSIVE or result.omissions
         # Rules may derive less than happened, so a history without the violation clears nothing.
         if is_doubtful and self.instance and history_shows_claim(self.instance, self.trace, seen):
             reason = f"all steps agree, and {about.property} is judged on the code's own history"
-            return self._agreed(Outcome.REPRODUCED, last, reason)
+            return self._agreed(Outcome.REPRODUCED, reason)
         return result
 
-    def _told(self, told: bool, last: int) -> ReplayResult:
+    def _told(self, told: bool) -> ReplayResult:
         claim = f"what the trace claims of {self.trace.meta.property}"
         if told:
             reason = f"all steps agree, and the implementation shows {claim}"
-            return self._agreed(Outcome.REPRODUCED, last, reason)
+            return self._agreed(Outcome.REPRODUCED, reason)
         reason = f"all steps agree, but the implementation does not show {claim}"
-        return self._agreed(Outcome.NOT_REPRODUCED, last, reason)
+        return self._agreed(Outcome.NOT_REPRODUCED, reason)
 
-    def _equal(self, runner: Runner, shown: Named, last: int) -> ReplayResult:
+    def _equal(self, runner: Runner, shown: Named) -> ReplayResult:
         """Decide the claim from equal states, if the property's variables are visible."""
         name = self.trace.meta.property
         read = variables_read(name, self.ir) or frozenset(self.trace.variables)
@@ -609,15 +597,16 @@ class CodeReplay:
         hidden = ", ".join(unseen)
         if len(unseen) == len(read):
             reason = f"all steps agree, but the adapter shows nothing that {name} reads: {hidden}"
-            return self._agreed(Outcome.INCONCLUSIVE, last, reason)
+            return self._agreed(Outcome.INCONCLUSIVE, reason)
         reason = f"all steps agree with the trace, and {name} is judged in its last state"
-        result = self._agreed(Outcome.REPRODUCED, last, reason)
+        result = self._agreed(Outcome.REPRODUCED, reason)
         parts = (part for name in read for part in runner.compared.hidden.get(name, ()))
         if hidden := ", ".join([*unseen, *sorted(parts)]):
             return omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
         return result
 
-    def _agreed(self, outcome: Outcome, last: int, reason: str) -> ReplayResult:
+    def _agreed(self, outcome: Outcome, reason: str) -> ReplayResult:
+        last = len(self.trace.labels)
         return changed(self._ended(outcome, last, reason), steps=last)
 
     def _stopped(self, index: int, stopped: ReplayStopped, when: str = "") -> ReplayResult:

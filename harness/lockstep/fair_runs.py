@@ -7,7 +7,7 @@ the spec lacks, does not stay in the loop, although every state so far has agree
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property, partial
 
@@ -24,8 +24,9 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
-from ..adapter import RunningTimer
+from ..adapter import Control, RunningTimer
 from ..assumptions import Assumptions
+from ..false_guards import GuardTrials
 from .runner import Runner
 from .steps import BY_ENVIRONMENT, UNAIMED, AllowedStep, ForbiddenStep
 from .stops import ReplayStopped
@@ -40,9 +41,8 @@ class LassoExitTester:
     runner: Runner
     evaluator: IREvaluator | OutlineSemantics
     assumptions: Assumptions
-    is_assumed: Callable[[Assumptions, State, Label], bool] | None = None
+    trials: GuardTrials | None
     """Tells if a trusted guard is false. Without it, only whole actions and kinds are trusted."""
-    is_scheduled: bool = False
 
     def require_fair(self) -> None:
         """Raise ReplayStopped if the code would leave the loop, or if that cannot be tested."""
@@ -114,7 +114,7 @@ class LassoExitTester:
 
     def _breaks_assumption(self, state: State, label: Label) -> bool:
         """True if a trusted guard is false. The other guards of the step are up to the code."""
-        return self.is_assumed is not None and self.is_assumed(self.assumptions, state, label)
+        return self.trials is not None and self.trials.is_assumed(self.assumptions, state, label)
 
     def _moves(self, label: Label, at: int) -> bool:
         """True if the code acts on a step that changes nothing in the spec."""
@@ -147,7 +147,7 @@ class LassoExitTester:
         if moves and self.loop.trace.stops:
             raise _goes_on(f"{text} in state {at}")
         reason = f"trying {text} changed state {at}"
-        if self.is_scheduled:
+        if runner.setup.adapter.control is Control.SCHEDULED:
             reason += ", and a session with `Control.SCHEDULED` cannot go back to that state"
         else:
             reason += "; to go on, the session needs a method `fork`"
