@@ -47,7 +47,7 @@ from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
 from .lockstep.line_tracing import mismatches
 from .lockstep.torn_steps import discard_doubts, only_discards
-from .replay import PARTED, ReplayResult, follow_in, omitting
+from .replay import PARTED, ReplayResult, follow_in, omitting, step_place
 from .whole_trace import WholeTraceResult, WholeTraceTest, only
 
 STUCK = ("always_possible", "deadlock", *OF_RUNS)
@@ -105,7 +105,7 @@ class FlawTester:
         steps = enumerate(zip(trace.states, trace.labels, strict=False), start=1)
         for number, (state, label) in steps:
             if trials.lacks_message(assumptions, state, label):
-                return [f"{_place(number, label)}, {_UNSENT}"]
+                return [f"{step_place(number, label)}, {_UNSENT}"]
         return []
 
     def judged_after_repair(
@@ -157,7 +157,7 @@ class FlawTester:
             detail = "it returns the correct design's result where the flawed design has another"
             judged = replace(_with(judged, FlawEvidence.CORRECT, detail), allowed=False, blind="")
         judged = replace(judged, step_evidence={**judged.step_evidence, **whole.step_evidence})
-        places = [_place(step, steps.labels[step - 1]) for step in whole.unrelated[:1]]
+        places = [step_place(step, steps.labels[step - 1]) for step in whole.unrelated[:1]]
         notes = [f"apart from this mistake, the code differs from the spec {at}" for at in places]
         doubts = list(dict.fromkeys(whole.doubts))
         may_lose = self.adapter.control is Control.SCHEDULED and loses_power(self.adapter)
@@ -204,7 +204,7 @@ class FlawTester:
     def _in_design(self, trace: Trace, flaws: Flaws) -> Trace:
         """The trace's steps in another design, with its claim if that is true there as well."""
         design = self.design(flaws)
-        run = _on(design, partial(retaken, trace))
+        run = evaluated(design, partial(retaken, trace))
         if run.meta.property and claim_is_true(run, design):
             return run
         return replace(_without_claim(run), loop=None)
@@ -236,7 +236,9 @@ class FlawTester:
         if name not in self.detours:
             correct = self.design(frozenset())
             search = partial(detour, _without_claim(self._in_design(trace, alone)))
-            found = _on(self.design(alone), lambda own: _on(correct, partial(search, own)))
+            found = evaluated(
+                self.design(alone), lambda own: evaluated(correct, partial(search, own))
+            )
             self.detours[name] = found
         path = self.detours[name]
         if path is None:
@@ -268,12 +270,13 @@ def _without_claim(run: Trace) -> Trace:
     return replace(run, meta=replace(run.meta, property="", property_kind="", trap=None))
 
 
-def _on(design: Instance, work: Callable[[Semantics], T]) -> T:
+def evaluated(design: Instance, work: Callable[[Semantics], T]) -> T:
+    """Do some work with the evaluator of a design, and again if a collection needs more room."""
     return with_capacity(design, lambda: work(design.evaluator()))
 
 
 def _taken(design: Instance, state: State, label: Label) -> Sequence[Transition]:
-    return _on(design, lambda semantics: semantics.taken(state, label))
+    return evaluated(design, lambda semantics: semantics.taken(state, label))
 
 
 def _combined(whole: ReplayResult, findings: dict[str, FlawFinding | None]) -> ReplayResult:
@@ -297,14 +300,16 @@ def _combined(whole: ReplayResult, findings: dict[str, FlawFinding | None]) -> R
 
 def lacks(design: Instance, trace: Trace) -> bool:
     """True if a design lacks a step of a trace, or its violation."""
-    if _on(design, partial(retaken, trace)).states != trace.states:
+    if evaluated(design, partial(retaken, trace)).states != trace.states:
         return True
     return bool(trace.meta.property) and not claim_is_true(trace, design)
 
 
 def claim_is_true(trace: Trace, design: Instance) -> bool | None:
     """True if a trace shows in a design what it claims to show; None if that is undecided."""
-    return _on(design, lambda own: verify_claim(trace, own, design.ir, design.universe).answer)
+    return evaluated(
+        design, lambda own: verify_claim(trace, own, design.ir, design.universe).answer
+    )
 
 
 @dataclass(frozen=True)
@@ -325,7 +330,7 @@ class _DesignPair:
         steps = twice_around(self.trace)
         if result.outcome is Outcome.ADAPTER_ERROR:
             return result
-        found = _on(self.correct, partial(compare, steps, result.seen))
+        found = evaluated(self.correct, partial(compare, steps, result.seen))
         if (assumed := self._broken_assumption(steps, found)) is not None:
             is_hidden = assumed[1].states[-1] != steps.states[assumed[0] - 1]
             return _not_shown(result, found.hidden) if is_hidden else self._exposed(result)
@@ -395,7 +400,7 @@ class _DesignPair:
         before = steps.states[step - 1]
         if run.states[-1] == before:
             return []
-        enabled = _on(self.correct, lambda semantics: semantics.successors(run.states[-1]))
+        enabled = evaluated(self.correct, lambda semantics: semantics.successors(run.states[-1]))
         own = [
             extended(run, transition.label, transition.target)
             for transition in enabled
@@ -486,7 +491,9 @@ class _DesignPair:
         """True if the code does what the correct design does at a step."""
         if not alternative.refuses:
             # Any code of a process can be stopped before its effect, so it has to show the next.
-            return self._follows(_on(self.correct, partial(with_process_run_on, alternative.run)))
+            return self._follows(
+                evaluated(self.correct, partial(with_process_run_on, alternative.run))
+            )
         # A refusal alone may have any cause, such as a message that the code has never answered.
         others = self._counterparts(steps, step, alternative.run)
         refuses = self._refuses(alternative.run, steps.labels[step - 1])
@@ -510,7 +517,7 @@ class _DesignPair:
             # The adapter may compare more than it shows, as when `effects` reads the next state.
             followed = self.tester.follow(run, self.correct)
             if followed.outcome is Outcome.UNEXPECTED_EFFECT:
-                where = _place(followed.step, followed.label)
+                where = step_place(followed.step, followed.label)
                 detail = f"it follows the flawed design, and leaves the correct one {where}"
                 return _with(result, FlawEvidence.FLAWED, detail)
         if about.property_kind in STUCK:
@@ -544,7 +551,7 @@ class _DesignPair:
         if longer is None:
             return result
         followed = self.tester.follow(longer, self.correct)
-        found = _on(self.flawed, partial(compare, longer, followed.seen))
+        found = evaluated(self.flawed, partial(compare, longer, followed.seen))
         if followed.outcome is not Outcome.REPRODUCED:
             note = f"nor does it go on as the spec without flaws does: {followed.reason}"
             result = replace(result, notes=(*result.notes, note))
@@ -611,7 +618,7 @@ def _with(result: ReplayResult, evidence: FlawEvidence, detail: str) -> ReplayRe
 
 
 def _cleared(result: ReplayResult) -> ReplayResult:
-    detail = f"it diverges from the flawed design {_place(result.step, result.label)}"
+    detail = f"it diverges from the flawed design {step_place(result.step, result.label)}"
     return _with(result, FlawEvidence.CORRECT, detail)
 
 
@@ -628,8 +635,4 @@ def _not_shown(result: ReplayResult, hidden: str) -> ReplayResult:
 
 def _as_flawed(steps: Trace, step: int) -> str:
     label = steps.labels[step - 1] if step else None
-    return f"it does what the flawed design does {_place(step, label)}"
-
-
-def _place(step: int, label: Label | None) -> str:
-    return f"at step {step}" + (f", {step_text(label)}" if label else "")
+    return f"it does what the flawed design does {step_place(step, label)}"

@@ -11,11 +11,10 @@ from functools import partial
 
 from quorate.support.omissions import OmissionKind
 from quorate.support.results import Status, VerdictEnum
-from quorate.traces.formatting import step_text
 from quorate.traces.trace import Outcome, TraceMeta
 
 from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
-from .replay import ReplayResult
+from .replay import ReplayResult, step_place
 
 
 class CodeGrade(VerdictEnum):
@@ -168,8 +167,7 @@ def _untold(result: ReplayResult) -> ReplayVerdict:
 
 
 def _place(result: ReplayResult | LaterDivergence) -> str:
-    label = "" if result.label is None else f", {step_text(result.label)}"
-    return f"at step {result.step}{label}"
+    return step_place(result.step, result.label)
 
 
 def same_end(one: ReplayResult, other: ReplayResult) -> bool:

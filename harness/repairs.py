@@ -6,10 +6,8 @@ flawed design, the spec for the correct one, and `flaws.py` decides between them
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
-from typing import TypeVar
 
 from quorate.language.base.kinds import Kind
 from quorate.language.guards import Guard
@@ -17,7 +15,6 @@ from quorate.language.instance import Instance
 from quorate.language.observable import observable
 from quorate.language.retries import with_capacity
 from quorate.language.roles.table import Role, SpecRoles
-from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.differences import hides_anything, parts_of
@@ -30,10 +27,8 @@ from .assumptions import Assumptions
 from .designs import compare, extended, is_cut, state_like
 from .false_guards import GuardTrials, compound_arguments
 from .flaw_findings import FlawEvidence, FlawFinding
-from .flaws import FlawTester, claim_is_true
+from .flaws import FlawTester, claim_is_true, evaluated
 from .replay import ANYWHERE, IMPLEMENTATION, PARTED, CodeReplay, ReplayResult, omitting
-
-T = TypeVar("T")
 
 _NO_MISTAKES = "", "sometimes", "sometimes_step", ANYWHERE
 """The kinds of claim whose traces show no mistake that code could have."""
@@ -138,7 +133,7 @@ class RepairTester:
             return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
         for number, run in self._left_out:
             label = self.trace.labels[number - 1]
-            if self._in_design(partial(is_cut, run.states[-1], label)):
+            if evaluated(self.design, partial(is_cut, run.states[-1], label)):
                 reason = f"step {number}, {step_text(label)}, fails in the spec or exceeds a bound"
                 return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=reason)
         return None
@@ -189,14 +184,11 @@ class RepairTester:
 
     # -- on the code -------------------------------------------------------------------------------
 
-    def _in_design(self, work: Callable[[Semantics], T]) -> T:
-        return with_capacity(self.design, lambda: work(self.design.evaluator()))
-
     @cached_property
     def _left_out(self) -> tuple[tuple[int, Trace], ...]:
         """The steps that the spec refuses on its own run along the trace, each with that run."""
         nothing: list[Named] = [{}] * len(self.trace)
-        found = self._in_design(partial(compare, self.trace, nothing))
+        found = evaluated(self.design, partial(compare, self.trace, nothing))
         at_bound = [(found.step, found.alternatives[0].run)] if found.is_cut else []
         return (*found.refused, *at_bound)
 
@@ -247,7 +239,7 @@ class RepairTester:
         assert trace.meta.trap is not None
         label = trace.meta.trap.label
         run = _until(trace, len(trace.labels))
-        taken = self._in_design(lambda semantics: semantics.taken(trace.states[-1], label))
+        taken = evaluated(self.design, lambda semantics: semantics.taken(trace.states[-1], label))
         ends = [(x.label, x.target) for x in taken if not isinstance(x.target, Trap)]
         if ends:
             run = extended(run, *min(ends, key=lambda end: not end[0].is_told_as(label)))

@@ -152,7 +152,7 @@ class ReplayResult:
 
     def lines(self) -> tuple[str, ...]:
         """The result as text."""
-        place = f"at step {self.step}" + (f", {step_text(self.label)}" if self.label else "")
+        place = step_place(self.step, self.label)
         told = [f"{self.outcome.words} on the {self.on} {place}: {self.reason}"]
         told += self.diff
         if self.why_not is not None:
@@ -630,6 +630,11 @@ def unproven(trace: Trace, shown: Sequence[Named], correct: Semantics) -> str:
     """
     found = compare(trace, shown, correct)
     return "" if found.is_told_apart else found.hidden
+
+
+def step_place(step: int, label: Label | None) -> str:
+    """The place of a step in a run, in words."""
+    return f"at step {step}" + (f", {step_text(label)}" if label else "")
 
 
 def omitting(result: ReplayResult, doubts: list[Omission]) -> ReplayResult:
