@@ -422,7 +422,9 @@ class CodeReplay:
     def replay(self, *, waits: bool = False) -> ReplayResult:
         """Replay. With `waits`, work that is pending after the last step gets real time."""
         trace = self.trace
-        setup = SessionSetup.of_trace(trace, self.ir, self.semantics, self.adapter, self.step_limit)
+        setup = SessionSetup.of(
+            self.ir, self.semantics, trace.meta.processes, self.adapter, self.step_limit
+        )
         with Runner.threaded(setup, trace.meta.parameters, self._flaws) as runner:
             stops = runner.take(
                 trace.named(0),

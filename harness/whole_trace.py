@@ -41,7 +41,6 @@ from .lockstep.stops import ReplayStopped
 from .lockstep.torn_steps import discard_doubts, only_discards
 
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
-_STEP_LIMIT = 10.0  # seconds for a call of the session
 _MOST_OPTIONS = 50  # of a `choose`, that the code may refuse before it takes one
 _UNSEEN = Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR
 
@@ -86,8 +85,8 @@ class WholeTraceTest:
 
     def _in_new_session(self) -> WholeTraceResult:
         correct = self.correct
-        setup = SessionSetup.of_trace(
-            self.trace, correct.ir, correct.reference(), self.adapter, _STEP_LIMIT
+        setup = SessionSetup.of(
+            correct.ir, correct.reference(), self.trace.meta.processes, self.adapter
         )
         # The walk judges the results itself, since it goes on after a wrong one.
         plain = replace(setup, results=None)

@@ -140,7 +140,9 @@ def trace_code_lines(
     tracer = LineTracer(adapter, is_wanted)
     found = LineTrace(before=trace.named(0), expected=trace.named(0))
     traced = adapter if isinstance(adapter, ExternalAdapter) else tracer  # It has no lines here.
-    setup = SessionSetup.of_trace(trace, instance.ir, instance.reference(), traced, _STEP_LIMIT)
+    setup = SessionSetup.of(
+        instance.ir, instance.reference(), trace.meta.processes, traced, _STEP_LIMIT
+    )
     outer = threading.gettrace()
     threading.settrace(tracer.entered)  # the session runs in a thread that starts below
     try:

@@ -114,7 +114,9 @@ class Runner:
         cls, instance: Instance, adapter: AnyAdapter, flaws: tuple[str, ...], patience: float
     ) -> Runner:
         """A runner for many runs. Its calls have time limits only under `watch`."""
-        setup = SessionSetup.of(instance, adapter, patience)
+        setup = SessionSetup.of(
+            instance.ir, instance.reference(), instance.processes, adapter, patience
+        )
         runner = cls(setup, stored(instance.parameters), flaws)
         runner._spec_steps = _steps_by_action(instance, runner.calls)
         return runner

@@ -613,5 +613,5 @@ def threaded_run(
     semantics: Semantics | None = None,
 ) -> SessionRun:
     """A session in a thread of its own, for a caller that also closes its `calls`."""
-    setup = SessionSetup.of_trace(trace, ir, semantics, adapter, seconds)
+    setup = SessionSetup.of(ir, semantics, trace.meta.processes, adapter, seconds)
     return SessionRun(setup, ThreadExecutor(setup.call_limit))

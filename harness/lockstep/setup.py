@@ -6,12 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from quorate.language.declare.processes import ProcessTable
-from quorate.language.instance import Instance
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.ir.types import is_string
 from quorate.language.ir.walk import types_of
 from quorate.language.semantics import Semantics
-from quorate.traces.trace import Trace
 
 from ..adapter import AnyAdapter, AttachedSpec, Control, LayeredAdapter
 from .external import ExternalAdapter
@@ -46,31 +44,15 @@ class SessionSetup:
     spec: AttachedSpec | None = None
 
     @classmethod
-    def of(cls, instance: Instance, adapter: AnyAdapter, patience: float) -> SessionSetup:
-        """The setup for runs of an instance."""
-        return cls._of(instance.ir, instance.reference(), instance.processes, adapter, patience)
-
-    @classmethod
-    def of_trace(
-        cls,
-        trace: Trace,
-        ir: SpecIR,
-        semantics: Semantics | None,
-        adapter: AnyAdapter,
-        patience: float,
-    ) -> SessionSetup:
-        """The setup for a trace, whose header has the processes."""
-        return cls._of(ir, semantics, trace.meta.processes, adapter, patience)
-
-    @classmethod
-    def _of(
+    def of(
         cls,
         ir: SpecIR,
         semantics: Semantics | None,
         processes: Sequence[ProcessTable],
         adapter: AnyAdapter,
-        patience: float,
+        patience: float = 10.0,
     ) -> SessionSetup:
+        """The setup for runs of a spec. The `processes` are those of its instance or of a trace."""
         spec = AttachedSpec(ir, semantics, bool(processes))
         if isinstance(adapter, LayeredAdapter):
             adapter.fit_to(spec)

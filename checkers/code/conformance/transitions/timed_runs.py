@@ -40,7 +40,6 @@ PATIENT_FIRINGS = 10_000  # of a patient run before the clock may leap
 _ROUNDS_FOR_PROGRESS = 20
 _PATIENT_ROUNDS_FOR_PROGRESS = 10_000
 _LEAPS_FOR_PROGRESS = 26  # They double from a second to a year.
-_STEP_LIMIT = 10.0  # seconds for a call of the session
 
 
 @dataclass
@@ -234,7 +233,7 @@ def replayed(
 ) -> ReplayResult:
     """Let time pass in a saved trace, whose steps the code has followed `at_once`."""
     judge = TimeJudge(instance, adapter)
-    setup = SessionSetup.of_trace(trace, instance.ir, instance.reference(), adapter, _STEP_LIMIT)
+    setup = SessionSetup.of(instance.ir, instance.reference(), trace.meta.processes, adapter)
     with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
         run = TimedRun(runner, judge, trace, is_patient=True)
         run.take()
