@@ -28,13 +28,12 @@ _GRACE = 0.5
 
 
 class CallExecutor(Protocol):
-    """An executor for the methods of a session."""
+    """An executor for the methods of a session. Its `waiter` has the loop of their coroutines."""
+
+    waiter: AsyncCaller
 
     def __call__(self, what: Call, function: Callable[[], T]) -> T:
         """Return the function's result. Raises ReplayStopped if it fails or hangs."""
-
-    def pause(self, seconds: float) -> None:
-        """Let the session's tasks run for a time. Raises ReplayStopped if one of them hangs."""
 
     def close(self) -> None:
         """No more calls come."""
@@ -55,7 +54,7 @@ class InlineExecutor:
     def __init__(self) -> None:
         self.number = 0
         self._what: Call = ""
-        self._waiter = AsyncCaller()
+        self.waiter = AsyncCaller()
 
     @property
     def doing(self) -> str:
@@ -67,7 +66,7 @@ class InlineExecutor:
         self.number += 1
         self._what = what
         try:
-            return cast(T, self._waiter.result(function))
+            return cast(T, self.waiter.result(function))
         except BaseException as error:  # noqa: BLE001 - whatever an adapter raises
             raise _stopped(what, error) from None
 
@@ -75,13 +74,9 @@ class InlineExecutor:
         """Note that the time since the latest call is not that of a call which hangs."""
         self.number += 1
 
-    def pause(self, seconds: float) -> None:
-        """Run the loop, if there is one."""
-        self("a pending task", lambda: self._waiter.pause(seconds))
-
     def close(self) -> None:
         """Cancel the tasks that coroutines left running."""
-        self._waiter.close()
+        self.waiter.close()
 
 
 class ThreadExecutor:
@@ -91,11 +86,9 @@ class ThreadExecutor:
         self.stuck = False
         self._limit = time_limit
         self._calls: _Calls = queue.SimpleQueue()
-        self._waiter = AsyncCaller()
+        self.waiter = AsyncCaller()
         # A daemon: an adapter that never returns must not keep the process from ending.
-        self._thread = threading.Thread(
-            target=_serve, args=(self._calls, self._waiter), daemon=True
-        )
+        self._thread = threading.Thread(target=_serve, args=(self._calls, self.waiter), daemon=True)
         self._thread.start()
 
     def __call__(self, what: Call, function: Callable[[], T]) -> T:
@@ -118,10 +111,6 @@ class ThreadExecutor:
         if (error := future.exception()) is not None:
             raise _stopped(what, error)
         return future.result()
-
-    def pause(self, seconds: float) -> None:
-        """Have the loop run, if there is one."""
-        self("a pending task", lambda: self._waiter.pause(seconds))
 
     def _answers(self) -> bool:
         """Return True if calls work again. A coroutine can be cancelled; a function cannot."""

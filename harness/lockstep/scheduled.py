@@ -317,9 +317,9 @@ class ScheduledSession:
         return self._now.loop.network.unreached()
 
     @property
-    def session(self) -> Any:
-        """The adapter's own session."""
-        return self._now.driver.session
+    def driver(self) -> SessionDriver:
+        """The driver of the adapter's own session. Each new attempt has another."""
+        return self._now.driver
 
     @property
     def result(self) -> object:
@@ -327,7 +327,7 @@ class ScheduledSession:
         return self._now.result
 
     def __getattr__(self, name: str) -> Any:
-        if name not in ("effects", "looked_at", "running_timers") or not self._now.driver.has(name):
+        if name not in ("effects", "looked_at", "running_timers") or not self.driver.has(name):
             raise AttributeError(name)
         return lambda: self._now.run(partial(self._now.listed, name))
 
@@ -339,17 +339,12 @@ class ScheduledSession:
 
     def select_key(self, key: int) -> None:
         """See `SelectsKey`."""
-        self._now.run(partial(self._now.driver.call, "select_key", key))
+        self._now.run(partial(self.driver.call, "select_key", key))
 
     def project(self) -> Named:
         """See `Session`. After a step that failed, the state right then."""
-        driver = self._now.driver
+        driver = self.driver
         return self._now.run(driver.shown) if driver.seen is None else driver.seen
-
-    @property
-    def early(self) -> set[str]:
-        """The actions whose work was done only some time after they had answered."""
-        return self._now.driver.early
 
     def pending(self) -> list[str]:
         """Name the tasks and threads that wait, but for the spec's processes, unless all rest."""
@@ -369,15 +364,11 @@ class ScheduledSession:
     def linger(self) -> None:
         """Let pending work run on after the last step."""
         now = self._now
-        self._now.driver.seen = None
+        self.driver.seen = None
         if now.is_resting:
             now.loop.scheduler.now += LATE
         else:
             now.run(partial(asyncio.sleep, LATE))
-
-    def timers(self) -> set[str]:
-        """See `SessionDriver`."""
-        return self._now.driver.timers()
 
     def pass_time(self, leap_to: float) -> Firing:
         """See `SessionDriver`. Only an exception that no caller would expect is surely a mistake.
@@ -402,8 +393,8 @@ class ScheduledSession:
 
     def violates(self, name: str) -> bool | None:
         """See `JudgesProperty`. A deadlock of processes is looked for in the code itself."""
-        if self._now.driver.has("violates"):
-            return self._now.run(partial(self._now.driver.call, "violates", name))  # type: ignore[no-any-return]
+        if self.driver.has("violates"):
+            return self._now.run(partial(self.driver.call, "violates", name))  # type: ignore[no-any-return]
         if name != "deadlock" or not self._now.processes:
             return None
         return self._extended(_ReplayedSpecStep(None, {}, {}, None))
@@ -423,7 +414,7 @@ class ScheduledSession:
         if self._extended(step) or step.move is None:
             return
         if not state_differences(after, self.project()):
-            raise StepRefused(f"the process does not end{self._now.driver.pending()}")
+            raise StepRefused(f"the process does not end{self.driver.pending()}")
 
     def _take(self, step: _ReplayedSpecStep, extra: int) -> bool:
         now = self._now

@@ -157,7 +157,7 @@ class SessionRun:
         needed = ("project",) if self._scheduled and self._setup.processes else _METHODS
         if self._scheduled is not None:
             self._session = made
-            own = self._scheduled.session
+            own = self._scheduled.driver.session
         if missing := [name for name in needed if not callable(getattr(own, name, None))]:
             reason = f"start returned {own!r}, which has no {', '.join(missing)}"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
@@ -363,7 +363,7 @@ class SessionRun:
 
     def select_key(self, key: int) -> None:
         """Turn the session to a key."""
-        own = self._session if self._scheduled is None else self._scheduled.session
+        own = self._session if self._scheduled is None else self._scheduled.driver.session
         if _having(own, "select_key") is None:
             reason = "the adapter has `shared_steps`, so its session needs a method `select_key`"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
@@ -372,8 +372,10 @@ class SessionRun:
 
     def lose_messages(self, key: int, before: Named, after: Named) -> None:
         """See `LayeredSession`. Any other session sees to its messages itself."""
-        if self._scheduled is not None and isinstance(self._scheduled.session, LayeredSession):
-            self._scheduled.session.lose_messages(key, before, after)
+        if self._scheduled is not None and isinstance(
+            self._scheduled.driver.session, LayeredSession
+        ):
+            self._scheduled.driver.session.lose_messages(key, before, after)
 
     @property
     def result(self) -> object:
@@ -408,7 +410,7 @@ class SessionRun:
     @property
     def has_begin(self) -> bool:
         """True if the adapter's session takes the initial state."""
-        own = self._session if self._scheduled is None else self._scheduled.session
+        own = self._session if self._scheduled is None else self._scheduled.driver.session
         return _having(own, "begin") is not None
 
     @property
@@ -468,10 +470,7 @@ class SessionRun:
             raise self._attributed(stopped) from None
 
     def _pause(self, seconds: float) -> None:
-        try:
-            self.calls.pause(seconds)
-        except ReplayStopped as stopped:
-            raise self._attributed(stopped) from None
+        self._call("a pending task", lambda: self.calls.waiter.pause(seconds))
 
     def _attributed(self, stopped: ReplayStopped) -> Exception:
         error = stopped.error
@@ -528,11 +527,11 @@ class SessionRun:
             self._await_quiet(self._settles, what)
         if self._scheduled is not None:
             self.pending = self._scheduled.pending()
-            self.timers = self._scheduled.timers()
+            self.timers = self._scheduled.driver.timers()
             if self.timers:
                 self.timers.update(self.pending)
             self.compared.pending.update(self.pending)
-            self.compared.early |= self._scheduled.early
+            self.compared.early |= self._scheduled.driver.early
         if not self.background.is_empty:
             self._require_sound()
             self.compared.pending.update(self.background.pending())
