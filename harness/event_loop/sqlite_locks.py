@@ -9,8 +9,8 @@ from __future__ import annotations
 import ctypes
 import os
 import threading
-from collections.abc import Collection, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Collection, Iterable
+from contextlib import ExitStack, suppress
 from functools import cache
 from typing import Any
 
@@ -85,19 +85,14 @@ def _file_system() -> tuple[Any, Any] | None:
     return system, _Sleep(sleep)
 
 
-@contextmanager
-def sleeping_virtually() -> Iterator[None]:
+def sleeping_virtually() -> ExitStack:
     """Replace SQLite's way to sleep, for all connections of this process."""
-    if (found := _file_system()) is None:
-        yield
-        return
-    system, sleep = found
-    real = system.sleep
-    system.sleep = ctypes.cast(sleep, ctypes.c_void_p).value
-    try:
-        yield
-    finally:
-        system.sleep = real
+    undo = ExitStack()
+    if (found := _file_system()) is not None:
+        system, sleep = found
+        undo.callback(setattr, system, "sleep", system.sleep)
+        system.sleep = ctypes.cast(sleep, ctypes.c_void_p).value
+    return undo
 
 
 @cache
@@ -126,18 +121,14 @@ def _commit_reports() -> tuple[Any, Any] | None:
     return library, _Extension(opened)
 
 
-@contextmanager
-def reporting_commits() -> Iterator[None]:
+def reporting_commits() -> ExitStack:
     """Tell the run's databases of each commit, whatever has caused it."""
-    if (found := _commit_reports()) is None:
-        yield
-        return
-    library, extension = found
-    library.sqlite3_auto_extension(extension)
-    try:
-        yield
-    finally:
-        library.sqlite3_cancel_auto_extension(extension)
+    undo = ExitStack()
+    if (found := _commit_reports()) is not None:
+        library, extension = found
+        library.sqlite3_auto_extension(extension)
+        undo.callback(library.sqlite3_cancel_auto_extension, extension)
+    return undo
 
 
 @cache
@@ -161,20 +152,16 @@ def _sync_reports() -> tuple[Any, Any] | None:
     return system, _OpenFolder(open_folder)
 
 
-@contextmanager
-def reporting_syncs() -> Iterator[None]:
+def reporting_syncs() -> ExitStack:
     """Tell the run's files of each folder that SQLite syncs."""
-    if (found := _sync_reports()) is None:
-        yield
-        return
-    system, open_folder = found
-    layer = ctypes.byref(system)
-    real = system.get_system_call(layer, _OPEN_FOLDER)
-    system.set_system_call(layer, _OPEN_FOLDER, open_folder)
-    try:
-        yield
-    finally:
-        system.set_system_call(layer, _OPEN_FOLDER, real)
+    undo = ExitStack()
+    if (found := _sync_reports()) is not None:
+        system, open_folder = found
+        layer = ctypes.byref(system)
+        real = system.get_system_call(layer, _OPEN_FOLDER)
+        system.set_system_call(layer, _OPEN_FOLDER, open_folder)
+        undo.callback(system.set_system_call, layer, _OPEN_FOLDER, real)
+    return undo
 
 
 def is_locked(error: BaseException | None) -> bool:
