@@ -311,8 +311,7 @@ class ServerConnection:
         """Give it to the host whose code runs. Nothing that a dead host sends arrives."""
         host = self._hosts.owner(SERVERS)
         if host is not None and host.dead:
-            self.break_off()
-            self._connections.settle()
+            self.sever()
             if blocks:
                 raise HostDied
         self.host = host
@@ -328,8 +327,7 @@ class ServerConnection:
             if trip.request.commits and not self._stops_at_gate(trip):
                 self._announce(PointKind.COMMIT, "after a commit to", trip)
         except BaseException:  # The driver would wait for an answer while it is unwound.
-            self.break_off()
-            self._connections.settle()
+            self.sever()
             raise
 
     def _gate(self, trip: RoundTrip) -> TaskGroup | None:
@@ -463,13 +461,8 @@ class ServerConnection:
     @untraced
     def close(self) -> None:
         """Note that the program has closed its end. What it has sent still arrives."""
-
-        def arrive() -> None:
-            self.break_off()
-            self._connections.settle()
-
         if not any(host.dead for host in (self.host, getattr(self.user, "group", None)) if host):
-            self._transfer("request", None, arrive)
+            self._transfer("request", None, self.sever)
 
     def cancel(self) -> None:
         """Cancel the statement that was sent last, if it waits. The session must know how."""
@@ -492,6 +485,11 @@ class ServerConnection:
         self.is_abandoned = True
         with self._connections.really(), suppress(OSError):
             self.session.forget()
+
+    def sever(self) -> None:
+        """End it at both ends, and let those go on that have waited for it."""
+        self.break_off()
+        self._connections.settle()
 
     def break_off(self) -> None:
         """End it at both ends. The caller lets the others `settle`."""

@@ -79,8 +79,7 @@ class ServerFaults:
         text = f"{sender}'s connection to {connection.server.name} is reset ({trip.place})"
         may_reset = self._resets and not trip.request.is_sequel  # That would be a lost answer.
         if may_reset and self._strikes(RESET, origin, sender, trip, text):
-            connection.break_off()
-            self._servers.settle()
+            connection.sever()
 
     def _is_in_named_function(self, sender: Sender) -> bool:
         if not any(self._functions):

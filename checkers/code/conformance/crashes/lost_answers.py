@@ -156,8 +156,7 @@ class _Trial:
         return True
 
     def _unwind(self, connection: ServerConnection) -> None:
-        connection.break_off()
-        self._loop.servers.settle()
+        connection.sever()
         if (task := getattr(running_actor(), "task", None)) is not None:
             self._loop.call_soon(task.cancel)  # It would wait for its thread, while keys expire.
         raise HostDied
