@@ -39,9 +39,7 @@ def earlier_arguments(
     `order` names the positional arguments, if they are no longer the fields.
     A dataclass that extends the class takes the same arguments, and then its own.
     """
-
-    def accepting(cls: type[Any], positional: str) -> None:
-        _wrap_constructor(cls, convert, positional, renamed)
+    accepting = functools.partial(_wrap_constructor, convert=convert, renamed=renamed)
 
     def decorate(cls: Class) -> Class:
         accepting(cls, order)
@@ -72,8 +70,8 @@ def _extend_to_subclasses(
 
 def _wrap_constructor(
     cls: type[Any],
-    convert: Callable[[dict[str, Any]], None] | None,
     order: str,
+    convert: Callable[[dict[str, Any]], None] | None,
     renamed: dict[str, str],
 ) -> None:
     """Let one class take the earlier arguments."""
