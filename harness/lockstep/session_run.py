@@ -363,8 +363,7 @@ class SessionRun:
 
     def select_key(self, key: int) -> None:
         """Turn the session to a key."""
-        own = self._session if self._scheduled is None else self._scheduled.driver.session
-        if _having(own, "select_key") is None:
+        if _having(self._own, "select_key") is None:
             reason = "the adapter has `shared_steps`, so its session needs a method `select_key`"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         session = cast(SelectsKey, self._session)
@@ -372,10 +371,13 @@ class SessionRun:
 
     def lose_messages(self, key: int, before: Named, after: Named) -> None:
         """See `LayeredSession`. Any other session sees to its messages itself."""
-        if self._scheduled is not None and isinstance(
-            self._scheduled.driver.session, LayeredSession
-        ):
-            self._scheduled.driver.session.lose_messages(key, before, after)
+        if self._scheduled is not None and isinstance(self._own, LayeredSession):
+            self._own.lose_messages(key, before, after)
+
+    @property
+    def _own(self) -> object:
+        """The adapter's own session, around which a scheduled one is built."""
+        return self._session if self._scheduled is None else self._scheduled.driver.session
 
     @property
     def result(self) -> object:
@@ -410,8 +412,7 @@ class SessionRun:
     @property
     def has_begin(self) -> bool:
         """True if the adapter's session takes the initial state."""
-        own = self._session if self._scheduled is None else self._scheduled.driver.session
-        return _having(own, "begin") is not None
+        return _having(self._own, "begin") is not None
 
     @property
     def forks(self) -> bool:
