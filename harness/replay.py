@@ -509,9 +509,9 @@ class CodeReplay:
             reason = f"{agree}, but the adapter does not control what happens by itself"
             return self._agreed(Outcome.INCONCLUSIVE, reason)
         evaluator = semantics_of(self.ir, self.universe)
-        trials = None if self.instance is None else GuardTrials(self.instance)
+        is_assumed = None if self.instance is None else GuardTrials(self.instance).is_assumed
         loop = LassoCycle(trace, evaluator, self.ir)
-        tester = LassoExitTester(loop, runner, evaluator, Assumptions.of(self.adapter), trials)
+        tester = LassoExitTester(loop, runner, evaluator, Assumptions.of(self.adapter), is_assumed)
         try:
             tester.require_fair()
         except ReplayStopped as stopped:

@@ -7,7 +7,7 @@ the spec lacks, does not stay in the loop, although every state so far has agree
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import cached_property, partial
 
@@ -26,7 +26,6 @@ from quorate.traces.trace import Outcome
 
 from ..adapter import Control, RunningTimer
 from ..assumptions import Assumptions
-from ..false_guards import GuardTrials
 from .runner import Runner
 from .steps import BY_ENVIRONMENT, UNAIMED, AllowedStep, ForbiddenStep
 from .stops import ReplayStopped
@@ -41,7 +40,7 @@ class LassoExitTester:
     runner: Runner
     evaluator: IREvaluator | OutlineSemantics
     assumptions: Assumptions
-    trials: GuardTrials | None
+    is_assumed: Callable[[Assumptions, State, Label], bool] | None
     """Tells if a trusted guard is false. Without it, only whole actions and kinds are trusted."""
 
     def require_fair(self) -> None:
@@ -114,7 +113,7 @@ class LassoExitTester:
 
     def _breaks_assumption(self, state: State, label: Label) -> bool:
         """True if a trusted guard is false. The other guards of the step are up to the code."""
-        return self.trials is not None and self.trials.is_assumed(self.assumptions, state, label)
+        return self.is_assumed is not None and self.is_assumed(self.assumptions, state, label)
 
     def _moves(self, label: Label, at: int) -> bool:
         """True if the code acts on a step that changes nothing in the spec."""
