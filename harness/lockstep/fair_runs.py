@@ -24,7 +24,7 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
-from ..adapter import RunningTimer
+from ..adapter import Control, RunningTimer
 from ..assumptions import Assumptions
 from .runner import Runner
 from .steps import BY_ENVIRONMENT, UNAIMED, AllowedStep, ForbiddenStep
@@ -40,9 +40,8 @@ class LassoExitTester:
     runner: Runner
     evaluator: IREvaluator | OutlineSemantics
     assumptions: Assumptions
-    is_assumed: Callable[[Assumptions, State, Label], bool] | None = None
+    is_assumed: Callable[[Assumptions, State, Label], bool] | None
     """Tells if a trusted guard is false. Without it, only whole actions and kinds are trusted."""
-    is_scheduled: bool = False
 
     def require_fair(self) -> None:
         """Raise ReplayStopped if the code would leave the loop, or if that cannot be tested."""
@@ -147,7 +146,7 @@ class LassoExitTester:
         if moves and self.loop.trace.stops:
             raise _goes_on(f"{text} in state {at}")
         reason = f"trying {text} changed state {at}"
-        if self.is_scheduled:
+        if runner.setup.adapter.control is Control.SCHEDULED:
             reason += ", and a session with `Control.SCHEDULED` cannot go back to that state"
         else:
             reason += "; to go on, the session needs a method `fork`"
