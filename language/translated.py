@@ -36,16 +36,6 @@ _MOST_TRIED = 1_000_000  # ways through an action in which the machine looks for
 _MOST_LISTED = 20_000  # ways through an action, beyond which only a solver takes it
 
 
-class TranslationCache(Protocol):
-    """Keeps data from one command to the next, or loses it."""
-
-    def read(self, key: str) -> bytes | None:
-        """The data of a key."""
-
-    def write(self, key: str, data: bytes) -> None:
-        """Keep some data."""
-
-
 class Translator(Protocol):
     """Translates one instance for one search."""
 
@@ -112,14 +102,18 @@ class TranslatableInstance(Instance, ABC):
     def translator(
         self,
         properties: Sequence[str] | None,
-        cache: TranslationCache,
         *,
+        remembers: bool = False,
         view: bool = False,
         fairness: bool = False,
         symmetry: bool = False,
         automata: bool = False,
     ) -> Translator:
-        """The source of compiled code for one search, which can use these parts of the spec."""
+        """The source of compiled code for one search, which can use these parts of the spec.
+
+        If it `remembers`, it keeps translations in the folder of compiled code. That is not for
+        random runs, which must not depend on earlier searches.
+        """
 
     @abstractmethod
     def starting_in(self, state: MachineState) -> Instance:

@@ -428,10 +428,7 @@ def _with_seed(
     else:
         instance = under_python(model, settings.parameters, settings.flaws)
     if compiled and isinstance(instance, TranslatableInstance):
-        from quorate.checkers.specs.translated.cache import NoTranslations
-
-        translator = instance.translator(settings.properties, NoTranslations())
-        instance = translator.restored(capacities)
+        instance = instance.translator(settings.properties).restored(capacities)
     limits = replace(limits, seed=seed)
     with progress_meter(quiet=True) as progress:
         return search(_EngineInputs(model, instance, settings, limits, progress))

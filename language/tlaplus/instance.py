@@ -19,7 +19,7 @@ from ..ir import nodes
 from ..machine import Alternative
 from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledProperty
 from ..roles.table import Role, SpecRoles
-from ..translated import TranslatableInstance, TranslationCache, Translator
+from ..translated import TranslatableInstance, Translator
 from .constants import (
     MOST_MODEL_VALUES,
     Setting,
@@ -224,8 +224,8 @@ class ModuleInstance(TranslatableInstance):
     def translator(
         self,
         properties: Sequence[str] | None,
-        cache: TranslationCache,
         *,
+        remembers: bool = False,
         view: bool = False,
         fairness: bool = False,
         symmetry: bool = False,
@@ -244,9 +244,9 @@ class ModuleInstance(TranslatableInstance):
             symmetry=symmetry,
             automata=automata,
         )
-        return ModuleTranslator(self, semantics, part, cache)
+        return ModuleTranslator(self, semantics, part, remembers=remembers)
 
-    def simulated(self, cache: TranslationCache) -> tuple[list[Alternative], Translator]:
+    def simulated(self) -> tuple[list[Alternative], Translator]:
         """The alternatives of a simulation, and a translator whose actions are their parts."""
         from .compiled.translator import ModuleTranslator
 
@@ -257,7 +257,7 @@ class ModuleInstance(TranslatableInstance):
         names = unique([part.name for part in parts])
         actions = tuple(replace(part, name=name) for part, name in zip(parts, names, strict=True))
         split = replace(self.specification, actions=actions, view=None, symmetry=(), fairness=())
-        translator = ModuleTranslator(self, semantics, split, cache)
+        translator = ModuleTranslator(self, semantics, split, remembers=False)
         return list(semantics.machine.alternatives(parts)), translator
 
     def starting_in(self, state: State) -> ModuleInstance:

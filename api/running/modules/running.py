@@ -23,7 +23,6 @@ from quorate.checkers.specs.cpython.search import (
 from quorate.checkers.specs.cpython.uniform_runs import RandomRuns, Run, UniformRuns
 from quorate.checkers.specs.excluded_runs import within_specification
 from quorate.checkers.specs.second_opinion.plain_search import search_under_cpython
-from quorate.checkers.specs.translated.cache import NoTranslations
 from quorate.checkers.specs.translated.simulation import CompiledSimulation
 from quorate.checkers.specs.unchecked import about_search, verdict_at_end, with_hidden_witnesses
 from quorate.language.machine import SearchFigures
@@ -151,7 +150,7 @@ class ModuleRunner:
 
     def _simulation(self, plan: RandomRuns, limits: PythonSearchLimits) -> UniformRuns:
         options = self._options
-        alternatives, translator = self._instance.simulated(NoTranslations())
+        alternatives, translator = self._instance.simulated()
         runs = (ContinuingRuns if options.keep_going else UniformRuns)(
             self._machine,
             alternatives,

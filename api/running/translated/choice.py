@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from quorate.checkers.result import SWARM, CheckResult, SecondOpinion
-from quorate.checkers.specs.translated.cache import NoTranslations, TranslationFiles
 from quorate.checkers.specs.translated.printing import MergedLines, Write
 from quorate.language.base.diagnostics import Code, CompilerObstacle, Diagnostic, SpecErrors
 from quorate.language.instance import Instance
@@ -53,7 +52,7 @@ class OutlineCheck:
         assert isinstance(self.instance, TranslatableInstance)
         self._translator = self.instance.translator(
             self.settings.properties,
-            NoTranslations() if self.engine in (SWARM, *SOLVERS) else TranslationFiles(),
+            remembers=self.engine not in (SWARM, *SOLVERS),
             view=self.engine == EXPLORE,
             fairness=self.engine != SWARM,
             automata=self.engine == EXPLORE,

@@ -10,7 +10,6 @@ from quorate.language.translated import TranslatableInstance, TranslatedInstance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 
-from ..translated.cache import NoTranslations
 from .bits import Bit
 from .steps import any_trap
 from .unrolling import TransitionUnrolling
@@ -26,7 +25,7 @@ def for_solvers(
 
     Raises SpecErrors.
     """
-    translator = original.translator(properties, NoTranslations())
+    translator = original.translator(properties)
     return translator.for_solvers() if like is None else translator.restored(like.capacities)
 
 

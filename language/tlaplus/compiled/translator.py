@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import hashlib
 import pickle
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
+from pathlib import Path
 from typing import TYPE_CHECKING
+
+from quorate.support.cache import cache_directory, read_sealed, write_sealed
 
 from ...base.diagnostics import Code, SpecErrors
 from ...base.kinds import PropertyKind
@@ -20,7 +24,7 @@ from ..syntax.errors import deep_stack, error
 if TYPE_CHECKING:
     from ...instance import Instance
     from ...ir.capacity import Key
-    from ...translated import TranslatedInstance, TranslationCache
+    from ...translated import TranslatedInstance
     from .instance import CompiledModule, TranslationInputs
 
 _FIXED_SECONDS = 1.0  # for imports, kernels and the second opinion
@@ -29,18 +33,19 @@ _MOST_SECONDS = 20.0
 
 
 class ModuleTranslator:
-    """See `Translator`."""
+    """See `Translator`. A damaged entry of the cache counts as missing."""
 
     def __init__(
         self,
         instance: Instance,
         semantics: ModuleSemantics,
         specification: Specification,
-        cache: TranslationCache,
+        *,
+        remembers: bool,
     ) -> None:
         self._instance = instance
         self._semantics = semantics
-        self._cache = cache
+        self._remembers = remembers
         self._specification = specification
         self._last: CompiledModule | None = None
 
@@ -61,7 +66,7 @@ class ModuleTranslator:
         """See `Translator`."""
         if self._hints is None:  # A model that was never compiled does not pay for the digest.
             return None
-        kept = self._cache.read(self._exact_key)
+        kept = read_sealed(_path(self._exact_key))
         if kept is None:
             return None
         translation, hints = pickle.loads(kept)
@@ -112,13 +117,16 @@ class ModuleTranslator:
         return TranslationInputs(self._instance, self._semantics, specification, self._keep)
 
     def _keep(self, compiled: CompiledModule, hints: bytes | None) -> None:
+        if not self._remembers:
+            return
         with suppress(RecursionError):  # A very deep IR is translated again next time.
-            self._cache.write(self._exact_key, pickle.dumps((compiled.translation, compiled.hints)))
-        self._cache.write(self._key, hints or self._hints or b"{}")
+            kept = pickle.dumps((compiled.translation, compiled.hints))
+            write_sealed(_path(self._exact_key), kept)
+        write_sealed(_path(self._key), hints or self._hints or b"{}")
 
     @cached_property
     def _hints(self) -> bytes | None:
-        return self._cache.read(self._key)
+        return read_sealed(_path(self._key)) if self._remembers else None
 
     @cached_property
     def _key(self) -> str:
@@ -134,6 +142,10 @@ class ModuleTranslator:
         from .digests import translation_key
 
         return translation_key(self._specification)
+
+
+def _path(key: str) -> Path:
+    return cache_directory() / f"{hashlib.sha256(key.encode()).hexdigest()[:40]}.ir"
 
 
 def restricted(

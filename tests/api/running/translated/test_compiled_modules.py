@@ -19,7 +19,6 @@ from quorate.checkers.specs.explorer.distributed import actors
 from quorate.checkers.specs.explorer.store import local
 from quorate.checkers.specs.explorer.threads.workers import SearchThreadPool
 from quorate.checkers.specs.translated import comparison, pilot
-from quorate.checkers.specs.translated.cache import NoTranslations
 from quorate.language.ir.nodes import Const
 from quorate.language.ir.types import BOOL
 from quorate.language.tlaplus.compiled import instance, samples, translator
@@ -74,7 +73,7 @@ def _compiled(monkeypatch, tmp_path):
     monkeypatch.setattr(samples, "_STEPS", 60)
     # The folder of compiled code outlives a test run, whose paths may come again.
     kept = {}
-    files = "quorate.checkers.specs.translated.cache._path"
+    files = "quorate.language.tlaplus.compiled.translator._path"
     monkeypatch.setattr(files, lambda key: kept.setdefault(key, tmp_path / f"{len(kept)}.ir"))
 
 
@@ -308,7 +307,7 @@ def test_many_initial_states_are_compared_without_a_list(most, is_wrong, tmp_pat
     for least in (1, 0 if is_wrong else 1):
         (tmp_path / "Many.tla").write_text(text.format(least, most))
         instances.append(api.check("Many.tla", engine="python", max_states=1).evidence.instance)
-    compiled = instances[1].translator(None, NoTranslations()).translated([(0,), (most,)])
+    compiled = instances[1].translator(None).translated([(0,), (most,)])
     own = instances[0].ir.semantics
     inputs = replace(compiled.inputs, semantics=own, specification=own.specification)
     compiled = replace(compiled, machine=own.machine, inputs=inputs)
@@ -432,7 +431,7 @@ def test_a_pilot_gives_roomy_types_unless_they_keep_a_module_from_compiling(
         f"Next == x < 14 /\\ ~({test}) /\\ x' = x + 1 /\\ y' = y + 1\n===="
     )
     instance = api.check("Room.tla", engine="python", max_states=1).evidence.instance
-    compiled = instance.translator(None, NoTranslations()).translated([(0, 0), (14, 14)])
+    compiled = instance.translator(None).translated([(0, 0), (14, 14)])
     assert compiled.hints.is_roomy == is_roomy
-    restored = instance.translator(None, NoTranslations()).restored(compiled.capacities)
+    restored = instance.translator(None).restored(compiled.capacities)
     assert restored.translation.shapes == compiled.translation.shapes

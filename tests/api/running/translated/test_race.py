@@ -32,7 +32,9 @@ def _racing(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(samples, "_STEPS", 60)
     monkeypatch.setattr(Pilot, "is_long", lambda *_: True)
-    monkeypatch.setattr("quorate.checkers.specs.translated.cache._path", lambda _: tmp_path / "no")
+    monkeypatch.setattr(
+        "quorate.language.tlaplus.compiled.translator._path", lambda _: tmp_path / "no"
+    )
     monkeypatch.setattr(instance.CompiledModule, "remember", lambda *_, **__: None)
     before = set(psutil.Process().children())
     yield

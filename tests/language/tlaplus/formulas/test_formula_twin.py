@@ -7,7 +7,6 @@ import pytest
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.second_opinion.plain_search import search_under_cpython
 from quorate.checkers.specs.translated import results
-from quorate.checkers.specs.translated.cache import NoTranslations
 from quorate.checkers.specs.unchecked import with_parts
 from quorate.tests.depth import by_depth
 from quorate.tests.language.tlaplus.generated.formulas import Lasso, Problem, lassos
@@ -57,7 +56,7 @@ def test_a_compiled_search_has_the_same_verdicts(read, seed):
     instance = instance_of(read, problem, statements)
     sources = {it.name: it.source for it in instance.specification.claims if it.kind.of_runs}
     uses = {"view": True, "fairness": True, "automata": True}
-    translator = instance.translator(list(sources), NoTranslations(), **uses)
+    translator = instance.translator(list(sources), **uses)
     compiled = translator.translated([(x,) for x in range(3)])
     found = results.confirmed(explore(compiled, once=True), instance, compiled)
     found = with_parts(found, instance.evaluator().machine.rules.claims.values())
