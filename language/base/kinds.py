@@ -29,6 +29,14 @@ class SourceSpan:
         """True for the place of code that nobody has written, such as a process's bookkeeping."""
         return (self.line, self.column) == (self.end_line, self.end_column)
 
+    def cut_from(self, lines: list[str]) -> list[str]:
+        """Its text, line by line, as far as the lines of its file reach."""
+        piece = lines[self.line - 1 : self.end_line]
+        if piece:
+            piece[-1] = piece[-1][: self.end_column - 1]
+            piece[0] = piece[0][self.column - 1 :]
+        return piece
+
 
 class Kind(Enum):
     """The kinds of steps, shared by specs, replays, logs and diagrams."""

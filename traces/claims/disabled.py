@@ -385,14 +385,11 @@ def _comparison_around(span: SourceSpan) -> str:
 def _source(span: SourceSpan) -> str:
     """The piece of source, in one line; empty where the file is not there any more."""
     try:
-        lines = lines_of(read_source(span.file))
+        piece = span.cut_from(lines_of(read_source(span.file)))
     except (OSError, UnicodeDecodeError, SyntaxError):
         return ""
-    piece = lines[span.line - 1 : span.end_line]
     if len(piece) != span.end_line - span.line + 1:
         return ""
-    piece[-1] = piece[-1][: span.end_column - 1]
-    piece[0] = piece[0][span.column - 1 :]
     if len(piece) == 1:
         return piece[0].strip()
     try:

@@ -15,12 +15,10 @@ from quorate.support.files import lines_of
 def place_of(span: SourceSpan) -> MutationSite:
     """Locate a span in Python. The texts are empty if the source cannot be read."""
     lines = _lines(span.file)
-    piece = lines[span.line - 1 : span.end_line]
+    piece = span.cut_from(lines)
     if not piece:
         return MutationSite(span.file, span.line, "", "", "")
-    source = piece[0].strip()
-    piece[-1] = piece[-1][: span.end_column - 1]
-    piece[0] = piece[0][span.column - 1 :]
+    source = lines[span.line - 1].strip()
     text = " ".join(" ".join(piece).split())
     return MutationSite(span.file, span.line, _function(span.file, span.line), text, source)
 

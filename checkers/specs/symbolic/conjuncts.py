@@ -76,11 +76,7 @@ def _parts(expr: Expr) -> Iterator[Expr]:
 
 def _text(span: SourceSpan) -> str:
     try:
-        lines = lines_of(read_source(span.file))[span.line - 1 : span.end_line]
+        lines = span.cut_from(lines_of(read_source(span.file)))
     except (OSError, UnicodeDecodeError, SyntaxError):
         return ""
-    if not lines:
-        return ""
-    lines[-1] = lines[-1][: span.end_column - 1]
-    lines[0] = lines[0][span.column - 1 :]
     return " ".join(" ".join(lines).split())

@@ -34,11 +34,11 @@ def source_lines(file: str) -> list[str]:
 
 def block_at(span: SourceSpan) -> str:
     """A piece of a module without its comments. It keeps the columns, which nest its lists."""
-    piece = source_lines(span.file)[span.line - 1 : span.end_line]
+    whole = source_lines(span.file)
+    piece = span.cut_from(whole)
     if not piece:
         return ""
-    piece[-1] = piece[-1][: span.end_column - 1]
-    piece[0] = _blanked(piece[0][: span.column - 1]) + piece[0][span.column - 1 :]
+    piece[0] = _blanked(whole[span.line - 1][: span.column - 1]) + piece[0]
     code = _STRING_OR_COMMENT.sub(lambda found: found[1] or _blanked(found[0]), "\n".join(piece))
     lines = (line.rstrip() for line in code.expandtabs().split("\n"))
     return textwrap.dedent("\n".join(filter(None, lines)))

@@ -131,10 +131,7 @@ class WrittenFile:
 
     def text_of(self, span: SourceSpan) -> str:
         """The exact text of a place."""
-        piece = self.lines[span.line - 1 : span.end_line]
-        piece[-1] = piece[-1][: span.end_column - 1]
-        piece[0] = piece[0][span.column - 1 :]
-        return "\n".join(piece)
+        return "\n".join(span.cut_from(self.lines))
 
     def change(self, replacements: Sequence[Replacement], then: str = "") -> SourceChange:
         """The change of whole lines that makes some replacements, which are in order."""

@@ -190,8 +190,7 @@ class _AlgorithmParser(ModuleParser):
     def _text_from(self, first: Token) -> str:
         """The text up to the last token that was passed, in which bullets stay aligned."""
         span = self.span_from(first)
-        lines = self._text.split("\n")[span.line - 1 : span.end_line]
-        lines[-1] = lines[-1][: span.end_column - 1]
+        lines = replace(span, column=1).cut_from(self._text.split("\n"))
         before = lines[0][: span.column - 1]
         lines[0] = " " * len(before.expandtabs()) + lines[0][span.column - 1 :]
         return textwrap.dedent("\n".join(line.expandtabs().rstrip() for line in lines))
