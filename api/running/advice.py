@@ -63,9 +63,7 @@ class SpeedupAdvisor:
                 yield from compared(self._lowered, figures.levels, smaller, whole)
         due = self._spent + _USUAL <= _SHARE * figures.seconds
         if due and self._trial is None and self._untried and free_memory() > _SPARE:
-            name, value = self._untried.pop(0)
-            with contextlib.suppress(OSError):
-                self._start(name, value)
+            self._start(*self._untried.pop(0))
 
     def close(self) -> None:
         """Give up the trial that is under way."""

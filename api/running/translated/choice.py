@@ -101,7 +101,19 @@ class OutlineCheck:
                 with doing("translating the spec"):
                     compiled = self._translator.remembered() or self._translated(states)
                 on_translated()
-                return self._searched(compiled, on_searched, on_line or self._lines.of_search())
+                from .search import CompiledSearch  # A small search needs none of its imports.
+
+                return CompiledSearch(
+                    engine=self.engine,
+                    model=self.model,
+                    original=self.instance,
+                    compiled=compiled,
+                    settings=self.settings,
+                    limits=self.limits,
+                    quiet=self.quiet,
+                    on_searched=on_searched,
+                    on_line=on_line or self._lines.of_search(),
+                ).outcome()
         except SpecErrors as errors:
             return _obstacle_of(errors.diagnostics[0])
         except (UsageError, OSError):
@@ -121,27 +133,6 @@ class OutlineCheck:
 
             build_ahead()
         return self._translator.translated(states)
-
-    def _searched(
-        self,
-        compiled: TranslatedInstance,
-        on_searched: Callable[[Outcome], None],
-        on_line: Write,
-    ) -> Outcome:
-        from .search import CompiledSearch  # A small search needs none of its imports.
-
-        search = CompiledSearch(
-            engine=self.engine,
-            model=self.model,
-            original=self.instance,
-            compiled=compiled,
-            settings=self.settings,
-            limits=self.limits,
-            quiet=self.quiet,
-            on_searched=on_searched,
-            on_line=on_line,
-        )
-        return search.outcome()
 
     def _note_loss(self, meter: ProgressMeter, outcome: Outcome) -> None:
         """Keep the reason why the plain engine decides. Raises UsageError if it cannot."""
@@ -168,16 +159,10 @@ class OutlineCheck:
         """A result of the plain engine with the reason why it has decided."""
         if result.engine == EXPLORE:
             return result
-        compilation = replace(result.compilation, second_opinion=self._opinion)
-        result = replace(result, compilation=compilation)
-        if self._obstacle is None:
-            return result
-        return replace(
-            result,
-            compilation=replace(
-                result.compilation, refusal=self._not_compiled(), obstacles=(self._obstacle,)
-            ),
-        )
+        details = replace(result.compilation, second_opinion=self._opinion)
+        if self._obstacle is not None:
+            details = replace(details, refusal=self._not_compiled(), obstacles=(self._obstacle,))
+        return replace(result, compilation=details)
 
 
 def _obstacle_of(error: Diagnostic) -> CompilerObstacle:

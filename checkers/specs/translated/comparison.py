@@ -11,7 +11,7 @@ from itertools import islice
 from typing import Any
 
 from quorate.language.evaluation.evaluator import IREvaluator
-from quorate.language.machine import MachineState, MachineStep, Predicate, PropertyRule, StepFormula
+from quorate.language.machine import MachineState, Predicate, PropertyRule, StepFormula
 from quorate.language.semantics import SAFETY
 from quorate.language.translated import MANY_STARTS, TranslatedInstance, machine_atoms
 from quorate.language.values.core import State
@@ -187,7 +187,9 @@ class TranslationCrossCheck(CrossCheck):
             self._failed |= failure is not None
             return []
         if failure is not None:
-            raise self._only_own(failure)
+            assert isinstance(failure.target, Trap)
+            told = f"the step fails only {self._side} ({failure.target.message})"
+            raise SemanticsMismatch(f"after {step_text(failure.label)}, {told}")
         labels: dict[Any, Label] = {step.target: step.label for step in own}
         self._require_same(labels, list(map(self._decoded, ends)), f"after {action}")
         pairs = ((self._decoded(end), end) for end in dict.fromkeys(ends))
@@ -196,11 +198,6 @@ class TranslationCrossCheck(CrossCheck):
             for claim in (claim for claim in self._claims if claim.kind.of_steps):
                 self._compare_claim(claim, (visit, after))
         return list(filter(self._judge, found))
-
-    def _only_own(self, step: MachineStep) -> SemanticsMismatch:
-        assert isinstance(step.target, Trap)
-        told = f"the step fails only {self._side} ({step.target.message})"
-        return SemanticsMismatch(f"after {step_text(step.label)}, {told}")
 
     def _require_same(
         self, own: Collection[MachineState], theirs: Collection[MachineState], where: str
@@ -257,19 +254,14 @@ class TranslationCrossCheck(CrossCheck):
                 self._failed |= is_true is False and claim.kind in SAFETY
 
     def _compare_atoms(self, visit: StatePair, followed: Sequence[StatePair]) -> None:
-        state = self._compiled.state(visit.state)
         moves = {after.state: after for after in followed if after.snapshot != visit.snapshot}
-        steps = [(after, self._compiled.state(numbers)) for numbers, after in moves.items()]
+        steps = [[visit, after] for after in moves.values()]
         for atom, (predicate, arguments) in self._atoms.items():
-            for after, later in steps if self._evaluator.atom(atom).of_steps else [(visit, None)]:
-                snapshots = [visit.snapshot] if later is None else [visit.snapshot, after.snapshot]
-                theirs: bool | Trap
-                try:
-                    theirs = self._evaluator.atom_holds(atom, state, later)
-                except Trapped as trapped:
-                    theirs = trapped.trap
+            for at in steps if self._evaluator.atom(atom).of_steps else [[visit]]:
+                snapshots = [pair.snapshot for pair in at]
+                theirs = self._compiled.atom(atom, [pair.state for pair in at])
                 own = partial(self._machine.is_true, predicate, snapshots, arguments)
-                self._agreed(f"a part of {atom.claim}", own, theirs, after)
+                self._agreed(f"a part of {atom.claim}", own, theirs, at[-1])
 
     def _numbers_of(self, name: str) -> list[tuple[int, ...]]:
         """The arguments that stand for the cases of a claim or a fairness."""
