@@ -148,15 +148,10 @@ class ExpressionTranslator(ABC):
             case terms.Binding(Binder.FORALL):
                 return code.negation(self._exists(term, environment, code.negation))
             case terms.Case():
-                return self.case(term, environment, self.truth, self._either_test)
+                return self.case(term, environment, self.truth, partial(code.select, BOOL))
             case terms.Let() | terms.Call(arguments=[_, *_]) if not is_recursion(term):
                 return self.inlined(term, environment, self.truth)
         return code.converted(self.value(term, environment), BOOLEANS)
-
-    def _either_test(
-        self, test: Expr, then: Callable[[], Expr], orelse: Callable[[], Expr]
-    ) -> Expr:
-        return self.code.select(BOOL, test, then, orelse)
 
     # Names and calls
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import partial
 from itertools import product
+from typing import TypeVar
 
 from ...ir import nodes
 from ...ir.nodes import Expr
@@ -28,6 +29,8 @@ from .inlining import Environment, Thunk, components, expanded, is_recursion, le
 from .joining import Assignments, Join, NewValue
 from .operations import sets, spaces
 from .operations.equality import equal
+
+T = TypeVar("T")
 
 Rest = Callable[[], None]
 """Writes the rest of a step."""
@@ -131,13 +134,17 @@ class StepTranslator(ExpressionTranslator):
             self.step(term, environment, lambda: None)
             return YES
 
-        outer = self.frame
-        self.frame = _Inner(outer, self.is_primed)
+        frame = _Inner(self.frame, self.is_primed)
+        with self.priming(False):
+            return self._in_frame(frame, partial(loops.exists, self.code, write))
+
+    def _in_frame(self, frame: Hashable, write: Callable[[], T]) -> T:
+        before = self.frame
+        self.frame = frame
         try:
-            with self.priming(False):
-                return loops.exists(self.code, write)
+            return write()
         finally:
-            self.frame = outer
+            self.frame = before
 
     def step(self, term: Term, environment: Environment, rest: Rest) -> None:
         """Write every way to make a term true, each followed by the rest."""
@@ -220,18 +227,9 @@ class StepTranslator(ExpressionTranslator):
     def _composed(self, first: Term, second: Term, environment: Environment, rest: Rest) -> None:
         outer = self.frame
         middle = _Inner(outer, is_primed=False)
-
-        def in_frame(frame: Hashable, write: Rest) -> None:
-            before = self.frame
-            self.frame = frame
-            try:
-                write()
-            finally:
-                self.frame = before
-
-        later = partial(self.step, second, environment, partial(in_frame, outer, rest))
-        then = partial(in_frame, _Second(middle), later)
-        in_frame(middle, partial(self.step, first, environment, then))
+        later = partial(self.step, second, environment, partial(self._in_frame, outer, rest))
+        then = partial(self._in_frame, _Second(middle), later)
+        self._in_frame(middle, partial(self.step, first, environment, then))
 
     def _target(self, term: Term, environment: Environment) -> terms.Variable | None:
         """The variable that a term can assign, or else None."""

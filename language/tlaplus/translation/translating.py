@@ -339,14 +339,15 @@ class _Translator:
         shown = {part.term.index for part in self._view if isinstance(part.term, terms.Variable)}
         return tuple(var.name for var in self._module.variables if var.index not in shown)
 
-    def _predicate(self, term: Term, cases: Cases) -> Expr:
+    def _condition(self, term: Term, names: Callable[[Context], Environment]) -> Expr:
         def write(translator: StepTranslator, _: _Body) -> Expr:
             code = translator.code
-            return loops.exists(
-                code, lambda: translator.truth(term, _case_environment(code, cases))
-            )
+            return loops.exists(code, lambda: translator.truth(term, names(code)))
 
-        predicate = self._unit(term, Frame.CLAIM, write)
+        return self._unit(term, Frame.CLAIM, write)
+
+    def _predicate(self, term: Term, cases: Cases) -> Expr:
+        predicate = self._condition(term, partial(_case_environment, cases=cases))
         return self._reading_all(predicate) if self._constants.prints(term) else predicate
 
     def _reading_all(self, predicate: Expr) -> Expr:
@@ -359,13 +360,8 @@ class _Translator:
     def predicate_over(
         self, known: Sequence[Shape], term: Term, values: Mapping[terms.Name, Value]
     ) -> Expr:
-        def write(translator: StepTranslator, _: _Body) -> Expr:
-            code = translator.code
-            environment: Environment = {name: code.known(value) for name, value in values.items()}
-            return loops.exists(code, lambda: translator.truth(term, environment))
-
         self._shapes[: len(known)] = known
-        return self._unit(term, Frame.CLAIM, write)
+        return self._condition(term, lambda code: {n: code.known(values[n]) for n in values})
 
     def _constraint(self) -> Expr | None:
         tests = []

@@ -98,7 +98,7 @@ class ShapeNotation:
                 texts = [str(self._vocabulary.text_of(key)) for key in keys]
                 pairs = zip(texts, parts, strict=True)
                 tests = (self.condition(f"{value}[{key}]", part, depth) for key, part in pairs)
-                return _all_of([f"DOMAIN {value} = {{{', '.join(texts)}}}", *tests])
+                return r" /\ ".join([f"DOMAIN {value} = {{{', '.join(texts)}}}", *tests])
             case Tables() | Sequences() | Partials():
                 each = self.condition(f"{value}[{bound}]", shape.value, depth + 1)
                 domain = f"DOMAIN {value}"
@@ -248,10 +248,6 @@ def _is_listed_for_tests(shape: Shape) -> bool:
 
 def _are_odd(keys: Iterable[Value]) -> bool:
     return any(type(key) is str and not is_field(key) for key in keys)
-
-
-def _all_of(tests: Iterable[str]) -> str:
-    return " /\\ ".join(tests)
 
 
 def is_field(key: Value) -> bool:
