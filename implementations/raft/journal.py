@@ -31,19 +31,14 @@ class RaftJournal:
         afterwards. Moving a record before an earlier send is safe, the reverse is not. Records
         after the last forced one are not forced with it.
         """
-        rest: list[Effect] = []
-        records: list[Persist[Record]] = []
-        for effect in effects:
-            if isinstance(effect, Persist):
-                records.append(effect)
-            else:
-                rest.append(effect)
+        effects = tuple(effects)
+        records = [effect for effect in effects if isinstance(effect, Persist)]
         last = max((at for at, record in enumerate(records) if record.forced), default=-1)
         for at, effect in enumerate(records):
             self._append(effect.record)
             if at == last:
                 self._log.force()
-        return tuple(rest)
+        return tuple(effect for effect in effects if not isinstance(effect, Persist))
 
     def load(self) -> tuple[Record, ...]:
         """All records, oldest first, for `recover`. Raises DamagedRecordError."""

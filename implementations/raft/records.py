@@ -62,6 +62,7 @@ class CheckpointRecord:
 
 
 Record: TypeAlias = TermRecord | EntriesRecord | CheckpointRecord
+_KINDS = {TermRecord: "term", EntriesRecord: "entries", CheckpointRecord: "checkpoint"}
 
 
 def completed(records: Iterable[Record]) -> Iterator[Record]:
@@ -92,34 +93,26 @@ def encode(record: Record) -> bytes:
 
 
 def _fields(record: Record) -> dict[str, object]:
-    fields: dict[str, object]
-    match record:
-        case TermRecord(term, voted_for, commit):
-            fields = {"record": "term", "term": term, "voted_for": voted_for, "commit": commit}
-        case EntriesRecord(first, entries):
-            written = [_entry(entry) for entry in entries]
-            fields = {"record": "entries", "first": first, "entries": written}
-        case CheckpointRecord(term, voted_for, snapshot, entries, commit):
-            fields = {
-                "record": "checkpoint",
-                "term": term,
-                "voted_for": voted_for,
-                "commit": commit,
-                "snapshot": {
-                    "last_index": _number(snapshot.last_index),
-                    "last_term": _number(snapshot.last_term),
-                    "configuration": _configuration(snapshot.configuration),
-                    "sessions": [(client, _number(last)) for client, last in snapshot.sessions],
-                    "data": b64encode(snapshot.data).decode(),
-                },
-                "entries": [_entry(entry) for entry in entries],
-            }
+    fields = {name: _plain(value) for name, value in vars(record).items() if name != "part"}
     if (part := _part_of(record)) != WHOLE:
         fields["part"] = _part({"part": part})
-    for value in fields.values():
-        if isinstance(value, int):
-            _number(value)
-    return fields
+    return {"record": _KINDS[type(record)], **fields}
+
+
+def _plain(value: Any) -> Any:
+    """A field of a record for JSON. A dataclass is stored under the names of its fields."""
+    match value:
+        case Entry():
+            return _entry(value)
+        case int():
+            return _number(value)
+        case tuple():
+            return [_plain(one) for one in value]
+        case bytes():
+            return b64encode(value).decode()
+        case str() | None:
+            return value
+    return {name: _plain(getattr(value, name)) for name in value.__match_args__}
 
 
 def decode(entry: bytes) -> Record:
@@ -161,16 +154,8 @@ def _entry(entry: Entry) -> dict[str, object]:
         case NoOp():
             fields = {}
         case Configuration():
-            fields = {"configuration": _configuration(entry.payload)}
+            fields = {"configuration": _plain(entry.payload)}
     return {"term": _number(entry.term), **fields}
-
-
-def _configuration(configuration: Configuration) -> dict[str, object]:
-    return {
-        "voters": configuration.voters,
-        "outgoing": configuration.outgoing,
-        "retired": configuration.retired,
-    }
 
 
 def _entries(written: list[dict[str, Any]]) -> tuple[Entry, ...]:
