@@ -37,7 +37,7 @@ class CounterService(NodeService):
         self._turn = asyncio.Lock()
         if not self._is_shared:
             self.require_flaws("merge_by_sum", "replica_id_reused_after_wipe")
-            node.peers.may_lose_data = True  # It then counts under a new id.
+            node.identity.may_lose_data = True  # It then counts under a new id.
             node.host(gossip.CounterReplica, nodes=node.config.peers)
             return
         self.require_flaws("read_modify_write", "retry_without_id")

@@ -167,15 +167,6 @@ class PeerStreams:
             ("grpc.use_local_subchannel_pool", 1),
         ]
 
-    @property
-    def may_lose_data(self) -> bool:
-        """If true, peers take this node back with a new folder."""
-        return self._me.may_lose_data
-
-    @may_lose_data.setter
-    def may_lose_data(self, value: bool) -> None:
-        self._me.may_lose_data = value
-
     def bind(self) -> HostPort:
         """Take the address, and return it with the actual port. Raises ConfigError."""
         address = self._config.listen

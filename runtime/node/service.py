@@ -84,7 +84,7 @@ class NodeService:
 
     def remedy(self) -> str:
         """The operator's way to replace this node once it has lost data, as a clause."""
-        if self.node.peers.may_lose_data:
+        if self.node.identity.may_lose_data:
             return "start it with an empty folder while the other nodes run"
         return "restore all nodes from one backup"
 

@@ -87,7 +87,7 @@ class TransactionService(NodeService):
         super().__init__(node)
         assert isinstance(node.settings, CommitSettings)
         self.settings = settings = node.settings
-        node.peers.may_lose_data = True  # A transaction names its logs, and no other may answer.
+        node.identity.may_lose_data = True  # A transaction names its logs; no other may answer.
         self.stages: dict[TransactionName, dict[str, CommitStage]] = {}
         """The transactions that are not forgotten, and their stages by the part of each core."""
         self._works: dict[str, _LocalTransaction] = {}
