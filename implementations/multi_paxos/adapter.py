@@ -15,16 +15,15 @@ from typing import Any
 from quorate.harness import sessions
 from quorate.harness.adapter import StepRefused
 from quorate.models.paxos import multi as spec
-from quorate.runtime.storage import StorageLog
 
 from .. import multi_paxos as core
-from .adapters.cluster import MultiPaxosCluster
+from .adapters.cluster import MultiPaxosCluster, MultiPaxosSites
 
 LEADERS = tuple(f"leader{ballot}" for ballot in range(4))
 UNSPECIFIED = (core.Refused, core.Chosen, core.Heartbeat, core.Behind, core.Snapshot, core.Forward)
 
 
-class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
+class MultiPaxosSession(MultiPaxosSites):
     """Voters, learners, and a leader for every ballot."""
 
     vocabulary = sessions.Vocabulary.of(
@@ -49,15 +48,6 @@ class MultiPaxosSession(sessions.CoreSession[sessions.GrowingNetwork]):
         # A new leader sets its heartbeat timer.
         demands={"lead": core.SetTimer},
     )
-
-    def recover(self, name: str, log: StorageLog, *, disk_lost: bool = False) -> Any:
-        """A replica from its log. It votes if it is one of the acceptors."""
-        members = (*LEADERS, *self.names)
-        acceptors = self.translation.names("acceptors")
-        options = core.MultiPaxosOptions(flaws=frozenset(map(core.MultiPaxosFlaw, self.flaws)))
-        return core.PaxosReplica.recover(
-            name, members, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost
-        )
 
     def lead(self, ballot: int, quorum: frozenset[Any]) -> None:
         """A quorum's promises of a ballot arrive at its leader, which leads with the last."""

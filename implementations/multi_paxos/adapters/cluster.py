@@ -41,7 +41,20 @@ class PaxosClientHistory(CounterHistory):
                 self.restore(site, effect.slot)
 
 
-class MultiPaxosCluster(sessions.CoreSession[sessions.GrowingNetwork]):
+class MultiPaxosSites(sessions.CoreSession[sessions.GrowingNetwork]):
+    """A replica at each site, in a replay or in a simulation."""
+
+    def recover(self, name: str, log: StorageLog, *, disk_lost: bool = False) -> Any:
+        """A replica from its log. It votes if it is one of the acceptors."""
+        members = (*self.vocabulary.others, *self.names)
+        acceptors = self.translation.names("acceptors")
+        options = core.MultiPaxosOptions(flaws=frozenset(map(core.MultiPaxosFlaw, self.flaws)))
+        return core.PaxosReplica.recover(
+            name, members, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost
+        )
+
+
+class MultiPaxosCluster(MultiPaxosSites):
     """Members, and the history that properties read: all votes, and all that was executed."""
 
     clients_seen = PaxosClientHistory
@@ -65,14 +78,6 @@ class MultiPaxosCluster(sessions.CoreSession[sessions.GrowingNetwork]):
         self.show_executed()
         for name in self.names:
             self.restart(name)
-
-    def recover(self, name: str, log: StorageLog, *, disk_lost: bool = False) -> Any:
-        """A replica from its log. It votes if it is one of the acceptors."""
-        options = core.MultiPaxosOptions(flaws=frozenset(map(core.MultiPaxosFlaw, self.flaws)))
-        acceptors = self.translation.names("acceptors")
-        return core.PaxosReplica.recover(
-            name, self.names, core.load(log), options, acceptors=acceptors, disk_lost=disk_lost
-        )
 
     def submit(self, ballot: int, command: Any) -> None:
         """A new client asks a member: `ballot` picks it, counting the leaders first."""

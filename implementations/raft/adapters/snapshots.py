@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any, get_args
+from typing import Any
 
 from quorate.harness import sessions
 from quorate.harness.adapter import StepRefused
@@ -78,8 +78,7 @@ class SnapshotSession(RaftSession):
             **super().state(),
             "log": self.each(self.whole_log),
             "snapshot_index": self.each(lambda site: site.core.last_index - len(site.core.log)),
-            "network": self.network.contents(*get_args(raft.Message)),
-            "transfers": self.network.contents(*get_args(spec.Transfer)),
+            **self.in_flight("network", "transfers"),
         }
 
 

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from quorate.harness import sessions
 from quorate.harness.adapter import StepRefused
 from quorate.models.atomic_commit import three_phase_quorum as spec
-from quorate.runtime.storage import MemoryLog, StorageLog
+from quorate.runtime.storage import StorageLog
 from quorate.traces.partial_states import IGNORE
 
 from .. import AskVote, Decide, Notify, Vote, VoteCast
@@ -46,10 +46,6 @@ class QuorumSites(sessions.CoreSession[N]):
         unprompted=("elect",),
         answers={AskVote: lambda _, given: VoteCast(T, given["vote"] is spec.Vote.YES)},
     )
-
-    def create(self, name: str) -> core.QuorumSite:
-        """A site."""
-        return core.QuorumSite(name, flaws=self.flaws)
 
     def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[wire.QuorumEffect, ...]]:
         """The site from its log."""
@@ -117,9 +113,7 @@ def last_record(site: sessions.NodeUnderTest) -> wire.QuorumEntered:
 @lru_cache(maxsize=1024)
 def decoded(key: str, entry: bytes) -> wire.QuorumEntered:
     """The record of a log entry; cached, as every step reads it many times."""
-    log = MemoryLog()
-    log.append(key, entry, forced=True)
-    return wire.load(log)[0]
+    return wire.CODEC.from_entry(key, entry)
 
 
 def role(site: sessions.NodeUnderTest) -> core.QuorumRole:
