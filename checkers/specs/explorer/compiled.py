@@ -22,7 +22,7 @@ from .lowering.equivariance import NOTHING_COMPARED
 from .narrowing.widths import DECLARED, Widths
 from .states.layout import LayoutError
 from .symmetry_reduction import Doubted, SymmetryReduction, SymmetryRules
-from .threads.workers import Words, packed, unpacked
+from .threads.workers import Words
 
 
 class TooNarrow(Exception):
@@ -182,10 +182,7 @@ class CompiledCheck:
 
     def canonical(self, words: Words) -> Words:
         """The representative of a packed state in the search."""
-        if not self.symmetric:
-            return words
-        form = canonical_form(self.native.addresses["canonical"], packed([words]))
-        return unpacked(form, len(words))[0]
+        return canonical_form(self.native.addresses["canonical"] if self.symmetric else 0, words)
 
 
 def names_of(properties: Sequence[Property], refinements: Sequence[Refinement]) -> list[str]:

@@ -19,17 +19,16 @@ from quorate.language.values.labels import Trap
 
 from ...errors import InternalDisagreement
 from .bfs.search import TRAPS, BreadthFirstSearch
-from .calls import call, call_with_trap, canonical_form
+from .calls import CountingExpander, call, call_with_trap, canonical_form
 from .compiled import CompiledCheck, TooNarrow
 from .jit.native import NativeSpec
 from .store.interface import StateStore
-from .threads.workers import Words, packed
+from .threads.workers import Words, packed, unpacked
 
 _STATES = 256  # looked at in any search, or all that there are
 _ONE_OF = 1 << 13  # states of a long search
 _MOST = 1 << 16
 _STEPS = 16  # steps out of a state whose properties are compared
-_CAPACITY = 64  # successors for which there is room at first
 
 
 def require_symmetry_held(compiled: CompiledCheck, search: BreadthFirstSearch) -> None:
@@ -46,7 +45,7 @@ def require_symmetry(compiled: CompiledCheck, space: StateStore) -> None:
         return
     chance = random.Random(2)
     mirror = _SymmetrySpotCheck(compiled, chance)
-    for state in _split(space.states(_sample(space.levels, chance)), compiled.native):
+    for state in unpacked(space.states(_sample(space.levels, chance)), compiled.native.words):
         with suppress(TooNarrow):  # In another order of nodes, other values are met on the way.
             mirror.compare(state)
 
@@ -66,7 +65,7 @@ def _sample(sizes: Sequence[int], chance: random.Random) -> list[int]:
 
 
 class _SymmetrySpotCheck:
-    """Compares states with their images under random renamings. States are bytes, as stored."""
+    """Compares states with their images under random renamings."""
 
     def __init__(self, compiled: CompiledCheck, chance: random.Random) -> None:
         self._compiled = compiled
@@ -74,7 +73,7 @@ class _SymmetrySpotCheck:
         self._chance = chance
         self._sorts = [sort for sort in self._native.spec.sorts if not sort.ordered]
 
-    def compare(self, state: bytes) -> None:
+    def compare(self, state: Words) -> None:
         """Raise InternalDisagreement where something differs between a state and an image."""
         renaming: list[int] = []
         for sort in self._sorts:
@@ -101,16 +100,16 @@ class _SymmetrySpotCheck:
             if self._abstract(number, abstract, state) != self._abstract(number, abstract, image):
                 self._differs("refinement", self._compiled.refinements[number].name, state)
 
-    def _differs(self, kind: str, name: str, state: bytes) -> None:
-        shown = self._native.unpack(_words(state))
+    def _differs(self, kind: str, name: str, state: Words) -> None:
+        shown = self._native.unpack(state)
         raise InternalDisagreement(
             f"{kind} {name} is not symmetric, and its code was taken for symmetric: {shown}"
         )
 
-    def _forms(self, states: list[bytes] | None) -> list[bytes] | None:
+    def _forms(self, states: list[Words] | None) -> list[Words] | None:
         return None if states is None else sorted(_canonical(self._native, one) for one in states)
 
-    def _same_bits(self, function: str, ours: tuple[bytes, ...], theirs: tuple[bytes, ...]) -> None:
+    def _same_bits(self, function: str, ours: tuple[Words, ...], theirs: tuple[Words, ...]) -> None:
         """Compare the answers of conditions."""
         if function not in self._native.addresses:
             return
@@ -127,29 +126,29 @@ class _SymmetrySpotCheck:
         number = max((differing & -differing).bit_length() - 1, 0)
         self._differs("property", names[number], ours[0])
 
-    def _bits(self, function: str, states: tuple[bytes, ...]) -> int | None:
+    def _bits(self, function: str, states: tuple[Words, ...]) -> int | None:
         """The answers as bits; None where one of them has no value."""
         bits, trap = call_with_trap(self._native.addresses[function], *states)
         return None if _has_trapped(trap) else bits % 2**64
 
-    def _abstract(self, number: int, abstract: NativeSpec, state: bytes) -> object:
+    def _abstract(self, number: int, abstract: NativeSpec, state: Words) -> object:
         """The abstract state and what follows it, up to renaming; None where there is none."""
-        image = ctypes.create_string_buffer(8 * abstract.words)
+        image = (ctypes.c_uint64 * abstract.words)()
         _, trap = call_with_trap(self._native.addresses[f"abstract_{number}"], state, image)
         if _has_trapped(trap):
             return None
-        followers = _expanded(abstract, image.raw)
+        followers = _expanded(abstract, tuple(image))
         forms = [_canonical(abstract, after) for after in followers or ()]
-        return _canonical(abstract, image.raw), followers is None, sorted(forms)
+        return _canonical(abstract, tuple(image)), followers is None, sorted(forms)
 
-    def _differing_action(self, state: bytes, image: bytes) -> str:
+    def _differing_action(self, state: Words, image: Words) -> str:
         """The first action whose steps out of the two states differ."""
         compiled = self._compiled
         evaluator = compiled.instance.evaluator()
 
-        def by_action(one: bytes) -> dict[str, list[Words]]:
+        def by_action(one: Words) -> dict[str, list[Words]]:
             found: dict[str, list[Words]] = {}
-            for step in evaluator.successors(compiled.unpack(_words(one))):
+            for step in evaluator.successors(compiled.unpack(one)):
                 form = () if isinstance(step.target, Trap) else compiled.form(step.target)
                 found.setdefault(step.label.action, []).append(form)
             return {action: sorted(forms) for action, forms in found.items()}
@@ -171,18 +170,9 @@ def orbits(native: NativeSpec, states: Iterable[Words]) -> Iterator[Words]:
     todo = sorted(seen)
     for state in todo:
         yield state
-        new = {_words(_renamed(native, packed([state]), swap)) for swap in swaps} - seen
+        new = {_renamed(native, state, swap) for swap in swaps} - seen
         seen |= new
         todo += new
-
-
-def _words(state: bytes) -> Words:
-    return tuple(memoryview(state).cast("Q"))
-
-
-def _split(states: bytes, native: NativeSpec) -> list[bytes]:
-    size = 8 * native.words
-    return [states[at : at + size] for at in range(0, len(states), size)]
 
 
 def _has_trapped(trap: int) -> bool:
@@ -192,26 +182,18 @@ def _has_trapped(trap: int) -> bool:
     return trap > 0
 
 
-def _renamed(native: NativeSpec, state: bytes, renaming: list[int]) -> bytes:
-    image = ctypes.create_string_buffer(len(state))
-    call(native.addresses["permute"], state, packed([tuple(renaming)]), image)
-    return image.raw
+def _renamed(native: NativeSpec, state: Words, renaming: list[int]) -> Words:
+    image = (ctypes.c_uint64 * len(state))()
+    call(native.addresses["permute"], state, tuple(renaming), image)
+    return tuple(image)
 
 
-def _canonical(native: NativeSpec, state: bytes) -> bytes:
+def _canonical(native: NativeSpec, state: Words) -> Words:
     return canonical_form(native.addresses.get("canonical", 0), state)
 
 
-def _expanded(native: NativeSpec, state: bytes, function: int | None = None) -> list[bytes] | None:
+def _expanded(native: NativeSpec, state: Words, function: int = 0) -> list[Words] | None:
     """A state's successors, or None if a step traps. `function` expands only some actions."""
-    expand = function or native.addresses["expand"]
-    coverage = ctypes.create_string_buffer(8 * native.counters)
-    capacity = _CAPACITY
-    while True:
-        out = ctypes.create_string_buffer(capacity * len(state))
-        count, trap = call_with_trap(expand, state, out, capacity, coverage)
-        if _has_trapped(trap):
-            return None
-        if count >= 0:
-            return _split(ctypes.string_at(out, count * len(state)), native)
-        capacity *= 4
+    expander = CountingExpander(native, function)
+    expander.counts(packed([state]))
+    return None if _has_trapped(expander.trap) else expander.successors()

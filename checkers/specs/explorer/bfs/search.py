@@ -17,7 +17,7 @@ from quorate.support.limits import NO_DEADLINE, Deadline, search_deadline
 from quorate.support.system import peak_memory
 
 from .. import control as c
-from ..calls import call, call_with_trap, canonical_form
+from ..calls import call_with_trap, canonical_form
 from ..jit.functions import SpecEntryPoints
 from ..store.flat import flat_capacity
 from ..store.interface import (
@@ -413,8 +413,8 @@ class BreadthFirstSearch:
             self.figures.engine_bytes = max(other.figures.engine_bytes, both)
 
         def moved(state: Words) -> Words:
-            words = canonical_form(self.functions.canonical, recode(packed([state])))
-            return unpacked(words, self.functions.words)[0]
+            (words,) = unpacked(recode(packed([state])), self.functions.words)
+            return canonical_form(self.functions.canonical, words)
 
         for ours, theirs in zip(self._witnessed(), other._witnessed(), strict=True):
             for number, hit in theirs.items():
@@ -441,7 +441,7 @@ class BreadthFirstSearch:
         """Raise UsageError if restored states are not the representatives that this code picks."""
         total = self.space.distinct()
         stored = self.space.states(range(0, total, 1 + total // _PROBED))
-        states = (packed([one]) for one in unpacked(stored, self.functions.words))
+        states = unpacked(stored, self.functions.words)
         if any(canonical_form(self.functions.canonical, one) != one for one in states):
             raise UsageError(
                 f"{folder} holds a checkpoint that reduces symmetric states differently"
@@ -449,13 +449,12 @@ class BreadthFirstSearch:
 
     def _initial_refinements(self, states: Sequence[Words]) -> None:
         for number, item in enumerate(self.functions.refinements):
-            trap = ctypes.c_int64(0)
             allowed = set(initial_states(item.initial, item.words)[0])
             for state in sorted(states):
                 image = (ctypes.c_uint64 * item.words)()
-                call(item.abstract, packed([state]), image, ctypes.byref(trap))
-                if trap.value:
-                    self.findings.append(SearchHit(HitKind.STATE_TRAP, trap.value, 1, state, state))
+                _, trap = call_with_trap(item.abstract, state, image)
+                if trap:
+                    self.findings.append(SearchHit(HitKind.STATE_TRAP, trap, 1, state, state))
                     break
                 if tuple(image) not in allowed:
                     kind = HitKind.INITIAL_REFINEMENT

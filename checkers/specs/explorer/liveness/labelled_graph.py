@@ -128,7 +128,7 @@ class CompiledGraph(LabelledGraph[Words]):
         graph = self._graph
         letter = (ctypes.c_uint64 * graph[p.LETTER_WORDS])()
         atoms = graph[p.PREDICATES if after is None else p.ACTIONS]
-        call_with_trap(atoms, self._state(*state), self._state(*(after or state)), letter)
+        call_with_trap(atoms, state, after or state, letter)
         return bool(letter[atom // 64] >> atom % 64 & 1)
 
     def initial_state(self, node: int) -> Words:

@@ -23,6 +23,7 @@ from quorate.language.progress import assumed_fairness, is_budget
 from quorate.language.symmetry.order_dependence import symmetric_sorts
 
 from ..bfs.search import initial_states
+from ..calls import call_with_trap
 from ..compiled import CompiledCheck, TooNarrow
 from ..jit.native import compile_quickly
 from ..kernels.graph import fields as f
@@ -30,7 +31,7 @@ from ..lowering.claims import Batch, FairActionRole, roles
 from ..symmetry_reduction import SymmetryUnsound
 from ..threads.workers import Words
 from .lassos import LassoBuilder
-from .stored_graph import LivenessGraph, evaluated
+from .stored_graph import LivenessGraph
 
 _FOR_EVER = (PropertyKind.ALWAYS_EVENTUALLY, PropertyKind.EVENTUALLY_ALWAYS)
 
@@ -203,8 +204,8 @@ class LivenessBatchCheck:
         graph = self._graph
         for_ever = claim.kind in _FOR_EVER
         for state in self._starts if graph[f.CONSTRAINT] else ():
-            if not evaluated(graph[f.CONSTRAINT], state)[0]:
-                marks, trap = evaluated(graph[f.CONDITIONS], state)
+            if not call_with_trap(graph[f.CONSTRAINT], state)[0]:
+                marks, trap = call_with_trap(graph[f.CONDITIONS], state)
                 if trap < 0:
                     raise TooNarrow
                 if for_ever or trap or marks & marks >> f.ASKED & case:

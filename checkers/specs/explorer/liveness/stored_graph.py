@@ -25,7 +25,7 @@ from ..kernels.graph import fields as f
 from ..kernels.product import fields as p
 from ..lowering.claims import FairActionRole, key_words
 from ..threads.memory import affordable, reserve_region
-from ..threads.workers import Words, packed
+from ..threads.workers import Words
 
 LARGE = 500_000
 """The number of states from which optimised kernels are worth compiling."""
@@ -50,11 +50,6 @@ class UndefinedConditionError(Exception):
 def words_at(address: int, count: int) -> ctypes.Array[ctypes.c_int64]:
     """A view of memory."""
     return (ctypes.c_int64 * count).from_address(address)
-
-
-def evaluated(function: int, state: Words) -> tuple[int, int]:
-    """The result of a compiled condition, and its trap site or 0."""
-    return call_with_trap(function, packed([state]))
 
 
 def path_in(items: int, position: int) -> list[int]:
@@ -273,7 +268,7 @@ class LivenessGraph:
             trapped = self.earliest(f.TRAPPED)
             assert trapped is not None
             level, state = trapped
-            _, site = evaluated(self[f.CONDITIONS], state)
+            _, site = call_with_trap(self[f.CONDITIONS], state)
             raise UndefinedConditionError(SearchHit(HitKind.STATE_TRAP, site, level, state, state))
         for block in self._blocks:
             for field in found:

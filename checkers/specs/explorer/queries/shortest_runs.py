@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ctypes
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from itertools import accumulate
@@ -12,49 +11,11 @@ from quorate.language.values.labels import Trap
 from quorate.support.limits import Deadline
 
 from ..bfs.search import BreadthFirstSearch, initial_states
+from ..calls import CountingExpander
 from ..compiled import CompiledCheck
-from ..jit.native import NativeSpec
-from ..threads.workers import EXPAND, RAW_LIMIT, Words, packed, unpacked
+from ..threads.workers import Words, packed, unpacked
 
 _PART = 1 << 11  # states that are read at once
-
-
-class _CountingExpander:
-    """Takes the steps out of one state. Unlike `StateExpander` it needs no NumPy, which takes
-    longer to import than a small check to run.
-    """
-
-    def __init__(self, native: NativeSpec) -> None:
-        self._call = EXPAND(native.addresses["expand"])
-        self._words = native.words
-        self._limit = RAW_LIMIT
-        self._out = (ctypes.c_uint64 * (self._limit * self._words))()
-        self._given = (ctypes.c_char * (8 * self._words))()
-        self._counts = (ctypes.c_int64 * native.counters)()
-        self._trap = ctypes.c_int64()
-        self._found = 0
-
-    def counts(self, state: bytes) -> ctypes.Array[ctypes.c_int64]:
-        """Expand a packed state, and return its counters. The next call overwrites them."""
-        self._given.raw = state
-        at = ctypes.addressof
-        while True:
-            ctypes.memset(self._counts, 0, ctypes.sizeof(self._counts))
-            self._trap.value = 0
-            given = at(self._given), at(self._out), self._limit, at(self._counts), at(self._trap)
-            self._found = self._call(*given)
-            if self._found >= 0:
-                return self._counts
-            self._limit *= 4
-            self._out = (ctypes.c_uint64 * (self._limit * self._words))()
-
-    def has_trapped(self) -> bool:
-        """True if a step out of the last state has run into a trap."""
-        return bool(self._trap.value)
-
-    def successors(self) -> list[Words]:
-        """The successors of the last state, action by action."""
-        return unpacked(ctypes.string_at(self._out, 8 * self._words * self._found), self._words)
 
 
 class ShortestRunFinder:
@@ -64,7 +25,7 @@ class ShortestRunFinder:
         self._compiled = compiled
         self._search = search
         native = compiled.native
-        self._expand = _CountingExpander(native)
+        self._expand = CountingExpander(native)
         self._names = [one.name for one in native.spec.actions]
         first = len(self._names) + len(native.bounds)
         actions = dict(enumerate(self._names)) | dict(enumerate(native.branches, first))
@@ -133,7 +94,7 @@ class ShortestRunFinder:
         """The actions and targets of the steps out of a stored state, or out of a renaming."""
         compiled = self._compiled
         counts = self._expand.counts(packed([state]))
-        if self._expand.has_trapped():  # narrow code can lack room in another order of nodes
+        if self._expand.trap:  # narrow code can lack room in another order of nodes
             steps = compiled.instance.evaluator().successors(compiled.unpack(state))
             return [
                 (one.label.action, tuple(compiled.native.pack(one.target)))

@@ -10,11 +10,11 @@ import pytest
 
 from quorate.checkers.specs.explorer import explore, jit_tiers
 from quorate.checkers.specs.explorer.bfs.search import initial_states
+from quorate.checkers.specs.explorer.calls import CountingExpander
 from quorate.checkers.specs.explorer.compiled import CompiledCheck
 from quorate.checkers.specs.explorer.jit import units
 from quorate.checkers.specs.explorer.jit.codegen import FAST, MEDIUM, QUICK, object_code
 from quorate.checkers.specs.explorer.jit.native import BackgroundMediumBuild, compile_quickly
-from quorate.checkers.specs.explorer.queries.shortest_runs import _CountingExpander
 from quorate.checkers.specs.explorer.threads.workers import packed
 from quorate.language.instance import Instance
 from quorate.tests.checkers.specs.explorer.test_jit_tiers import facts, taken_over
@@ -42,10 +42,10 @@ def built(tmp_path, monkeypatch):
 
 def expansions(native):
     """The counters, the number of the trap and the successors of the first states."""
-    expander = _CountingExpander(native)
+    expander = CountingExpander(native)
     states = list(initial_states(native.addresses["initial"], native.words)[0])
     for state in islice(states, 200):
-        yield list(expander.counts(packed([state]))), expander._trap.value, expander.successors()
+        yield list(expander.counts(packed([state]))), expander.trap, expander.successors()
         states += sorted(set(expander.successors()) - set(states))
 
 
