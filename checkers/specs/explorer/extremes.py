@@ -102,7 +102,7 @@ def admitting_witnesses(
     parts: Sequence[GrowingPart], compiled: CompiledCheck, search: BreadthFirstSearch
 ) -> tuple[GrowingPart, ...]:
     """The parts with limits that leave the run to each reached witness possible."""
-    hits = *search.witnesses.values(), *search.step_witnesses.values()
+    hits = search.witnesses.values()
     packed = [words for hit in hits for words in (*hit.path(search.space), hit.after)]
     names = [variable.name for variable in compiled.instance.ir.variables]
     states = (compiled.unpack(words) for words in packed)

@@ -93,7 +93,7 @@ def widths_for_stored(compiled: CompiledCheck, search: BreadthFirstSearch, wider
     scan = ExtremeStates(layout, layout.parts, search.figures.distinct)
     for piece in search.space.every_state():
         scan.add(piece)
-    hits = *search.witnesses.values(), *search.step_witnesses.values()
+    hits = search.witnesses.values()
     states = map(compiled.unpack, [*scan.found(), *(hit.after for hit in hits)])
     return wider.covering(compiled.instance.ir, compiled.instance.universe, states)
 

@@ -208,8 +208,7 @@ class BreadthFirstSearch:
         self.figures = SearchStatistics()
         self.failure = ""
         self.findings: list[SearchHit] = []
-        self.witnesses: dict[int, SearchHit] = {}
-        self.step_witnesses: dict[int, SearchHit] = {}
+        self.witnesses: dict[tuple[HitKind, int], SearchHit] = {}  # by kind and number
         # By counter of `expand`: so many first states are known not to count in it.
         self.uncounted: dict[int, int] = {}
         self.closed: ClosedLevels | None = None
@@ -373,7 +372,7 @@ class BreadthFirstSearch:
         """Bring the checkpoint up to the last closed level, unless these are half adopted."""
         if self._checkpoint is None or self.findings or self._before is not None:
             return
-        hits = [hit for witnesses in self._witnessed() for hit in witnesses.values()]
+        hits = self.witnesses.values()
         notes = {
             "initial": self._initial,
             "seconds": self._earlier + self.deadline.elapsed,
@@ -389,7 +388,7 @@ class BreadthFirstSearch:
         self._earlier = notes["seconds"]
         for kind, number, level, before, after in notes["witnesses"]:
             hit = SearchHit(HitKind(kind), number, level, tuple(before), tuple(after))
-            (self.step_witnesses if hit.kind is HitKind.STEP else self.witnesses)[number] = hit
+            self.witnesses[hit.kind, number] = hit
         if self.functions.canonical and self._checkpoint.has_other_representatives:
             self._go_on()
             return SearchEnd.RECODE
@@ -416,16 +415,12 @@ class BreadthFirstSearch:
             (words,) = unpacked(recode(packed([state])), self.functions.words)
             return canonical_form(self.functions.canonical, words)
 
-        for ours, theirs in zip(self._witnessed(), other._witnessed(), strict=True):
-            for number, hit in theirs.items():
-                if hit.level <= depth:
-                    ours[number] = replace(hit, before=moved(hit.before), after=moved(hit.after))
+        for key, hit in other.witnesses.items():
+            if hit.level <= depth:
+                self.witnesses[key] = replace(hit, before=moved(hit.before), after=moved(hit.after))
         self._before = None
         self._save()
         return self._go_on()
-
-    def _witnessed(self) -> tuple[dict[int, SearchHit], ...]:
-        return self.witnesses, self.step_witnesses
 
     def _go_on(self) -> SearchEnd | None:
         """Get ready for the level after those that were put in."""
@@ -507,21 +502,21 @@ class BreadthFirstSearch:
         no value in some state is a fault of the spec, whatever it is for.
         """
         found = self.space.findings()
-        known = len(self.witnesses) + len(self.step_witnesses)
+        known = len(self.witnesses)
+        wanted = {HitKind.PREDICATE: self.goals.sometimes, HitKind.STEP: self.goals.step_witnesses}
         for (table, number), candidate in sorted(found.items()):
             hit = _hit(table, number, candidate, level)
-            if hit.kind is HitKind.PREDICATE and self.goals.sometimes >> number & 1:
-                self.witnesses.setdefault(number, hit)
-            elif hit.kind is HitKind.STEP and self.goals.step_witnesses >> number & 1:
-                self.step_witnesses.setdefault(number, hit)
+            if wanted.get(hit.kind, 0) >> number & 1:
+                self.witnesses.setdefault((hit.kind, number), hit)
             elif hit.kind is not HitKind.REFINEMENT or number in self.goals.refinements:
                 self.findings.append(hit)
-        if len(self.witnesses) + len(self.step_witnesses) > known:
+        if len(self.witnesses) > known:
             self._look_for_witnesses()
 
     def _look_for_witnesses(self) -> None:
         """Look for the witnesses that are not found yet."""
-        states, steps = (sum(1 << n for n in one) for one in (self.witnesses, self.step_witnesses))
+        states = sum(1 << number for kind, number in self.witnesses if kind is HitKind.PREDICATE)
+        steps = sum(1 << number for kind, number in self.witnesses if kind is HitKind.STEP)
         masks = {c.SOMETIMES_MASK: self.goals.sometimes & ~states}
         self.space.look_for(masks | {c.STEPS_WANTED: self.goals.steps & ~steps})
 

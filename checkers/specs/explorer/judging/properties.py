@@ -10,7 +10,7 @@ from quorate.language.ir.nodes import Property, PropertyKind
 from quorate.traces.trace import Trace
 
 from ... import assertions
-from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchHit
+from ..bfs.search import BreadthFirstSearch, HitKind, SearchEnd, SearchHit
 from ..compiled import CompiledCheck
 from ..counterexamples import TraceBuilder
 from ..symmetry_checks import require_symmetry, require_symmetry_held
@@ -83,9 +83,9 @@ class PropertyJudge:
         native = self.compiled.native
         search = self.search
         if item.kind.of_steps:
-            finding = search.step_witnesses.get(native.step_names.index(name))
+            finding = search.witnesses.get((HitKind.STEP, native.step_names.index(name)))
         else:
-            finding = search.witnesses.get(native.predicate_names.index(name))
+            finding = search.witnesses.get((HitKind.PREDICATE, native.predicate_names.index(name)))
         if finding is not None:
             verdicts.properties[name] = PropertyVerdict.REACHED
             verdicts.witness_lengths[name] = finding.level

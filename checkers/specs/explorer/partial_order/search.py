@@ -101,7 +101,7 @@ class PartialOrderSearch(BreadthFirstSearch):
         # The kernels stop between the level that has a witness and its expansion, whatever the
         # number of workers. So no goal is ever true in a state that is expanded.
         super()._look_for_witnesses()
-        for number in self.witnesses:
+        for _, number in self.witnesses:
             self._expansion.tables.drop(self._names[number])
 
     def _count(self) -> None:
