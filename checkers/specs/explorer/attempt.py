@@ -126,7 +126,7 @@ class ExplorationAttempt:
             spent=spent,
             space=self._on_cluster(functions),
             checkpoint=options.checkpoint,
-            hopeless=self._reason_to_stop,
+            hopeless=lambda states: self.growth.reason_to_stop(states),
         )
         witness = TraceBuilder(compiled, ENGINE)
         self.judge = PropertyJudge(compiled, self.search, witness, options.witness_traces)
@@ -146,9 +146,6 @@ class ExplorationAttempt:
         memory = options.limits.memory_bytes
         folder = options.checkpoint.folder if options.checkpoint else None
         return DistributedStateStore(options.team, program, options.workers, memory, folder)
-
-    def _reason_to_stop(self, states: int) -> SearchEnd | None:
-        return self.growth.reason_to_stop(states)
 
     def _progress(self, figures: SearchProgress) -> None:
         assert self.options.progress is not None

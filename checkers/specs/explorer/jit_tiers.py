@@ -48,7 +48,7 @@ class JitTierUpgrade:
     """Fast code for a check under way. Call it now and then; `close` it in the end."""
 
     def __init__(self, compiled: CompiledCheck) -> None:
-        self._compiled = compiled
+        self.current = compiled  # the check with the best code so far
         self._first = compiled  # keeps its code alive, and the ids in `_made` from being reused
         specs = (compiled.native, *compiled.abstract)
         self._todo = [spec for spec in specs if spec.level < FAST]
@@ -62,11 +62,6 @@ class JitTierUpgrade:
         self._wide = compiled.native.words > 1
         self._kernels: BackgroundKernelBuild | None = None
         self._since = 0.0  # when what is under way was begun
-
-    @property
-    def current(self) -> CompiledCheck:
-        """The check with the best code so far."""
-        return self._compiled
 
     def __call__(self) -> SpecEntryPoints | None:
         """New functions for the search to switch to, or None to keep the current ones."""
@@ -99,7 +94,7 @@ class JitTierUpgrade:
 
     def _leaves_core_to_opinion(self) -> bool:
         """Fast code gains less for a translation, whose search often ends before its opinion."""
-        return self._compiled.instance.is_translation and usable_cores() - running_tasks() < 2
+        return self.current.instance.is_translation and usable_cores() - running_tasks() < 2
 
     def _would_have_paid(self, spec: NativeSpec) -> bool:
         """True if all searches together have lost as much time as the next level takes to make."""
@@ -117,11 +112,11 @@ class JitTierUpgrade:
 
     def _functions(self) -> SpecEntryPoints:
         made = self._made
-        before = self._compiled
+        before = self.current
         native = made.get(id(before.native), before.native)
         abstract = tuple(made.get(id(spec), spec) for spec in before.abstract)
-        self._compiled = replace(before, native=native, abstract=abstract)
-        return self._compiled.functions()
+        self.current = replace(before, native=native, abstract=abstract)
+        return self.current.functions()
 
     def settle(self) -> None:
         """Finish what was begun, if later checks will use it: all do so with the kernels."""

@@ -24,7 +24,7 @@ def out_of_reach(
     for by in dict.fromkeys(item.by for item, _ in batch):
         group = {1 << bit: item for bit, (item, _) in enumerate(batch) if item.by == by}
         graph[f.CASES] = sum(group)
-        graph.use([at for at, action in enumerate(spec.actions) if action.name in by])
+        graph.actions = [at for at, action in enumerate(spec.actions) if action.name in by]
         holds = all(graph.run_shared("climbs"))
         if not holds:
             graph.begin()

@@ -85,7 +85,7 @@ class LivenessGraph:
         self._blocks = [(ctypes.c_int64 * f.FIELDS)() for _ in workers]
         self._kept: dict[object, object] = {}
         self._batch = 0
-        self._actions: Sequence[int] = ()
+        self.actions: Sequence[int] = ()  # that `reach` takes, by number
         self._pool = ThreadPoolExecutor(len(workers))
         search.space.rest(self.states * (8 * search.functions.words + _MOST_BYTES))
         self._describe(roles)
@@ -198,10 +198,6 @@ class LivenessGraph:
         """Make the kernels of a family callable."""
         self._kernels |= kernels_of(family, FAST if self.states >= LARGE else QUICK)
 
-    def use(self, actions: Sequence[int]) -> None:
-        """Choose the actions that `reach` takes, by number."""
-        self._actions = actions
-
     def run(self, kernel: str, a: int = 0, b: int = 0) -> int:
         """Run a kernel that may take long."""
         return self._run_all(kernel, [(a, b)])[0]
@@ -251,7 +247,7 @@ class LivenessGraph:
         self[f.CONDITIONS] = functions.conditions.get(self._batch, 0)
         self[p.PREDICATES] = functions.atoms.get(0, 0)
         self[p.ACTIONS] = functions.atoms.get(1, 0)
-        chosen = [*(functions.expand_only[number] for number in self._actions), 0]
+        chosen = [*(functions.expand_only[number] for number in self.actions), 0]
         words_at(self[f.ACTIONS], len(chosen))[:] = [*chosen]
 
     def survey(self, batch: int, *, ascending: bool) -> bool:

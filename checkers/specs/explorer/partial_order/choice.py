@@ -111,14 +111,7 @@ class PartialOrderChoice:
             self.decision = Decision.DECLINED
             return
         limits = SearchLimits(max_states=TRIAL, seconds=deadline.seconds)
-        trial = self._search(
-            marked.functions(),
-            goals,
-            limits,
-            faster=lambda: None,
-            workers=1,
-            spent=deadline.elapsed,
-        )
+        trial = self._search(marked.functions(), goals, limits, spent=deadline.elapsed)
         with closing(trial):
             end = trial.run()
         if end is SearchEnd.INTERRUPTED:

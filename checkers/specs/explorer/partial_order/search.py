@@ -11,7 +11,7 @@ from quorate.language.ir.nodes import PropertyKind, SpecIR
 from quorate.support.limits import Deadline, Limit, LimitReached
 from quorate.support.memory import without_collector
 
-from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits, initial_states
+from ..bfs.search import BreadthFirstSearch, SearchEnd, initial_states
 from ..compiled import CompiledCheck
 from ..jit.functions import SpecEntryPoints
 from ..jit.native import NativeSpec
@@ -73,23 +73,20 @@ class PartialOrderSearch(BreadthFirstSearch):
         native: NativeSpec,
         rules: StubbornSetRules,
         functions: SpecEntryPoints,
-        goals: SearchGoals,
-        limits: SearchLimits,
-        *,
-        faster: Callable[[], SpecEntryPoints | None],
+        *arguments: Any,
         **options: Any,
     ) -> None:
         self._names = native.predicate_names
         self._expansion = StubbornSetExpansion(native, rules)
         self._full = functions
-
-        def renewed() -> SpecEntryPoints | None:
-            self._full = faster() or self._full
-            return self._expansion.around(self._full)
-
-        reduced = self._expansion.around(self._full)
-        super().__init__(reduced, goals, limits, faster=renewed, **options)
+        super().__init__(self._expansion.around(functions), *arguments, **options)
         self._quantum = 256  # states are dear here, and the clock is read between quanta
+
+    def renew(self) -> None:
+        """Take over faster functions, and let the reduced `expand` call theirs."""
+        self._full = self._faster() or self._full
+        self.functions = self._expansion.around(self._full)
+        self.space.use(self.functions)
 
     def run(self) -> SearchEnd:
         """Search. Paths are then found with all steps: the sets have changed with the witnesses."""

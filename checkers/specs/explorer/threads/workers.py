@@ -5,7 +5,7 @@ from __future__ import annotations
 import ctypes
 import struct
 from array import array
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from .. import control as c
@@ -184,9 +184,7 @@ class SearchWorker:
         """Take what was found, which makes place for what is found from now on."""
         if any(self.words_of(c.REFINEMENT_TABLE)[c.REFINEMENT_FULL :: c.REFINEMENT_FIELDS]):
             raise RuntimeError("an abstract state has too many successors to compare with")
-        return dict(self._taken())
-
-    def _taken(self) -> Iterator[tuple[tuple[int, int], ViolationCandidate]]:
+        found: Candidates = {}
         words = self._words
         size = c.finding_words(self._words)
         for table, count in self._findings.items():
@@ -198,7 +196,8 @@ class SearchWorker:
                     before = tuple(entry[2 : 2 + words])
                     after = tuple(entry[2 + words :])
                     site = entries[size * number + 1]
-                    yield (table, number), ViolationCandidate(before, after, site)
+                    found[table, number] = ViolationCandidate(before, after, site)
+        return found
 
     def bytes(self) -> int:
         """The memory of its buffers."""
