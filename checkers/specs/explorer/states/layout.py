@@ -315,22 +315,17 @@ def place(
     `reserve` bits at the top of the first word stay free; small fields use `word` bits of a word.
     Wide fields come after the words of the small ones. The order of the result is the given one.
     """
-    free: list[int] = []
+    free = [word - reserve] if reserve else []
     found: dict[str, tuple[int, int]] = {}
     small = [(name, layout) for name, layout in fields if layout.small]
     for name, layout in sorted(small, key=lambda field: -field[1].width):
-        slot = next((i for i, free_bits in enumerate(free) if free_bits >= layout.width), None)
-        if slot is None:
-            free_bits = word - reserve if not free else word
-            if free_bits < layout.width:
-                free.append(free_bits)
-                free_bits = word
-            slot = len(free)
-            free.append(free_bits)
+        slot = next((i for i, bits in enumerate(free) if bits >= layout.width), len(free))
+        if slot == len(free):
+            free.append(word)
         used = (word - (reserve if slot == 0 else 0)) - free[slot]
         found[name] = (slot, used)
         free[slot] -= layout.width
-    words = len(free) if free else (1 if reserve else 0)
+    words = len(free)
     for name, layout in fields:
         if not layout.small:
             found[name] = (words, 0)

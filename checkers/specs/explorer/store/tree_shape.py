@@ -9,7 +9,6 @@ from __future__ import annotations
 from array import array
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from functools import partial
 
 from ..jit.codegen import FAST
 from ..jit.kernel_code import kernels_of
@@ -39,13 +38,12 @@ def balanced(words: int, hidden_words: int = 0) -> Shape:
 
 def fitted(sample: bytes, words: int, hidden_words: int = 0) -> Shape:
     """A shape for states like these."""
-    join = _ColumnPairNumbering(len(sample) // (8 * words))
     halves = array("I", sample)
     every = []
     for leaf in range(2 * words):
         values = halves[leaf :: 2 * words]
-        every.append(_CompressionTreeSample(join(values, values)[0], 1, leaf, values))
-    return _shape(every, hidden_words, partial(_joined, join))
+        every.append(_CompressionTreeSample(_numbered_pairs(values, values)[0], 1, leaf, values))
+    return _shape(every, hidden_words, _joined)
 
 
 def _shape(
@@ -61,9 +59,7 @@ def _shape(
     return _numbered(_CompressionTreeSample(1, len(leaves), 0, children=(view, hidden)))
 
 
-def _joined(
-    join: _ColumnPairNumbering, every: Sequence[_CompressionTreeSample]
-) -> _CompressionTreeSample:
+def _joined(every: Sequence[_CompressionTreeSample]) -> _CompressionTreeSample:
     """A small tree over some leaves."""
     constant = [one for one in every if one.distinct <= 1]
     trees = [one for one in every if one.distinct > 1] + ([_halved(constant)] if constant else [])
@@ -74,7 +70,7 @@ def _joined(
         for place, other in enumerate(trees[:_PARTNERS]):
             if best is not None and other.distinct >= best[0]:
                 break
-            distinct, values = join(one.values, other.values)
+            distinct, values = _numbered_pairs(one.values, other.values)
             if best is None or distinct < best[0]:
                 best = distinct, values, place
         assert best is not None
@@ -90,28 +86,22 @@ def nodes_for(shape: Shape, sample: bytes, states: int) -> float:
     leaves = len(shape) + 1
     halves = array("I", sample)
     count = len(halves) // leaves
-    join = _ColumnPairNumbering(count)
     total = 0.0
     values = {leaf: halves[leaf::leaves] for leaf in range(leaves)}
     for node, (high, low) in enumerate(shape[:-1], leaves):
-        distinct, values[node] = join(values.pop(high), values.pop(low))
+        distinct, values[node] = _numbered_pairs(values.pop(high), values.pop(low))
         # The fewer repeats a sample has, the more values it has missed.
         total += min(states, distinct * (count - distinct / 2) / (count - distinct + 1))
     return total
 
 
-class _ColumnPairNumbering:
-    """Numbers the pairs that two columns of a sample make."""
-
-    def __init__(self, count: int) -> None:
-        self._count = count
-        self._kernel = kernels_of("runs", FAST)["join"]
-        self._table = array("I", bytes(8 * count))
-
-    def __call__(self, left: array[int], right: array[int]) -> tuple[int, array[int]]:
-        joined = array("I", bytes(4 * self._count))
-        a, b, table, out = (one.buffer_info()[0] for one in (left, right, self._table, joined))
-        return self._kernel(a, b, self._count, table, out), joined
+def _numbered_pairs(left: array[int], right: array[int]) -> tuple[int, array[int]]:
+    """Number the pairs that two columns of a sample make. Returns their count, and the numbers."""
+    count = len(left)
+    table = array("I", bytes(8 * count))
+    joined = array("I", bytes(4 * count))
+    a, b, slots, out = (one.buffer_info()[0] for one in (left, right, table, joined))
+    return kernels_of("runs", FAST)["join"](a, b, count, slots, out), joined
 
 
 def _halved(leaves: Sequence[_CompressionTreeSample]) -> _CompressionTreeSample:
