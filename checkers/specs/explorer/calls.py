@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import ctypes
+from typing import TYPE_CHECKING
 
-from .jit.native import NativeSpec
 from .threads.workers import EXPAND, Words, packed, unpacked
+
+if TYPE_CHECKING:
+    from .jit.native import NativeSpec
 
 _CAPACITY = 64  # successors for which there is room at first
 
