@@ -17,7 +17,7 @@ from quorate.support.limits import NO_DEADLINE, Deadline, search_deadline
 from quorate.support.system import peak_memory
 
 from .. import control as c
-from ..calls import call, call_with_trap, canonical_form
+from ..calls import call_with_trap, canonical_form
 from ..jit.functions import SpecEntryPoints
 from ..store.flat import flat_capacity
 from ..store.interface import (
@@ -208,8 +208,7 @@ class BreadthFirstSearch:
         self.figures = SearchStatistics()
         self.failure = ""
         self.findings: list[SearchHit] = []
-        self.witnesses: dict[int, SearchHit] = {}
-        self.step_witnesses: dict[int, SearchHit] = {}
+        self.witnesses: dict[tuple[HitKind, int], SearchHit] = {}  # by kind and number
         # By counter of `expand`: so many first states are known not to count in it.
         self.uncounted: dict[int, int] = {}
         self.closed: ClosedLevels | None = None
@@ -373,7 +372,7 @@ class BreadthFirstSearch:
         """Bring the checkpoint up to the last closed level, unless these are half adopted."""
         if self._checkpoint is None or self.findings or self._before is not None:
             return
-        hits = [hit for witnesses in self._witnessed() for hit in witnesses.values()]
+        hits = self.witnesses.values()
         notes = {
             "initial": self._initial,
             "seconds": self._earlier + self.deadline.elapsed,
@@ -389,7 +388,7 @@ class BreadthFirstSearch:
         self._earlier = notes["seconds"]
         for kind, number, level, before, after in notes["witnesses"]:
             hit = SearchHit(HitKind(kind), number, level, tuple(before), tuple(after))
-            (self.step_witnesses if hit.kind is HitKind.STEP else self.witnesses)[number] = hit
+            self.witnesses[hit.kind, number] = hit
         if self.functions.canonical and self._checkpoint.has_other_representatives:
             self._go_on()
             return SearchEnd.RECODE
@@ -413,19 +412,15 @@ class BreadthFirstSearch:
             self.figures.engine_bytes = max(other.figures.engine_bytes, both)
 
         def moved(state: Words) -> Words:
-            words = canonical_form(self.functions.canonical, recode(packed([state])))
-            return unpacked(words, self.functions.words)[0]
+            (words,) = unpacked(recode(packed([state])), self.functions.words)
+            return canonical_form(self.functions.canonical, words)
 
-        for ours, theirs in zip(self._witnessed(), other._witnessed(), strict=True):
-            for number, hit in theirs.items():
-                if hit.level <= depth:
-                    ours[number] = replace(hit, before=moved(hit.before), after=moved(hit.after))
+        for key, hit in other.witnesses.items():
+            if hit.level <= depth:
+                self.witnesses[key] = replace(hit, before=moved(hit.before), after=moved(hit.after))
         self._before = None
         self._save()
         return self._go_on()
-
-    def _witnessed(self) -> tuple[dict[int, SearchHit], ...]:
-        return self.witnesses, self.step_witnesses
 
     def _go_on(self) -> SearchEnd | None:
         """Get ready for the level after those that were put in."""
@@ -441,7 +436,7 @@ class BreadthFirstSearch:
         """Raise UsageError if restored states are not the representatives that this code picks."""
         total = self.space.distinct()
         stored = self.space.states(range(0, total, 1 + total // _PROBED))
-        states = (packed([one]) for one in unpacked(stored, self.functions.words))
+        states = unpacked(stored, self.functions.words)
         if any(canonical_form(self.functions.canonical, one) != one for one in states):
             raise UsageError(
                 f"{folder} holds a checkpoint that reduces symmetric states differently"
@@ -449,13 +444,12 @@ class BreadthFirstSearch:
 
     def _initial_refinements(self, states: Sequence[Words]) -> None:
         for number, item in enumerate(self.functions.refinements):
-            trap = ctypes.c_int64(0)
             allowed = set(initial_states(item.initial, item.words)[0])
             for state in sorted(states):
                 image = (ctypes.c_uint64 * item.words)()
-                call(item.abstract, packed([state]), image, ctypes.byref(trap))
-                if trap.value:
-                    self.findings.append(SearchHit(HitKind.STATE_TRAP, trap.value, 1, state, state))
+                _, trap = call_with_trap(item.abstract, state, image)
+                if trap:
+                    self.findings.append(SearchHit(HitKind.STATE_TRAP, trap, 1, state, state))
                     break
                 if tuple(image) not in allowed:
                     kind = HitKind.INITIAL_REFINEMENT
@@ -508,21 +502,21 @@ class BreadthFirstSearch:
         no value in some state is a fault of the spec, whatever it is for.
         """
         found = self.space.findings()
-        known = len(self.witnesses) + len(self.step_witnesses)
+        known = len(self.witnesses)
+        wanted = {HitKind.PREDICATE: self.goals.sometimes, HitKind.STEP: self.goals.step_witnesses}
         for (table, number), candidate in sorted(found.items()):
             hit = _hit(table, number, candidate, level)
-            if hit.kind is HitKind.PREDICATE and self.goals.sometimes >> number & 1:
-                self.witnesses.setdefault(number, hit)
-            elif hit.kind is HitKind.STEP and self.goals.step_witnesses >> number & 1:
-                self.step_witnesses.setdefault(number, hit)
+            if wanted.get(hit.kind, 0) >> number & 1:
+                self.witnesses.setdefault((hit.kind, number), hit)
             elif hit.kind is not HitKind.REFINEMENT or number in self.goals.refinements:
                 self.findings.append(hit)
-        if len(self.witnesses) + len(self.step_witnesses) > known:
+        if len(self.witnesses) > known:
             self._look_for_witnesses()
 
     def _look_for_witnesses(self) -> None:
         """Look for the witnesses that are not found yet."""
-        states, steps = (sum(1 << n for n in one) for one in (self.witnesses, self.step_witnesses))
+        states = sum(1 << number for kind, number in self.witnesses if kind is HitKind.PREDICATE)
+        steps = sum(1 << number for kind, number in self.witnesses if kind is HitKind.STEP)
         masks = {c.SOMETIMES_MASK: self.goals.sometimes & ~states}
         self.space.look_for(masks | {c.STEPS_WANTED: self.goals.steps & ~steps})
 

@@ -25,7 +25,7 @@ from ..kernels.graph import fields as f
 from ..kernels.product import fields as p
 from ..lowering.claims import FairActionRole, key_words
 from ..threads.memory import affordable, reserve_region
-from ..threads.workers import Words, packed
+from ..threads.workers import Words
 
 LARGE = 500_000
 """The number of states from which optimised kernels are worth compiling."""
@@ -50,11 +50,6 @@ class UndefinedConditionError(Exception):
 def words_at(address: int, count: int) -> ctypes.Array[ctypes.c_int64]:
     """A view of memory."""
     return (ctypes.c_int64 * count).from_address(address)
-
-
-def evaluated(function: int, state: Words) -> tuple[int, int]:
-    """The result of a compiled condition, and its trap site or 0."""
-    return call_with_trap(function, packed([state]))
 
 
 def path_in(items: int, position: int) -> list[int]:
@@ -90,7 +85,7 @@ class LivenessGraph:
         self._blocks = [(ctypes.c_int64 * f.FIELDS)() for _ in workers]
         self._kept: dict[object, object] = {}
         self._batch = 0
-        self._actions: Sequence[int] = ()
+        self.actions: Sequence[int] = ()  # that `reach` takes, by number
         self._pool = ThreadPoolExecutor(len(workers))
         search.space.rest(self.states * (8 * search.functions.words + _MOST_BYTES))
         self._describe(roles)
@@ -203,10 +198,6 @@ class LivenessGraph:
         """Make the kernels of a family callable."""
         self._kernels |= kernels_of(family, FAST if self.states >= LARGE else QUICK)
 
-    def use(self, actions: Sequence[int]) -> None:
-        """Choose the actions that `reach` takes, by number."""
-        self._actions = actions
-
     def run(self, kernel: str, a: int = 0, b: int = 0) -> int:
         """Run a kernel that may take long."""
         return self._run_all(kernel, [(a, b)])[0]
@@ -256,7 +247,7 @@ class LivenessGraph:
         self[f.CONDITIONS] = functions.conditions.get(self._batch, 0)
         self[p.PREDICATES] = functions.atoms.get(0, 0)
         self[p.ACTIONS] = functions.atoms.get(1, 0)
-        chosen = [*(functions.expand_only[number] for number in self._actions), 0]
+        chosen = [*(functions.expand_only[number] for number in self.actions), 0]
         words_at(self[f.ACTIONS], len(chosen))[:] = [*chosen]
 
     def survey(self, batch: int, *, ascending: bool) -> bool:
@@ -273,7 +264,7 @@ class LivenessGraph:
             trapped = self.earliest(f.TRAPPED)
             assert trapped is not None
             level, state = trapped
-            _, site = evaluated(self[f.CONDITIONS], state)
+            _, site = call_with_trap(self[f.CONDITIONS], state)
             raise UndefinedConditionError(SearchHit(HitKind.STATE_TRAP, site, level, state, state))
         for block in self._blocks:
             for field in found:
