@@ -62,6 +62,11 @@ def located(made: N, at: ast.AST) -> N:
     return ast.fix_missing_locations(ast.copy_location(made, at))
 
 
+def store_to(name: ast.Name, value: ast.expr, at: ast.AST | None = None) -> ast.stmt:
+    """`name = value`, by default at the position of the value."""
+    return located(ast.Assign([edited(name, ctx=ast.Store())], value), at or value)
+
+
 def parsed_at(text: str, at: ast.AST) -> ast.expr:
     """An expression in the author's own names, at a place in the source."""
     made = ast.parse(text, mode="eval").body

@@ -17,7 +17,7 @@ from ...ir.nodes import Bind, Expr, Local, Stmt
 from ...schema.tables import SpecFeature
 from ...syntax import idioms, scopes
 from ...syntax.nodes import Comprehending
-from ...syntax.templates import N, edited, located, substitute_for
+from ...syntax.templates import N, edited, located, store_to, substitute_for
 from ..analysis import callees, effects
 from ..analysis.aliases import elements_of, itself, may_be_live, roots_in
 from ..analysis.callees import helper_of
@@ -82,7 +82,7 @@ def sequenced(body: Builder, node: ast.stmt, out: list[Stmt]) -> ast.stmt:
             return order.discarded(node)
         case ast.Assign() if pairs := idioms.separate_stores(body.node, node):
             for name, value in pairs:
-                order.emit(_store(name, value))
+                order.emit(store_to(name, value))
             return located(ast.Pass(), node)
         case ast.Assign([ast.Tuple()], ast.GeneratorExp() as items) if effects_of(body, items):
             listed = located(ast.ListComp(items.elt, items.generators), items)
@@ -119,10 +119,6 @@ def conjuncts(body: Builder, test: ast.expr, out: list[Stmt]) -> Iterator[ast.ex
         yield _EffectHoister(body, out).test(part)
 
 
-def _store(name: ast.Name, value: ast.expr) -> ast.stmt:
-    return located(ast.Assign([edited(name, ctx=ast.Store())], value), value)
-
-
 def _operands(node: ast.AST) -> list[ast.expr]:
     """The operands of a node in their order of evaluation, without the function of a call."""
     match node:
@@ -155,7 +151,7 @@ class _EffectHoister:
 
     def saved(self, node: ast.expr) -> ast.Name:
         name = self.body.new_name(node)
-        self.emit(_store(name, node))
+        self.emit(store_to(name, node))
         return substitute_for(name, node)
 
     def unpacked(self, node: ast.expr) -> ast.Name:
@@ -279,7 +275,7 @@ class _EffectHoister:
             return node
         match node:
             case ast.NamedExpr(target, value):
-                self.emit(_store(target, value))
+                self.emit(store_to(target, value))
                 return edited(target, ctx=ast.Load())
             case ast.Call() if _is_setdefault(body, node):
                 return self._entry(node)
@@ -292,7 +288,8 @@ class _EffectHoister:
                 return edited(node, operand=self.test(node.operand))
             case ast.IfExp(test, then, orelse):
                 name = body.new_name(node)
-                self.emit(located(ast.If(test, [_store(name, then)], [_store(name, orelse)]), node))
+                branch = ast.If(test, [store_to(name, then)], [store_to(name, orelse)])
+                self.emit(located(branch, node))
                 return name
             case ast.BoolOp():
                 return self._short_circuit(node)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 
 from ...syntax.nodes import Comprehending
-from ...syntax.templates import cloned, edited, located
+from ...syntax.templates import cloned, edited, located, store_to
 from ..core.builder import Builder
 from ..dispatch import hooks
 
@@ -24,7 +24,7 @@ def collected(body: Builder, written: Comprehending) -> tuple[list[ast.stmt], as
         turn = []
         if not isinstance(key, ast.Name):  # An assignment would evaluate it after the value.
             key = body.new_name(key)
-            turn.append(_store(key, node.key))
+            turn.append(store_to(key, node.key, key))
         assert node.value is not None  # `{**x for ...}` has been spelled out
         turn.append(ast.Assign([ast.Subscript(name, key, ast.Store())], node.value))
         match node.generators:
@@ -39,7 +39,7 @@ def collected(body: Builder, written: Comprehending) -> tuple[list[ast.stmt], as
         )
         method = ast.Attribute(name, "add" if unique else "append", ast.Load())
         turn = [ast.Expr(ast.Call(method, [node.elt], []))]
-    return [_store(name, empty), *_loops(node, turn, [])], located(result, written)
+    return [store_to(name, empty, name), *_loops(node, turn, [])], located(result, written)
 
 
 @hooks.discarding_loop.register
@@ -59,13 +59,9 @@ def searched(
     name = body.new_name(written)
     assert isinstance(node, ast.GeneratorExp)
     test, done = (one if stop else ast.UnaryOp(ast.Not(), one) for one in (node.elt, name))
-    turn = ast.If(test, [_store(name, ast.Constant(stop)), ast.Break()], [])
+    turn = ast.If(test, [store_to(name, ast.Constant(stop), name), ast.Break()], [])
     loops = _loops(node, [turn], [ast.If(done, [ast.Break()], [])])
-    return [_store(name, ast.Constant(not stop)), *loops], name
-
-
-def _store(name: ast.Name, value: ast.expr) -> ast.stmt:
-    return located(ast.Assign([ast.Name(name.id, ast.Store())], value), name)
+    return [store_to(name, ast.Constant(not stop), name), *loops], name
 
 
 def _loops(node: Comprehending, turn: list[ast.stmt], between: list[ast.stmt]) -> list[ast.stmt]:

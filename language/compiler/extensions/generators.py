@@ -21,7 +21,7 @@ from ...ir.types import Type
 from ...syntax import scopes
 from ...syntax.facts import SyntaxFact
 from ...syntax.scopes import assigned_in, parents_in
-from ...syntax.templates import cloned, edited, located, noted, written
+from ...syntax.templates import cloned, edited, located, noted, store_to, written
 from ..analysis import aliases, callees
 from ..analysis.effects import effects_of, own_effects
 from ..analysis.ordering import OrderTracker
@@ -93,8 +93,7 @@ class _YieldRewriter(ast.NodeTransformer):
             case ast.Yield(ast.expr() as value) if self._is_recursive():
                 return self._added("append", value, node)
             case ast.Yield(ast.expr() as value):
-                store = ast.Assign([edited(self.item, ctx=ast.Store())], value)
-                return [located(store, node), located(cloned(self.then), node)]
+                return [store_to(self.item, value, node), located(cloned(self.then), node)]
             case ast.YieldFrom(ast.Call(called) as source) if self._is_itself(called):
                 return self._added("extend", source, node)
             case ast.YieldFrom(source):

@@ -28,7 +28,7 @@ from quorate.language.syntax.facts import SyntaxFact
 from quorate.language.syntax.imports import global_named
 from quorate.language.syntax.nodes import CallInTry, ExceptionExit
 from quorate.language.syntax.scopes import assigned_names
-from quorate.language.syntax.templates import edited, located, noted
+from quorate.language.syntax.templates import edited, located, noted, store_to
 from quorate.language.syntax.wrappers import ENTRY
 from quorate.support.annotations import signature_of
 
@@ -41,8 +41,7 @@ from ...dispatch import hooks
 from ...dispatch.tables import BRANCHES, STATEMENTS
 from ...functions import assertions, inlining
 from . import raising
-
-Classes = tuple[type, ...]
+from .raising import Classes
 
 _UNCAUGHT = (
     AssertionError, AttributeError, NameError, OverflowError, RecursionError,
@@ -73,17 +72,13 @@ def _handler(body: Builder, node: ast.Try, error: type) -> list[ast.stmt]:
     return next(one.body for one in node.handlers if issubclass(error, _classes(body, one)))
 
 
-def _store(name: ast.Name, value: ast.expr) -> ast.stmt:
-    return located(ast.Assign([edited(name, ctx=ast.Store())], value), name)
-
-
 def _noting(
     body: Builder, node: ast.Try, flag: ast.Name, inner: list[ast.stmt], *leave: ast.stmt
 ) -> list[ast.stmt]:
     """Statements inside a `try` whose handlers only note their number and leave."""
     handlers = []
     for number, one in enumerate(node.handlers, 1):
-        noting = edited(one, body=[_store(flag, ast.Constant(number)), *leave])
+        noting = edited(one, body=[store_to(flag, ast.Constant(number), flag), *leave])
         handlers.append(noted(noting, _CAUGHT, _classes(body, one)))
     return [located(ast.Try(inner, handlers, [], []), inner[0])] if inner else []
 
@@ -92,7 +87,7 @@ def _noted(node: ast.Try, flag: ast.Name, first: ast.stmt, rest: list[ast.stmt])
     """A statement, and then the handler that it has noted, or else the rest."""
     for number, one in enumerate(node.handlers, 1):
         rest = [ast.If(ast.Compare(flag, [ast.Eq()], [ast.Constant(number)]), one.body, rest)]
-    return [_store(flag, ast.Constant(0)), first, *rest]
+    return [store_to(flag, ast.Constant(0), flag), first, *rest]
 
 
 def opened(body: Builder, node: ast.Try) -> list[ast.stmt]:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from quorate.language.base.diagnostics import Code
 from quorate.language.evaluation.traps import ENDLESS
 from quorate.language.ir.nodes import Expr, Op
-from quorate.language.syntax.templates import edited, located, written
+from quorate.language.syntax.templates import located, store_to, written
 
 from ...analysis import aliases
 from ...core import construct, symbols
@@ -88,7 +88,7 @@ def as_while(body: Builder, node: ast.For, emit: Callable[[ast.stmt], None]) -> 
 
     def saved(value: ast.expr) -> ast.Name:
         name = body.new_name(value)
-        emit(located(ast.Assign([edited(name, ctx=ast.Store())], value), call))
+        emit(store_to(name, value, call))
         return name
 
     test: ast.expr = ast.Constant(True)
