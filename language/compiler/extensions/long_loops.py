@@ -29,50 +29,44 @@ def extrapolate(
     before: widening.Types,
     left: int,
 ) -> Callable[[widening.Types], bool]:
-    """Extend the ranges of the locals that a loop only adds to."""
-    return _LoopRangeExtrapolator(unit, before, _summed(loop, names), left).still
+    """Extend the ranges of the locals that a loop only adds to.
 
+    They are taken to grow by no more than `growth` in each of the rounds left.
+    """
+    assert unit.flow is not None
+    flow = dict(unit.flow)
+    followed = dict(unit.followed)
+    growth = _growth(before, flow, _summed(loop, names))
+    tries = TRIES
 
-class _LoopRangeExtrapolator:
-    """Locals that are taken to grow by no more than `growth` in each of the rounds left."""
-
-    def __init__(
-        self, unit: CompileUnit, before: widening.Types, summed: set[str], left: int
-    ) -> None:
+    def extend() -> None:
         assert unit.flow is not None
-        self.unit = unit
-        self.left = left
-        self.flow = dict(unit.flow)
-        self.followed = dict(unit.followed)
-        self.growth = _growth(before, self.flow, summed)
-        self.tries = TRIES
-        self._extend()
-
-    def _extend(self) -> None:
-        assert self.unit.flow is not None
-        for local, (down, up) in self.growth.items():
-            kind = self.flow[local]
+        for local, (down, up) in growth.items():
+            kind = flow[local]
             assert isinstance(kind, IntType)
-            extended = IntType(kind.low + self.left * down, kind.high + self.left * up)
-            self.unit.flow[local] = extended
+            unit.flow[local] = IntType(kind.low + left * down, kind.high + left * up)
 
-    def still(self, before: widening.Types) -> bool:
+    def still(entry: widening.Types) -> bool:
         """Allow for what a pass has added. False: too much, and back to where this began."""
-        if not self.tries:
+        nonlocal tries
+        if not tries:
             return True
-        assert self.unit.flow is not None
+        assert unit.flow is not None
         more = False
-        for local, (down, up) in _growth(before, self.unit.flow, set(self.growth)).items():
-            least, most = self.growth[local]
+        for local, (down, up) in _growth(entry, unit.flow, set(growth)).items():
+            least, most = growth[local]
             more |= down < least or up > most
-            self.growth[local] = min(down, least), max(up, most)
-        self.tries -= more
-        if self.tries:
-            self._extend()
+            growth[local] = min(down, least), max(up, most)
+        tries -= more
+        if tries:
+            extend()
         else:
-            self.unit.flow = self.flow
-            self.unit.followed = self.followed
-        return self.tries > 0
+            unit.flow = flow
+            unit.followed = followed
+        return tries > 0
+
+    extend()
+    return still
 
 
 def _growth(
