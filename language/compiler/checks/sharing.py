@@ -294,7 +294,6 @@ class _StateWrite:
         """Record that a position gets objects of some forms, which the roots of `facts` hold."""
         unit = self.unit
         roots = aliases.roots_in(facts)
-        here = at
         if not (forms and roots):
             return
         forms = _with_converted(unit, forms)
@@ -309,24 +308,24 @@ class _StateWrite:
         earlier = dict(table.places)
         for token in _tokens(unit, forms):
             if token in roots or _overlap(table.places[token], sources):
-                moved = here == self.old and here in sources and token in self.before
-                twice = not moved and _overlap(table.places[token], [here])
-                table.places[token] |= {_ELSEWHERE if twice else here}
+                moved = at == self.old and at in sources and token in self.before
+                twice = not moved and _overlap(table.places[token], [at])
+                table.places[token] |= {_ELSEWHERE if twice else at}
                 again = twice and token in roots and _is_one_object(unit, roots, forms)
-                stores.homes[token][_ELSEWHERE if again else here] = len(table.changes)
+                stores.homes[token][_ELSEWHERE if again else at] = len(table.changes)
             elif _overlap(self.before.get(token, ()), sources):
-                table.places[token] |= {here}
+                table.places[token] |= {at}
         sources = {one for one in sources if not (self.old and _is_within(one, self.old))}
-        if roots & {UNKNOWN, REPEATED} or here in sources:
+        if roots & {UNKNOWN, REPEATED} or at in sources:
             sources.add(_ELSEWHERE)
         self.parts += 1
         key = self.site, forms, self.parts
         token = stores.tokens.setdefault(key, CopiedObjects(len(stores.tokens), forms))
-        stores.homes.setdefault(token, {})[here] = len(table.changes)
+        stores.homes.setdefault(token, {})[at] = len(table.changes)
         for turn in unit[loop_elements.EnclosingLoopElements]:
             turn.note_store(token, at, self.stored)
         _give(unit, token, roots - {UNKNOWN, REPEATED})
-        table.places[token] = table.places.get(token, frozenset()) | sources | {here}
+        table.places[token] = table.places.get(token, frozenset()) | sources | {at}
         site = StoreSite(str(at[0]), self.site[-1], forms, self.kinds, self.text, UNKNOWN in roots)
         harmless = unit.dead or _is_library(unit, self.stored)
         for one, homes in () if harmless else table.places.items():

@@ -36,10 +36,6 @@ def _or_else(block: blocks.PureBlock, end: Expr | None, default: Expr) -> Expr |
     return end and slices.or_else(block, end, default)
 
 
-def _end(block: blocks.PureBlock, node: ast.expr | None, default: Expr) -> Expr | None:
-    return _or_else(block, _given(block, node), default)
-
-
 @hooks.sliced.register
 def sliced(body: Builder, items: Expr, cut: ast.Slice, node: ast.expr) -> Expr:
     """`items[a:b:c]`."""
@@ -99,8 +95,8 @@ def spliced(
     gains = aliases.elements_of(body.unit, new[0]) if new else frozenset()
     if cut.step is not None and _given(block, cut.step) not in (None, integer(1)):
         return _strided(block, items, cut, new[0] if new else None), gains
-    first = _end(block, cut.lower, integer(0))
-    last = _end(block, cut.upper, size(items))
+    first = _or_else(block, _given(block, cut.lower), integer(0))
+    last = _or_else(block, _given(block, cut.upper), size(items))
     parts = [block.let(block.take(items, first or integer(0))), *new]
     if last is not None:
         end = construct.calculated(Op.MAX, size(parts[0]), size(block.take(items, last)))

@@ -204,8 +204,7 @@ class DictEncoder:
         if not _is_sparse(kind):
             found = self.apply(Op.GET, self.held(whole), self.convert(key, kind.key))
             return self.apply(Op.IF, self.within(key, kind.key), found, nothing)
-        binder, entry = self.each("entry", self.held(whole))
-        own, value = construct.fields_of(entry)
+        binder, own, value = self.entries(whole)
         binder = replace(binder, condition=self.same(own, key))
         return self.folded(nothing, binder, lambda _: self.filled(kind, value))
 

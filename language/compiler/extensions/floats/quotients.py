@@ -37,13 +37,11 @@ def rounded(body: Builder, function: Any, node: ast.expr) -> Expr | None:
         return None
     above, below = found
     calculated = construct.calculated
-    if function is math.ceil:
-        return calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
+    down = calculated(Op.FLOORDIV, above, below)
+    up = calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
     if function is int and min(construct.bounds(one).low for one in found) < 0:
-        down = calculated(Op.FLOORDIV, above, below)
-        up = calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
         return calculated(Op.MAX, down, calculated(Op.MIN, up, 0))
-    return calculated(Op.FLOORDIV, above, below)
+    return up if function is math.ceil else down
 
 
 @hooks.compared_operands.register

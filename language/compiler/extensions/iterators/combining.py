@@ -25,10 +25,8 @@ def _zipped(
 ) -> LazyIterable:
     sources = [streams.once(block, one) for one in sources]
     # The first index that only some of the sequences have is the error of a strict zip.
-    least = most = size(sources[0])
-    for one in sources[1:]:
-        least = construct.calculated(Op.MIN, least, size(one))
-        most = construct.calculated(Op.MAX, most, size(one))
+    least = reduce(partial(construct.calculated, Op.MIN), map(size, sources))
+    most = reduce(partial(construct.calculated, Op.MAX), map(size, sources))
     binder, at = block.below(least if strict is None else block.either(strict, most, least))
     items = construct.tuple_display([block.at(one, at) for one in sources])
     return LazyIterable((*block.binders, binder), items)

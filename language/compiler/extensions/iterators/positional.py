@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import itertools
-from functools import partial
+from functools import partial, reduce
 
 from quorate.language.base.diagnostics import Code
 from quorate.language.evaluation.traps import NO_NUMBER
@@ -17,7 +17,7 @@ from quorate.language.syntax.templates import written
 from ...analysis import aliases
 from ...core import construct, symbols
 from ...core.builder import Builder
-from ...core.context import LazyIterable, LoadTimeConstant
+from ...core.context import LazyIterable
 from ...core.typing_rules import is_positional, most_elements
 from ...dispatch import blocks, hooks
 from ...dispatch.tables import ITERATORS
@@ -136,7 +136,7 @@ def _takewhile(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
     each, item = block.each(block.take(items, construct.calculated(Op.ADD, at, 1)))
     test = arguments.applied(body, given["predicate"], item, tested=True)
     kept: Expr = Comprehension(BOOL, Fold.ALL, (each,), test, span=block.span)
-    if body.meaning(node.func) == LoadTimeConstant(itertools.dropwhile):
+    if body.called(node) is itertools.dropwhile:
         kept = construct.negation(kept)
     return LazyIterable((*block.binders, construct.where(binder, kept)), block.at(items, at))
 
@@ -212,9 +212,7 @@ def _zip_longest(block: blocks.PureBlock, node: ast.Call) -> LazyIterable:
         if construct.may_trap(value) or aliases.holds_live(value.type):
             advice = f"write `a[k] if k < len(a) else {ast.unparse(fill)}`"
             body.fail(Code.SUBSET, "this fill value may fail or change", fill, advice)
-    most = construct.size(sources[0])
-    for one in sources[1:]:
-        most = construct.calculated(Op.MAX, most, construct.size(one))
+    most = reduce(partial(construct.calculated, Op.MAX), map(construct.size, sources))
     binder, at = block.below(most)
     items = []
     for one in sources:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from quorate.language.ir.nodes import Apply, Bind, Do, Expr, Local, Op
 from quorate.language.ir.signatures import element_type
 from quorate.language.ir.types import BoolType, IntType, RecordType, SetType, Type
-from quorate.language.ir.walk import bare, locals_read, rewritten
+from quorate.language.ir.walk import bare, locals_read, substituted
 from quorate.language.syntax.forms import SET_FUNCTIONS
 
 from ...analysis import ordering
@@ -58,8 +58,7 @@ def _commutes(result: Expr, total: str, item: str | None, fields: _Path = ()) ->
         case Do(kind, (Bind(name, _, value), *rest), inner) if _path(value):
             if any(not isinstance(one, Bind) or one.name == name for one in rest):
                 return False
-            later = Do(kind, tuple(rest), inner)
-            later = rewritten(later, Local, lambda one: value if one.name == name else one)
+            later = substituted(Do(kind, tuple(rest), inner), name, value)
             return _commutes(later, total, item, fields)
         case Apply(RecordType() as kind, Op.RECORD, parts):
             pairs = zip(kind.fields, parts, strict=True)
