@@ -40,7 +40,7 @@ from .access import (
     words_of,
     write,
 )
-from .llvm_builder import Bit, LlvmFunction, Word, mask_of
+from .llvm_builder import Bit, LlvmFunction, Pointer, Word, mask_of
 from .order import equal, from_ordinal, less, ordinal
 
 Refuse = Callable[[], None]
@@ -311,14 +311,8 @@ def insert(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue, full: Re
     """Put an element into a set."""
     match place.layout:
         case BitLayout(kind=SetType(_, capacity), count=count):
-            position = ordinal(fn, element)
-            if place.layout.small:
-                bit = fn.left(1, fn.add(place.shift, position))
-                fn.store(place.pointer, fn.either(fn.load(place.pointer), bit))
-            else:
-                word = fn.offset(place.pointer, fn.right(position, 6))
-                bit = fn.left(1, fn.masked(position, WORD - 1))
-                fn.store(word, fn.either(fn.load(word), bit))
+            word, bit = _word_and_bit(fn, place, ordinal(fn, element))
+            fn.store(word, fn.either(fn.load(word), bit))
             if capacity is not None and capacity < count:
                 over = fn.compare("slt", capacity, size(fn, read(fn, place)))
                 fn.when(over, full)
@@ -333,17 +327,21 @@ def remove(fn: LlvmFunction, place: MemoryLocation, element: LlvmValue) -> Bit:
         case BitLayout():
             position = ordinal(fn, element)
             there = has_bit(fn, read(fn, place), position)
-            pointer = place.pointer
-            shift = fn.add(place.shift, position)
-            if not place.layout.small:
-                pointer = fn.offset(pointer, fn.right(position, 6))
-                shift = fn.masked(position, WORD - 1)
-            fn.store(pointer, fn.without(fn.load(pointer), fn.left(1, shift)))
+            word, bit = _word_and_bit(fn, place, position)
+            fn.store(word, fn.without(fn.load(word), bit))
             return there
         case ArrayLayout():
             status = _change(fn, "remove", place, element, _fill_remove)
             return fn.compare("ne", status, 0)
     raise AssertionError(f"not a set: {place.layout.kind}")
+
+
+def _word_and_bit(fn: LlvmFunction, place: MemoryLocation, position: Word) -> tuple[Pointer, Word]:
+    """The word of a dense set that has the element of an ordinal, and its mask there."""
+    if place.layout.small:
+        return place.pointer, fn.left(1, fn.add(place.shift, position))
+    word = fn.offset(place.pointer, fn.right(position, 6))
+    return word, fn.left(1, fn.masked(position, WORD - 1))
 
 
 def add_copies(

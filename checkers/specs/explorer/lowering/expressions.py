@@ -320,19 +320,15 @@ def _choice(cx: LoweringContext, expr: Apply) -> LlvmValue:
     layout = result_layout(expr)
     test, then, orelse = expr.args
     slot = fn.slot() if layout.small else fn.pointer_slot()
-    yes = fn.block()
-    no = fn.block()
-    after = fn.block()
-    jump_if(cx, test, yes, no)
-    for block, arm in ((yes, then), (no, orelse)):
-        fn.at(block)
+
+    def keep(arm: Expr) -> None:
         value = lower_as(cx, arm, layout)
         if layout.small:
             fn.store(slot, value.raw)
         else:
             fn.store_pointer(slot, value.address)
-        fn.jump(after)
-    fn.at(after)
+
+    branches(cx, test, partial(keep, then), partial(keep, orelse))
     return LlvmValue(layout, fn.load(slot) if layout.small else fn.load_pointer(slot))
 
 

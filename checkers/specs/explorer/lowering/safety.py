@@ -33,8 +33,8 @@ def cannot_trap(expr: nodes.Expr, facts: Facts = NOTHING) -> bool:
             )
         case nodes.Apply(args=args):
             return all(cannot_trap(arg, facts) for arg in args) and _defined(expr, facts)
-        case nodes.Comprehension(binders=binders):
-            return _fold_safe(expr, binders, facts)
+        case nodes.Comprehension():
+            return _fold_safe(expr, facts)
         case nodes.Do(_, body, result):
             plain = all(
                 isinstance(stmt, nodes.Bind) and cannot_trap(stmt.value, facts) for stmt in body
@@ -95,9 +95,7 @@ def _cannot_overflow(kind: types.Type) -> bool:
             return capacity is None and _dense(kind)
         case types.BagType():
             return False
-        case types.SeqType():
-            return True  # the type of an operator's result has room for what it can give
-    return True
+    return True  # the type of an operator's result has room for the sequence that it can give
 
 
 def _dense(kind: types.Type) -> bool:
@@ -107,8 +105,8 @@ def _dense(kind: types.Type) -> bool:
         return False
 
 
-def _fold_safe(expr: nodes.Comprehension, binders: tuple[nodes.Binder, ...], facts: Facts) -> bool:
-    for binder in binders:
+def _fold_safe(expr: nodes.Comprehension, facts: Facts) -> bool:
+    for binder in expr.binders:
         if not cannot_trap(binder.source, facts):
             return False
         if binder.condition is not None:

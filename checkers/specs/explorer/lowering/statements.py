@@ -84,15 +84,19 @@ class LlvmStateSlots:
 
     def give(self, fn: LlvmFunction, state: Pointer | None, target: Pointer) -> None:
         """Write the state as it is now; the words not changed come from `state`."""
-        changed: set[int] = set()
         for word, (slot, size) in self.slots.items():
             fn.copy(fn.offset(target, word), slot, size)
-            changed |= set(range(word, word + size))
-        for start, stop in _runs([w for w in range(self.layout.words) if w not in changed]):
+        for start, stop in self._gaps():
             if state is None:
                 fn.clear(fn.offset(target, start), stop - start)
             else:
                 fn.copy(fn.offset(target, start), fn.offset(state, start), stop - start)
+
+    def _gaps(self) -> list[tuple[int, int]]:
+        """The ranges of words that have no slot."""
+        starts = sorted([0, *(word + size for word, (_, size) in self.slots.items())])
+        stops = [*sorted(self.slots), self.layout.words]
+        return [(start, stop) for start, stop in zip(starts, stops, strict=True) if start < stop]
 
     def moved(self, fn: LlvmFunction, state: Pointer) -> Word:
         """1 where the working state differs from `state`, else 0; 1 if that takes long to see."""
@@ -105,17 +109,6 @@ class LlvmStateSlots:
                 before = fn.load(fn.offset(state, word + at))
                 difference = fn.either(difference, fn.op("xor", now, before))
         return fn.word(fn.compare("ne", difference, 0))
-
-
-def _runs(words: list[int]) -> list[tuple[int, int]]:
-    """Maximal ranges of consecutive numbers."""
-    runs: list[tuple[int, int]] = []
-    for word in words:
-        if runs and runs[-1][1] == word:
-            runs[-1] = (runs[-1][0], word + 1)
-        else:
-            runs.append((word, word + 1))
-    return runs
 
 
 def conditionals(spec: nodes.SpecIR) -> list[tuple[str, nodes.If]]:

@@ -240,32 +240,23 @@ class SymmetryEmitter:
             def swaps(a: Word, b: Word) -> Bit:
                 left = fn.offset(identity, fn.add(fn.load(fn.offset("%order", a)), "%lo"))
                 right = fn.offset(identity, fn.add(fn.load(fn.offset("%order", b)), "%lo"))
-                one = fn.load(left)
-                two = fn.load(right)
-                fn.store(left, two)
-                fn.store(right, one)
+                _exchange(fn, left, right)
                 fn.call_void("permute", f"ptr %state, ptr {identity}, ptr {swapped}")
-                fn.store(left, one)
-                fn.store(right, two)
+                _exchange(fn, left, right)
                 return fn.compare("eq", self._compare(fn, "%state", swapped), 0)
 
             def label(position: Word, _after: str) -> None:
-                own = fn.offset("%labels", position)
                 key = fn.load(fn.offset("%keys", position))
 
                 def earlier(other: Word, found: str) -> None:
-                    theirs = fn.offset("%labels", other)
+                    unlike = fn.block()
                     tie = fn.compare("eq", fn.load(fn.offset("%keys", other)), key)
-                    first = fn.compare("eq", fn.load(theirs), other)
-
-                    def test() -> None:
-                        def same() -> None:
-                            fn.store(own, other)
-                            fn.jump(found)
-
-                        fn.when(swaps(other, position), same)
-
-                    fn.when(fn.both(tie, first), test)
+                    first = fn.compare("eq", fn.load(fn.offset("%labels", other)), other)
+                    fn.go_on_if(fn.both(tie, first), unlike)
+                    fn.go_on_if(swaps(other, position), unlike)
+                    fn.store(fn.offset("%labels", position), other)
+                    fn.jump(found)
+                    fn.at(unlike)
 
                 fn.count("%lo", position, earlier)
 
@@ -280,6 +271,12 @@ class SymmetryEmitter:
 
 def _answer(fn: LlvmFunction, name: str) -> None:
     fn.give(fn.call(name, "ptr %state, i64 %node"))
+
+
+def _exchange(fn: LlvmFunction, left: Pointer, right: Pointer) -> None:
+    one = fn.load(left)
+    fn.store(left, fn.load(right))
+    fn.store(right, one)
 
 
 def _fill_sort(fn: LlvmFunction) -> None:
@@ -358,12 +355,7 @@ def _fill_permutation(fn: LlvmFunction) -> None:
 
     def swap(a: Word, b: Word) -> None:
         for table in ("%labels", "%order"):
-            left = fn.offset(table, a)
-            right = fn.offset(table, b)
-            one = fn.load(left)
-            two = fn.load(right)
-            fn.store(left, two)
-            fn.store(right, one)
+            _exchange(fn, fn.offset(table, a), fn.offset(table, b))
 
     def reverse(first: Word) -> None:
         low = fn.variable(first)
