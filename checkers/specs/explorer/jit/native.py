@@ -58,16 +58,7 @@ from ..states.codec import StateCodec
 from ..states.layout import StateLayout
 from . import units
 from .background import SubprocessCall
-from .codegen import (
-    FAST,
-    MEDIUM,
-    QUICK,
-    LinkedCode,
-    generator_version,
-    linked,
-    object_code,
-    start_object_code,
-)
+from .codegen import FAST, MEDIUM, QUICK, generator_version, linked, object_code, start_object_code
 from .effects import callback_for
 from .fingerprint import fingerprint
 
@@ -323,12 +314,8 @@ class _CompilationInput:
 
     def kept(self, level: int) -> NativeSpec | None:
         """The code of a level that the cache has, if it is sound."""
-        key = self.key(level)
-        entry = _load(self.folder / f"{key}.obj")
-        code = None if entry is None else self._in_memory(entry, key)
-        if entry is None or code is None:
-            return None
-        return self._native(level, entry, code, from_cache=True)
+        entry = _load(self.folder / f"{self.key(level)}.obj")
+        return None if entry is None else self._native(level, entry, from_cache=True)
 
     def seconds_searched(self) -> float:
         """The processor time of earlier searches without fast code."""
@@ -354,20 +341,16 @@ class _CompilationInput:
     def linked(self, level: int, objects: tuple[bytes, ...], *, kept: bool = True) -> NativeSpec:
         """Code made just now: ready to be called, and kept for next time."""
         entry = _CachedObjectCode(self.text.names, self.text.traps, objects, len(self.text.text))
-        key = self.key(level)
-        code = self._in_memory(entry, key)
-        assert code is not None, "object code made just now cannot be loaded"
+        native = self._native(level, entry, from_cache=False)
+        assert native is not None, "object code made just now cannot be loaded"
         if kept:
-            _save(self.folder / f"{key}.obj", entry)
-        return self._native(level, entry, code, from_cache=False)
+            _save(self.folder / f"{self.key(level)}.obj", entry)
+        return native
 
-    def _in_memory(self, entry: _CachedObjectCode, key: str) -> LinkedCode | None:
+    def _native(self, level: int, entry: _CachedObjectCode, from_cache: bool) -> NativeSpec | None:
         imports = {EFFECT_SYMBOL: callback_for(self._codec)}
-        return linked(entry.code, entry.names, f"spec_{key}", imports)
-
-    def _native(
-        self, level: int, entry: _CachedObjectCode, code: LinkedCode, *, from_cache: bool
-    ) -> NativeSpec:
+        if (code := linked(entry.code, entry.names, "spec", imports)) is None:
+            return None
         return NativeSpec(
             spec=self.ir,
             words=self.layout.words,
