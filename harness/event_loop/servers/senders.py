@@ -14,7 +14,7 @@ from types import FrameType
 from typing import Any
 
 from ...user_errors import is_foreign, is_own, is_quorates
-from ..frames import await_chain, calling_frames, is_database_frame
+from ..frames import await_chain, frames_of_run, is_database_frame
 from ..hosts import running_actor
 from ..threaded import threads
 
@@ -89,8 +89,7 @@ def _is_ours(frame: FrameType) -> bool:
 def _frames_of(actor: Any) -> list[FrameType]:
     if actor is None or actor is running_actor():
         # With our own frames among them, a cycle would keep all the others.
-        frames = dropwhile(_is_ours, calling_frames(sys._getframe(1)))
-        return [*takewhile(lambda frame: frame.f_code.co_name != "_run_once", frames)]
+        return [*dropwhile(_is_ours, frames_of_run(sys._getframe(1)))]
     if isinstance(actor, asyncio.Task):
         return [frame for _, frame in await_chain(actor.get_coro())][::-1]
     return [frame for frame, _ in reversed(actor.stack())]
