@@ -195,7 +195,8 @@ class _Rewritten:
 
     def _guard_on_result(self, term: Term) -> Term:
         """Rewrite a test of the next state. Its truth is not known beforehand, so it is negated."""
-        number = self._number(text_at(term.span), term, _variables_in(term), is_negation=False)
+        drawn = frozenset(x.name for x in terms.terms_within(term) if isinstance(x, Variable))
+        number = self._number(text_at(term.span), term, drawn, is_negation=False)
         if number is None:
             return term
         switch = self._unless_dropped(number, negated(term), term)
@@ -358,12 +359,6 @@ def _is_negation(term: Term) -> bool:
         case Builtin("~", (inner,)):
             return not _is_negation(inner)
     return isinstance(term, Builtin) and term.name == "\\notin"
-
-
-def _variables_in(term: Term) -> frozenset[str]:
-    if isinstance(term, Variable):
-        return frozenset([term.name])
-    return frozenset[str]().union(*map(_variables_in, terms.subterms(term)))
 
 
 def _is_false(term: Term) -> bool:

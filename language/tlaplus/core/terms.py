@@ -232,6 +232,13 @@ def subterms(term: Term) -> Iterator[Term]:
             assert_never(term)
 
 
+def terms_within(term: Term) -> Iterator[Term]:
+    """Yield a term and its `subterms` at any depth."""
+    yield term
+    for part in subterms(term):
+        yield from terms_within(part)
+
+
 def operands(connective: str, term: Term) -> list[Term]:
     """The conjuncts or disjuncts of a term, however they are nested."""
     if isinstance(term, Builtin) and term.name == connective:

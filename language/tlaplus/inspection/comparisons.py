@@ -14,7 +14,7 @@ from ..core.terms import (
     Reference,
     Term,
     Variable,
-    subterms,
+    terms_within,
 )
 
 _RELATIONS = {
@@ -28,7 +28,7 @@ _RELATIONS = {
 
 def comparisons_in(condition: Term) -> Iterator[Comparison]:
     """Yield the comparisons of a condition. A negation, a quantifier or a flag adds an OTHER."""
-    for term in _walk(condition):
+    for term in terms_within(condition):
         match term:
             case Builtin(name, (left, right)) if name in _RELATIONS:
                 yield Comparison(_RELATIONS[name], _operand(left), _operand(right))
@@ -44,17 +44,8 @@ def _compares(condition: Term) -> bool:
 
 def constants_in(condition: Term) -> frozenset[str]:
     """The definitions without parameters that a condition names, also through an instance."""
-    found: set[str] = set()
-    for term in _walk(condition):
-        if isinstance(term, Call) and not term.arguments:
-            found.add(term.definition.name.rpartition("!")[2])
-    return frozenset(found)
-
-
-def _walk(term: Term) -> Iterator[Term]:
-    yield term
-    for part in subterms(term):
-        yield from _walk(part)
+    calls = (term for term in terms_within(condition) if isinstance(term, Call))
+    return frozenset(x.definition.name.rpartition("!")[2] for x in calls if not x.arguments)
 
 
 def _operand(term: Term) -> Operand:
@@ -85,7 +76,7 @@ def _variable_behind(term: Term) -> str:
 
 
 def _names(operand: Term) -> Iterator[str]:
-    for term in _walk(operand):
+    for term in terms_within(operand):
         match term:
             case Builtin("apply", (_, Literal(str(field)))):
                 yield field

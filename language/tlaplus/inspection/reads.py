@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from ..core.terms import Builtin, Call, Term, Variable, subterms
+from ..core.terms import Builtin, Call, Term, Variable, subterms, terms_within
 from ..core.values import Function, Value, pairs_of
 from ..evaluation.errors import EvaluationError
 from .scopes import PartEvaluator, Scope, is_transparent
@@ -84,10 +84,8 @@ class _Reader:
             return None
 
     def _is_defined(self, term: Term) -> bool:
-        match term:
-            case Call(definition) if definition.is_local and definition not in self._locals:
-                return False
-        return all(map(self._is_defined, subterms(term)))
+        called = (part.definition for part in terms_within(term) if isinstance(part, Call))
+        return all(definition in self._locals for definition in called if definition.is_local)
 
     def _resolved(self, place: Place, keys: Iterable[Value] = ()) -> Iterator[Place]:
         """Follow keys as far as the value has them."""
