@@ -167,10 +167,7 @@ class ShapeDecoder:
         if type(report) is dict and items._records and "#ignore" not in report:
             form, given, _ = items._closest_record(report)
             report = {name: UNKNOWN for name in form.fields if name not in given} | report
-        try:
-            return items.decode(report)
-        except WrongReport as error:
-            raise error.inside(".last") from None
+        return _part(items, report, None, ".last")
 
     # Scalars
 

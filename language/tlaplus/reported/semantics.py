@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from typing import NamedTuple
 
@@ -76,20 +76,21 @@ class ReportedModule:
         self._names = [str(name) for name in cluster.variables]
         self._uses = UseTable()
         self.actions = cluster.actions
-        running = {node.sort.name for nodes in style.hosts.values() for node in nodes}
         self._payloads = {
             name: nodes for name, nodes in cluster.node_sets.items() if name in style.fresh
         }
         self._add_variables()
         self._add_readers()
         formulas = dict([*self._claims(), *self._goals(), *self._rules()])
-        self._add_formulas(formulas, running, growing)
+        self._add_formulas(formulas, self._bounds(list(formulas.values()), growing))
         self.begin()
 
     # Variables
 
     def _add_variables(self) -> None:
-        starts = self._initial_states()
+        starts = [dict(zip(self._names, x, strict=True)) for x in self._cluster.first_states]
+        if not starts:
+            raise UsageError("the spec has no initial state")
         volatile = self._style.volatile
         for name in volatile or ():
             if name not in self._names:
@@ -115,12 +116,6 @@ class ReportedModule:
                 self._defaults[name, False] = initial
                 if whole and len(set(whole.values())) == 1:
                     self._defaults[name, True] = next(iter(whole.values()))
-
-    def _initial_states(self) -> list[dict[str, Value]]:
-        starts = self._cluster.first_states
-        if not starts:
-            raise UsageError("the spec has no initial state")
-        return [dict(zip(self._names, start, strict=True)) for start in starts]
 
     def _by_nodes(self, value: Value) -> FrozenMap[Value, Value] | None:
         """A function whose keys are nodes where they can be; None if no host has an entry."""
@@ -224,25 +219,18 @@ class ReportedModule:
             )
         return definition
 
-    def _add_formulas(
-        self, terms: Mapping[str, Term], running: Collection[str], growing: Collection[str]
-    ) -> None:
+    def _bounds(self, formulas: Sequence[Term], growing: Collection[str]) -> Iterable[Bound]:
         cluster = self._cluster
-        specification = cluster.specification
-        formulas = list(terms.values())
-        payloads = [cluster.definitions[name] for name in self._payloads]
-        if (named := self._style.unbounded) is None:
-            sets = [*payloads, *(cluster.definitions[name] for name in running)]
-            bounds = likely_bounds(specification, cluster.evaluator, formulas, sets, growing)
-        else:
-            bounds = list(
-                named_bounds(dict.fromkeys(named), cluster.definitions, cluster.evaluator)
-            )
-        self._add_growth(terms, [bound for bound in bounds if bound.definition not in payloads])
+        if (named := self._style.unbounded) is not None:
+            return named_bounds(dict.fromkeys(named), cluster.definitions, cluster.evaluator)
+        running = {node.sort.name for nodes in self._style.hosts.values() for node in nodes}
+        sets = [cluster.definitions[name] for name in (*self._payloads, *running)]
+        return likely_bounds(cluster.specification, cluster.evaluator, formulas, sets, growing)
 
-    def _add_growth(self, terms: Mapping[str, Term], bounds: Sequence[Bound]) -> None:
+    def _add_formulas(self, terms: Mapping[str, Term], limits: Iterable[Bound]) -> None:
         specification = self._cluster.specification
         payloads = [self._cluster.definitions[name] for name in self._payloads]
+        bounds = [bound for bound in limits if bound.definition not in payloads]
         constants = [*payloads, *(bound.definition for bound in bounds)]
         assert specification.init is not None
         starts = dict(initial_terms(specification.init, self._uses))
