@@ -19,11 +19,10 @@ from quorate.language.tlaplus.modules.finding import ModuleFinder
 from quorate.language.tlaplus.modules.levels import require_levels
 from quorate.language.tlaplus.modules.reading import Amendments, read_module
 from quorate.language.tlaplus.modules.resolving import Resolution
-from quorate.language.tlaplus.syntax.errors import deep_stack
+from quorate.language.tlaplus.syntax.errors import UNREADABLE, deep_stack
 
 from .report import FailureKind, ModuleFailure, ParseReport
 
-_UNREADABLE = Code.SYNTAX, Code.SOURCE, Code.IMPORT, Code.RECURSION, Code.SIZE
 _OF_EVALUATION = Code.DEFAULT, Code.FAILURE, Code.TYPE, Code.SIZE
 
 
@@ -48,7 +47,7 @@ def _parsed(path: Path, module_path: Sequence[Path], *, translates: bool) -> Par
         found = _files_of(finder) if finder else ParseReport((path,))
         spans = filter(None, (it.span for it in errors.diagnostics))
         files = dict.fromkeys([*found.files, *(Path(span.file) for span in spans)])
-        is_readable = errors.diagnostics[0].code not in _UNREADABLE
+        is_readable = errors.diagnostics[0].code not in UNREADABLE
         return replace(
             found, files=tuple(files), errors=errors.diagnostics, is_readable=is_readable
         )

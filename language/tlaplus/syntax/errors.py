@@ -14,7 +14,7 @@ from ...base.kinds import SourceSpan
 
 MAX_NESTING = 500
 _FRAMES_PER_LEVEL = 12
-_FATAL = Code.SYNTAX, Code.SOURCE, Code.IMPORT, Code.RECURSION, Code.SIZE
+UNREADABLE = Code.SYNTAX, Code.SOURCE, Code.IMPORT, Code.RECURSION, Code.SIZE
 
 
 def error(code: Code, message: str, span: SourceSpan | None, advice: str = "") -> SpecErrors:
@@ -34,7 +34,7 @@ class Recovery(DiagnosticSink):
 
         After a module that cannot be read, no name is certain, so such errors are raised.
         """
-        if not self.is_on or any(it.code in _FATAL for it in errors.diagnostics):
+        if not self.is_on or any(it.code in UNREADABLE for it in errors.diagnostics):
             raise errors
         if since in (None, self.count):
             for it in errors.diagnostics:
