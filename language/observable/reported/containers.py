@@ -98,7 +98,7 @@ class _CollectionDecoder(CachingDecoder):
         super().__init__(context)
         self.element = element
         self._cls = declared.cls
-        self._bound = UpperBound(context, declared.most, declared.written_bound)
+        self.bound = UpperBound(context, declared.most, declared.written_bound)
 
     def _elements(self, report: Any, spelled: Callable[[Any], Any]) -> list[Value]:
         items = report if isinstance(report, ORDERED) else spelled(report)
@@ -109,7 +109,7 @@ class _CollectionDecoder(CachingDecoder):
             values.extend(map(self.element.decode, items))
         except WrongReport as error:
             raise error.inside(f"[{len(values)}]") from None
-        self._bound.cover(len(values))
+        self.bound.cover(len(values))
         return values
 
     def _has_unknown(self, values: Iterable[Value]) -> bool:
@@ -138,10 +138,6 @@ class SequenceDecoder(_CollectionDecoder):
                 return PartialSeq(value)
         return LiveSeq(value) if self._cls is Seq else self._cls(value)
 
-    def cover(self, length: int) -> None:
-        """Widen the ranges for a sequence of which only a part was decoded."""
-        self._bound.cover(length)
-
 
 class SetDecoder(_CollectionDecoder):
     """Sets. One with an unknown element is unknown as a whole."""
@@ -169,7 +165,7 @@ class SetDecoder(_CollectionDecoder):
         if self._has_unknown(values):
             return UNKNOWN
         self._decoded.update(values)
-        self._bound.cover(len(known) + len(values))
+        self.bound.cover(len(known) + len(values))
         return FrozenSet(known.union(values))
 
     def _live(self, value: Value, *, private: bool) -> Any:

@@ -379,7 +379,7 @@ class ReportedClass:
         if not isinstance(sequence, SequenceDecoder):
             raise WrongReport(f"expected {sequence.expected}, found a compacted sequence")
         sequence.context.may_have_unknown = True
-        sequence.cover(length)
+        sequence.bound.cover(length)  # Only a part of it is decoded.
         is_fields = isinstance(report, dict) and not {"#ignore", "#tup", "tag"} & report.keys()
         if isinstance(sequence.element, RecordDecoder) and isinstance(report, dict) and is_fields:
             report = {name: {"#ignore": True} for name in sequence.element.fields} | report

@@ -74,10 +74,6 @@ class VariableReader:
         self.whole = ShapeDecoder(shape, self)
         self.entry = ShapeDecoder(shape.applied(), self)
 
-    def doubt(self) -> str:
-        """A sign that the reports so far mean something else than they were taken for."""
-        return next(filter(None, (decoder.doubt() for decoder in self.decoders)), "")
-
 
 class ShapeDecoder:
     """Reads the values of one place. Its methods raise WrongReport."""

@@ -403,5 +403,6 @@ class ReportedModule:
     def doubt(self, claim: str, read: Collection[str]) -> str:
         """See `ReportedSemantics`."""
         del claim
-        doubts = (reader.doubt() for name, reader in self._readers.items() if name in read)
+        readers = (reader for name, reader in self._readers.items() if name in read)
+        doubts = (decoder.doubt() for reader in readers for decoder in reader.decoders)
         return next(filter(None, doubts), "")
