@@ -74,10 +74,6 @@ class VariableReader:
         self.whole = ShapeDecoder(shape, self)
         self.entry = ShapeDecoder(shape.applied(), self)
 
-    def doubt(self) -> str:
-        """A sign that the reports so far mean something else than they were taken for."""
-        return next(filter(None, (decoder.doubt() for decoder in self.decoders)), "")
-
 
 class ShapeDecoder:
     """Reads the values of one place. Its methods raise WrongReport."""
@@ -167,10 +163,7 @@ class ShapeDecoder:
         if type(report) is dict and items._records and "#ignore" not in report:
             form, given, _ = items._closest_record(report)
             report = {name: UNKNOWN for name in form.fields if name not in given} | report
-        try:
-            return items.decode(report)
-        except WrongReport as error:
-            raise error.inside(".last") from None
+        return _part(items, report, None, ".last")
 
     # Scalars
 
