@@ -300,7 +300,8 @@ class _CompilationInput:
         self._codec = StateCodec(ir.variables, self.layout, self.universe or Universe.of(ir))
         places = [(part.word, part.shift) for part in self.layout.parts.values()]
         kinds = self.abstract, self.marked, self.lenient, self.compared
-        options = repr((tuple(self.subsets), places, kinds, self.sites))
+        layout = places, self.layout.words, self.given_layout is None
+        options = repr((tuple(self.subsets), layout, kinds, self.sites))
         # All that the code depends on, the level left out.
         self.facts = "\0".join((_compiler(), generator_version(), options, fingerprint(ir)))
 
