@@ -183,7 +183,9 @@ class ExpressionTranslator(ABC):
         given = {name: self._passed(inner.environment[name], (Symbolic,)) for name in names}
         tested = tested_names(self.constants.uses, term.definition.body) & given.keys()
         arguments = [value for name in tested or given if (value := given[name])]
-        body = with_one_tail_call(term.definition) if translate == self.value else inner.term
+        # An action could prime a parameter, and with it the conditions that move into it.
+        is_value = translate == self.value and not self.constants.uses.is_action(inner.term)
+        body = with_one_tail_call(term.definition) if is_value else inner.term
         with self._recursion(term.definition, arguments):
             return translate(body, inner.environment)
 
