@@ -178,6 +178,7 @@ class Evaluator:
                 shared.clear()
             found = []
             for target in targets:
+                known = len(shared)
                 after = list(target)
                 arguments = after[count] if len(after) > count else ()
                 del after[count:]
@@ -185,16 +186,23 @@ class Evaluator:
                     value = after[index]
                     if value is None:
                         raise self._incomplete(term, tuple(after), Phase.NEXT, arguments)
-                    known = shared.get(value)
-                    if known is None:
-                        self._guarded(partial(self._check_sets, value), term)
-                        known = shared[value] = value
                     # States that share their equal values are smaller, and compare faster.
-                    after[index] = known
+                    after[index] = shared.setdefault(value, value)
+                if len(shared) > known:
+                    self._require_sortable(tuple(after), term)
                 found.append((arguments, tuple(after)))
             return found
 
         return steps
+
+    def _require_sortable(self, state: State, term: Term) -> None:
+        """TLC sorts the sets of a state, unless a constraint discards it."""
+        try:
+            self._guarded(partial(self._check_sets, state), term)
+        except EvaluationError:
+            self._values.clear()
+            if all(self.predicate(it.body)(state, None) for it in self.module.constraints):
+                raise
 
     def _unfolded(self, term: Term) -> Value:
         """Evaluate a closed term. Calls that differ only in literals share their code."""
