@@ -105,7 +105,7 @@ def pair_of(shape: Partials) -> types.RecordType:
 
 def sort_of(shape: Nodes) -> types.NodeSort:
     """The sort of a symmetric set."""
-    return types.NodeSort(f"like_{shape.members[0].name}", len(shape.members))
+    return types.NodeSort(f"like_{member_name(shape.members[0])}", len(shape.members))
 
 
 def member_name(atom: Value) -> str:

@@ -74,7 +74,9 @@ class ValueShapes:
                 return sets_of(self.of_all(value), Extent.exactly(0, len(value)))
             case tuple() if len(value) <= _LONGEST_TUPLE:
                 return Records(tuple(range(1, len(value) + 1)), tuple(map(self.of, value)))
-            case dict() if all(type(key) is str for key in value):
+            case dict() if all(
+                type(key) is str and not isinstance(self.of(key), Nodes) for key in value
+            ):
                 keys = tuple(sorted(value))
                 return Records(keys, tuple(self.of(value[key]) for key in keys))
             case tuple() | dict():

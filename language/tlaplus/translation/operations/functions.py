@@ -29,6 +29,7 @@ from ..inference.shapes import (
     Extent,
     Integers,
     Kind,
+    Nodes,
     Partials,
     Records,
     Sequences,
@@ -263,7 +264,12 @@ def extended(code: Context, function: Symbolic, key: Symbolic, value: Symbolic) 
     """A function, which is no union, with a key that it lacks."""
     shape = function.shape
     is_record = isinstance(shape, Records) and not (shape.keys and is_sequence(shape))
-    if is_record and isinstance(key, Known) and type(key.value) is str:
+    if (
+        is_record
+        and isinstance(key, Known)
+        and type(key.value) is str
+        and not isinstance(key.shape, Nodes)
+    ):
         return code.record(fields_of(code, function) | {key.value: value})
     domain, result, size = signature_of(shape)
     size = size.plus(Extent.exactly(0, 1))
