@@ -43,6 +43,10 @@ class Orbits:
         self._all = frozenset(range(len(self._images)))
         self._best = lru_cache(_REMEMBERED)(self._with_least_image)
 
+    def is_fixed(self, value: Value) -> bool:
+        """True if each permutation maps a value to itself."""
+        return len({images[value] for images in self._images}) == 1
+
     def key(self, value: Value) -> Hashable:
         """The least image of a value, as numbers.
 

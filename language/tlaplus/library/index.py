@@ -33,6 +33,22 @@ RANDOM = frozenset({"RandomElement", "RandomSubset", "RandomSetOfSubsets", "Rand
 FRESH = "fresh salt"
 """The primitive that makes another salt of its argument at each use within a step."""
 
+OF_STRINGS = "Len", "Tail", r"\o", "SubSeq"
+"""The primitives for sequences that also take strings."""
+_SYMMETRIC = r"""
+    /\ \/ ~ => <=> = # ' UNCHANGED ENABLED []_ <<>>_ \cdot + - * ^ % \div -. < <= > >= ..
+    BOOLEAN STRING Nat Int set \in \notin \subseteq \cup \cap \ SUBSET UNION -> \X Seq
+    Cardinality IsFiniteSet Permutations SetToSeq tuple apply DOMAIN :> @@
+    Len Head Tail Append \o SubSeq SelectSeq FoldLeft Assert Print PrintT
+"""
+SYMMETRIC = frozenset(_SYMMETRIC.split())
+"""The primitives that treat all model values and strings alike, apart from order and letters."""
+
+PROJECTED = "value with only some parts"
+UNORDERED = "set whose order cannot tell some values apart"
+NOT_A_STRING = "value that is no string"
+"""The primitives that a reduction adds. The last two give their last argument, or fail."""
+
 _NAMES_BY_REASON = {
     "it runs another program": "IOExec IOEnvExec IOExecTemplate IOEnvExecTemplate",
     "only files of JSON, NDJSON and CSV are read": "IODeserialize Deserialize",

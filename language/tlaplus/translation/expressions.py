@@ -15,7 +15,7 @@ from ..core import terms
 from ..core.terms import Binder, Bound, Term
 from ..core.uses import Level
 from ..core.warnings import missing_key
-from ..library.index import REFUSED
+from ..library.index import OF_STRINGS, REFUSED
 from .building import loops
 from .building.builder import YES, NotTranslatable, TooLarge, Undefined
 from .building.context import Context, identity
@@ -35,7 +35,7 @@ from .inlining import (
 )
 from .operations import functions, ordering, sequences, sets, spaces
 from .operations.equality import compared, equal
-from .operations.primitives import OF_STRINGS, TESTS, VALUES
+from .operations.primitives import TESTS, VALUES
 from .tail_calls import with_one_tail_call
 
 T = TypeVar("T")

@@ -8,9 +8,10 @@ from itertools import permutations
 from typing import NamedTuple
 
 from ...core.order import ValueOrder
+from ...core.parts import projected
 from ...core.printing import shown
-from ...core.values import FALSE, TRUE, Boolean, Value, function_of
-from ...library.index import FRESH, HAS_VARIABLE, VARIABLE
+from ...core.values import FALSE, TRUE, Boolean, Value, function_of, nested_values
+from ...library.index import FRESH, HAS_VARIABLE, NOT_A_STRING, PROJECTED, UNORDERED, VARIABLE
 from . import comparing, functions, lazy, sets
 from .draws import Draws
 from .failures import FailedAssertion, Failure, TooLarge, expected
@@ -113,6 +114,18 @@ def _permutations(values: Value) -> Value:
     return frozenset(function_of(zip(items, row, strict=True)) for row in permutations(items))
 
 
+def _unordered(members: frozenset[Value], values: Value) -> Value:
+    if len(lazy.checked_set(values)) > 1 and not members.isdisjoint(nested_values(values)):
+        raise Failure("the order of {} matters here", values)
+    return values
+
+
+def _not_a_string(value: Value) -> Value:
+    if type(value) is str:
+        raise Failure("the letters of {} matter here", value)
+    return value
+
+
 _ALL = range(MAX_INTEGER)
 _FIRST = range(1)
 _SECOND = range(1, 2)
@@ -173,6 +186,9 @@ _PRIMITIVES = {
     "Assert": Primitive(_asserted, bool, _SECOND),
     "Print": Primitive(lambda _, result: result, Lazy, _ALL),
     "PrintT": Primitive(lambda _: True, bool, _ALL),
+    PROJECTED: Primitive(projected),
+    UNORDERED: Primitive(_unordered, frozenset),
+    NOT_A_STRING: Primitive(_not_a_string),
 }
 
 

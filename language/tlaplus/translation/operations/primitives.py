@@ -7,11 +7,12 @@ from functools import partial, reduce
 
 from quorate.language.ir.nodes import Expr, Op
 
+from ...library.index import NOT_A_STRING, PROJECTED, UNORDERED
 from ..building.builder import YES
 from ..building.context import Context
 from ..building.symbolic import Listed, Symbolic
 from ..inference.shapes import Kind
-from . import functions, ordering, sequences, sets, spaces
+from . import functions, ordering, reductions, sequences, sets, spaces
 from .arithmetic import at_most, below, calculated
 from .equality import compared, equal
 
@@ -84,6 +85,9 @@ VALUES: dict[str, Callable[..., Symbolic]] = {
     "Append": lambda code, left, item: sequences.concatenated(code, left, _tuple(code, item)),
     r"\o": sequences.concatenated,
     "SubSeq": sequences.subsequence,
+    PROJECTED: reductions.projected,
+    UNORDERED: reductions.unordered,
+    NOT_A_STRING: lambda code, value: code.of_kind(value, Kind.FUNCTION),
 }
 """Operators that give a value."""
 
@@ -100,6 +104,3 @@ TESTS: dict[str, Callable[..., Expr]] = {
     "IsFiniteSet": _is_finite,
 }
 """Operators that give a condition."""
-
-OF_STRINGS = "Len", "Tail", r"\o", "SubSeq"
-"""Operators of sequences that also take strings."""
