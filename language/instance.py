@@ -55,6 +55,7 @@ from .values.universe import Universe
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .bound_parameters import SizeAttributes
     from .cpython.machine import SpecMachine
+    from .reduction import Reducer
 
 _Properties = dict[str, tuple[Callable[..., Any], type | None]]
 
@@ -308,6 +309,19 @@ class Instance:
         request = replace(self._origin.request, watched=kind)
         return request.translated(CapacityTable(self.capacities)).declaring(self.roles)
 
+    def reducer(self, *, symmetry: bool) -> Reducer:
+        """The means to find the reductions that are sound for some of its claims."""
+        from .reduction import class_reductions
+
+        return partial(class_reductions, self, symmetry=symmetry)
+
+    def hiding(self, variables: tuple[str, ...]) -> Instance:
+        """The instance in which states that differ only in some variables count as one."""
+        if self._origin is None or not variables:
+            return self
+        request = replace(self._origin.request, hidden=variables)
+        return request.translated(CapacityTable(self.capacities)).declaring(self.roles)
+
     def with_steps_from(self, sources: SourceCache) -> Instance:
         """An instance whose start and actions are translated from other syntax. Raises SpecErrors.
 
@@ -380,6 +394,7 @@ class _InstantiateArgs:
     followed: bool
     sources: SourceCache
     watched: TrapKind | None = None
+    hidden: tuple[str, ...] = ()
 
     def translated(self, capacities: CapacityTable) -> Instance:
         try:
@@ -403,7 +418,7 @@ def _translated(request: _InstantiateArgs, capacities: CapacityTable) -> Instanc
     if expansion_of(shape.spec).tables and (shared := shared_locals(shape.spec, compiled=True)):
         raise SpecErrors(shared)
     found = properties_of(shape, request.properties)
-    ir = build_ir(shape, found, sources, sink, followed=followed)
+    ir = replace(build_ir(shape, found, sources, sink, followed=followed), hidden=request.hidden)
     sink.raise_if_any()
     if capacities.related and _ranges_over_strings(ir):
         capacities.related.clear()  # A parameter must not range over strings that are never stored.
