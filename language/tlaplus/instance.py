@@ -50,6 +50,7 @@ if TYPE_CHECKING:
     from ..bound_parameters import SizeAttributes
     from ..guards import DropRule, UnguardedSemantics
     from ..observable.reported.protocol import ReportedSemantics, ReportStyle
+    from ..reduction import Reducer
     from ..semantics import ObservableSemantics
     from .reported.cluster import ModuleCluster
 
@@ -259,6 +260,12 @@ class ModuleInstance(TranslatableInstance):
         split = replace(self.specification, actions=actions, view=None, symmetry=(), fairness=())
         translator = ModuleTranslator(self, semantics, split, remembers=False)
         return list(semantics.machine.alternatives(parts)), translator
+
+    def reducer(self, *, symmetry: bool) -> Reducer:
+        """See `Instance`."""
+        from .reduction.reducer import ModuleReducer
+
+        return ModuleReducer(self, symmetry=symmetry)
 
     def starting_in(self, state: State) -> ModuleInstance:
         """See `TranslatableInstance`."""
