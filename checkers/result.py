@@ -282,6 +282,23 @@ class SymmetryObstacle(NamedTuple):
         return f"{self.file}:{self.line}: {self.text}" if self.file else self.text
 
 
+@dataclass(frozen=True)
+class AppliedReduction:
+    """The work of `--reduce`."""
+
+    left_out: tuple[str, ...] = ()
+    """The variables and fields in which states may differ, and still count as one."""
+    symmetric: tuple[tuple[str, ...], ...] = ()
+    """The sets whose members were permuted, beyond those that the spec declares."""
+    obstacles: tuple[str, ...] = ()
+    """The claims that have ruled out a further reduction, in words."""
+
+    def phrases(self) -> list[str]:
+        """Its parts, in words that follow "a search"."""
+        sets = (f"with the symmetry of {{{', '.join(members)}}}" for members in self.symmetric)
+        return [*(f"without {name}" for name in self.left_out), *sets]
+
+
 WITNESSES_REACHED = "a run to each witness was found"
 """The value of `covered` when a random search answers "holds"."""
 
@@ -341,6 +358,8 @@ class SearchDetails:
     """The number of steps that partial order reduction skipped. None without that reduction."""
     partial_order_obstacle: str = ""
     """The reason why partial order reduction was requested but not applied."""
+    reduction: AppliedReduction | None = None
+    """None without `--reduce`."""
     recounted: str = ""
     """A note on the other reductions with which a second search found the manifest's counts."""
     checkpoint: str = ""

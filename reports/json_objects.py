@@ -73,7 +73,7 @@ def check_json(check: CheckSummary) -> Json:
         **_attributes(result, *_OF_CHECK),
         **_attributes(result.claims, "fair_runs", "witnesses"),
         "unrefuted": as_json(result.claims.passed_by_tlc),
-        **_attributes(result.search, "levels", "coverage", "skipped_steps"),
+        **_attributes(result.search, "levels", "coverage", "skipped_steps", "reduction"),
         "unskipped": as_json(result.search.partial_order_obstacle),
         **_attributes(result.bounds, "growing", "growth_limits"),
         "left_out": as_json(result.bounds.cut_steps),

@@ -272,6 +272,13 @@ class InstanceEntry:
     """If false, the `VIEW` of that configuration is ignored."""
     deadlock: bool | None = None
     """Turns the check for deadlock of a TLA+ module on or off, in place of `CHECK_DEADLOCK`."""
+    reduce: bool = False
+    """Search with `--reduce`; the counts are then those of the reduced search."""
+
+    @property
+    def is_reduced(self) -> bool:
+        """True if more than symmetry keeps its counts below those of a full search."""
+        return self.partial_order or self.reduce
 
     @property
     def is_promise(self) -> bool:
@@ -513,7 +520,7 @@ class Manifest:
         if code.instance or code.parameters:
             return self.instance(code.instance or self.instances[0].name)
         usual = [entry for entry in self.instances if entry.is_promise]
-        usual = [entry for entry in usual if entry.distinct is not None and not entry.partial_order]
+        usual = [entry for entry in usual if entry.distinct is not None and not entry.is_reduced]
         sizes = {entry.name: _size(entry) for entry in usual}
         small = {name: size for name, size in sizes.items() if size <= SMALL}
         if small:

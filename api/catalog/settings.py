@@ -34,6 +34,7 @@ class CliOverrides:
     symmetry: bool | None = None
     partial_order: bool | None = None
     deadlock: bool | None = None
+    reduce: bool | None = None
 
     @property
     def changes(self) -> bool:
@@ -65,6 +66,13 @@ class CheckSettings:
         if self.given.partial_order is not None:
             return self.given.partial_order
         return self.entry is not None and self.entry.partial_order
+
+    @property
+    def reduce(self) -> bool:
+        """True if the option, or else the instance, asks for all sound reductions."""
+        if self.given.reduce is not None:
+            return self.given.reduce
+        return self.entry is not None and self.entry.reduce
 
     def with_partial_order(self, given: bool | None) -> CheckSettings:
         """The settings with the value of `--partial-order`."""

@@ -87,6 +87,7 @@ def check(
     cfg: PathLike | None = None,
     view: bool = True,
     deadlock: bool | None = None,
+    reduce: bool | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[CheckReport]:
     """Check the claims of a spec on a bounded instance, as `quorate check` does.
@@ -95,7 +96,8 @@ def check(
     and claims of the manifest's instance that shows them. Without `propose_bounds`, a complete
     search saves the pass over its states that finds the bounds of plain variables. `cfg` is the
     configuration of a TLA+ module, whose `VIEW` counts only with `view`. `deadlock` turns the check
-    for deadlock on or off, whatever the configuration and the manifest say.
+    for deadlock on or off, whatever the configuration and the manifest say. `reduce` applies every
+    reduction that is sound for the claims.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(1, MOST_ACTORS, actors=actors)
@@ -125,7 +127,8 @@ def check(
         model, settings = with_inductive(model, settings)
     if not view:
         model = model.without_view()
-    settings = settings.with_partial_order(partial_order).with_deadlock(deadlock)
+    given = replace(settings.given, partial_order=partial_order, reduce=reduce)
+    settings = replace(settings, given=given).with_deadlock(deadlock)
     if against is not None:
         against = layer_implementation(arguments.code_name(against), named, model)
     limits = CheckLimits(

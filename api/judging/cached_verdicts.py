@@ -47,7 +47,7 @@ class VerdictCacheQuery:
         expected = (entry.expected, entry.violates, entry.length, entry.loop, entry.witnesses)
         counts = (entry.distinct, entry.generated, entry.depth)
         asked = (bool(settings.symmetry), settings.deadlock, limits.max_states, limits.max_depth)
-        effort = (settings.partial_order, budget(limits.confirm))
+        effort = (settings.partial_order, settings.reduce, budget(limits.confirm))
         return entry_key("verdict", meaning.structure, asked, effort, expected, counts)
 
     def source_key(self, source: str) -> str:

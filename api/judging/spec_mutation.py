@@ -263,6 +263,6 @@ def _baseline(
         deadlock=one.settings.deadlock,
     )
     entry = one.entry
-    if entry is None or entry.partial_order:  # Mutants are searched in full, with other counts.
+    if entry is None or entry.is_reduced:  # Mutants are searched in full, with other counts.
         return baseline
     return replace(baseline, distinct=entry.distinct, generated=entry.generated, depth=entry.depth)

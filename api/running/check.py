@@ -51,11 +51,16 @@ def run(
     try:
         instance = instance or make(model, settings.parameters, settings.flaws)
         deadline = Deadline(limits.time_limit)
-        decide = partial(decided_with_coroutines, engine, model, instance, settings, quiet=quiet)
+        decide = partial(decided_with_coroutines, engine, model, quiet=quiet)
         try:
-            instance, result = decide(limits)
+            if settings.reduce and engine == EXPLORE:
+                from .reducing import ReducedCheck  # Other checks need none of its imports.
+
+                instance, result = ReducedCheck(decide, instance, settings, limits).decided()
+            else:
+                instance, result = decide(instance, settings, limits)
         except CheckpointOfOtherRelease as refusal:
-            instance, result = decide(_from_the_start(limits, refusal))
+            instance, result = decide(instance, settings, _from_the_start(limits, refusal))
         lift_overall_limit()
     except KeyboardInterrupt:
         if not (overall and overall.has_interrupted):
@@ -143,7 +148,11 @@ def _may_have_other_counts(
 ) -> bool:
     """True if an instance with a reduction was searched as it is, and a count differs."""
     reductions = settings.symmetry, settings.partial_order
-    if not settings.unchanged or reductions != (entry.symmetry, entry.partial_order):
+    if (
+        settings.reduce
+        or not settings.unchanged
+        or reductions != (entry.symmetry, entry.partial_order)
+    ):
         return False
     is_expected = result.engine == EXPLORE and result.verdict.value == entry.expected
     return any(reductions) and is_expected and bool(unmet_counts(entry, result))

@@ -87,6 +87,6 @@ def _surprises(report: CheckReport) -> list[str]:
         return []
     if entry.expected == "holds" and report.result.verdict is Verdict.VIOLATED:
         return []  # The verdict says it, and other counts or an undecided witness only follow.
-    if settings.partial_order is not entry.partial_order:
+    if (settings.partial_order, settings.reduce) != (entry.partial_order, entry.reduce):
         entry = replace(entry, distinct=None, generated=None, depth=None)
     return unmet_expectations(entry, report.result)

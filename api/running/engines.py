@@ -17,7 +17,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir.capacity import Key
 from quorate.language.ir.nodes import PropertyKind, TrapKind
 from quorate.language.obstacles import obstacle_lines
-from quorate.language.outline import SLOWER
+from quorate.language.outline import SLOWER, SpecOutline
 from quorate.language.translated import TranslatableInstance
 from quorate.support.errors import UsageError
 from quorate.support.limits import (
@@ -26,7 +26,6 @@ from quorate.support.limits import (
     lift_overall_limit,
     overall_limit,
 )
-from quorate.support.omissions import OmissionKind
 from quorate.support.suggestions import unknown
 
 from ..catalog.manifest import DEADLOCK
@@ -118,6 +117,7 @@ def require_options(
         accepted.append("--seed")
     asked = settings.given
     switches = {"--symmetry": asked.symmetry, "--partial-order": asked.partial_order}
+    switches["--reduce"] = asked.reduce
     given = []
     if limits.workers > 1:
         given.append("--workers")
@@ -273,7 +273,9 @@ def _python(job: _EngineInputs) -> CheckResult:
         watch=job.watch,
         ends_early=True,
     )
-    is_reduced = any(told.kind is OmissionKind.TRUSTED_SYMMETRY for told in result.omissions)
+    assert isinstance(job.instance.ir, SpecOutline)
+    reduction = job.instance.ir.semantics.machine.reduction(symmetry=True)
+    is_reduced = reduction is not None and reduction.is_symmetric
     why = f"the spec runs under {job.instance.interpreter}"
     obstacle = SymmetryObstacle(job.model.language.no_symmetry)
     return replace(
@@ -507,9 +509,10 @@ class _EngineEntry(NamedTuple):
 
 _SEEDS = "--seed --seeds --workers --cluster"
 _SEARCH = "--max-states --max-depth --time-limit --max-memory"
+_REDUCTIONS = "--symmetry --partial-order --reduce"
 _STORES = "--checkpoint --checkpoint-every --resume --cluster --actors"
 _ENGINES = {
-    EXPLORE: _EngineEntry(_explore, f"--workers --symmetry --partial-order {_SEARCH} {_STORES}"),
+    EXPLORE: _EngineEntry(_explore, f"--workers {_REDUCTIONS} {_SEARCH} {_STORES}"),
     PYTHON: _EngineEntry(_python, _SEARCH),
     "simulate": _EngineEntry(_simulate, f"--against {_SEEDS} --max-depth --time-limit --operator"),
     "stateful": _EngineEntry(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),

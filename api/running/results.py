@@ -45,6 +45,8 @@ from .instances import build
 from .pitfalls import pitfalls
 from .saving import file_name, save
 
+_REDUCE = "--reduce, if nodes are alike or some variables decide nothing; it keeps the verdict"
+
 
 @dataclass(frozen=True)
 class CheckReport:
@@ -139,7 +141,7 @@ def finished(
             *result.would_help,
             *_deadlock_switches(model, settings, result),
             *_other_draws(result),
-            *_random_runs(model, settings, instance, result, engine),
+            *_after_limit(model, settings, instance, result, engine),
         ),
         proof=dataclasses.replace(result.proof, counterexamples=unproved),
         claims=dataclasses.replace(
@@ -211,10 +213,10 @@ def _other_draws(result: CheckResult) -> list[str]:
     return ["another --seed, as the verdict is about one draw of the random operators"]
 
 
-def _random_runs(
+def _after_limit(
     model: Model, settings: CheckSettings, instance: Instance, result: CheckResult, engine: str
 ) -> list[str]:
-    """The command for random runs of the same instance, if a limit has ended a search."""
+    """Reductions, and random runs of the same instance, if a limit has ended a search."""
     is_at_limit = result.verdict is Verdict.INCONCLUSIVE and result.stopped_by
     if not is_at_limit or result.stopped_after_search or engine not in (EXPLORE, PYTHON, "bmc"):
         return []
@@ -226,7 +228,8 @@ def _random_runs(
         return []
     words = ["quorate", "check", model.name]
     words += instance_options(settings, stored(instance.parameters))
-    return [SuggestedCommand(shlex.join([*words, *option_words(property=claims, engine=SWARM)]))]
+    command = SuggestedCommand(shlex.join([*words, *option_words(property=claims, engine=SWARM)]))
+    return [command] if engine != EXPLORE or settings.reduce else [command, _REDUCE]
 
 
 def sign(
@@ -274,6 +277,8 @@ def command_line(
         words.append("--symmetry" if settings.symmetry else "--no-symmetry")
     if given.partial_order is not None:
         words.append("--partial-order" if given.partial_order else "--no-partial-order")
+    if given.reduce is not None:
+        words.append("--reduce" if given.reduce else "--no-reduce")
     for option, value in limits.given(*OF_SEARCH).items():
         words += [option, str(value)]
     if limits.operator:
@@ -350,6 +355,7 @@ def _stands_still(model: Model, settings: CheckSettings, result: CheckResult) ->
         return False
     kinds = {omission.kind for omission in result.omissions}
     is_reduced = settings.symmetry or model.declares_symmetry or OmissionKind.TRUSTED_VIEW in kinds
+    is_reduced = is_reduced or settings.reduce
     has_no_action = model.has_no_action and result.depth == 1
     return has_no_action or (result.distinct_states == 1 and not is_reduced)
 

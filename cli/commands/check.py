@@ -140,6 +140,10 @@ def command(
             help="Skip steps that no shortest counterexample needs.",
         ),
     ] = None,
+    reduce: Annotated[
+        bool | None,
+        typer.Option("--reduce/--no-reduce", help="Apply every reduction that is sound."),
+    ] = None,
     max_states: MaxStatesOption = None,
     max_depth: Annotated[int | None, int_option("Stop as inconclusive at this depth.")] = None,
     time_limit: TimeLimitOption = None,
@@ -186,6 +190,7 @@ def command(
                 resume=resume,
                 symmetry=symmetry,
                 partial_order=partial_order,
+                reduce=reduce,
                 view=view,
                 deadlock=deadlock,
                 max_states=max_states,

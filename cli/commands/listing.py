@@ -216,6 +216,8 @@ def _instance(entry: InstanceEntry) -> str:
         settings.append("--symmetry" if entry.symmetry else "--no-symmetry")
     if entry.partial_order:
         settings.append("--partial-order")
+    if entry.reduce:
+        settings.append("--reduce")
     return f"{' '.join(settings)}: {expectation(entry)}".removeprefix(": ")
 
 

@@ -135,6 +135,11 @@ def _warnings(report: CheckReport) -> Iterator[Line]:
 
 
 def _savings(result: CheckResult) -> Iterator[str]:
+    if reduction := result.search.reduction:
+        phrases = ", ".join(reduction.phrases())
+        yield f"reduced to a search {phrases}" if phrases else "--reduce has found nothing to merge"
+        if result.cut_short or is_verbose() or not phrases:
+            yield from reduction.obstacles
     if result.resources.disk_bytes:
         yield f"{size(result.resources.disk_bytes)} of states went to disk"
     if result.resources.exchanged_bytes:

@@ -87,7 +87,7 @@ def reviewed(quorate: Quorate, text: str, target: str = "versions.py"):
 def test_a_check_at_a_limit_names_runs_that_find_the_bug(quorate, change, servers, limit) -> None:
     Path("versions.py").write_text(change(SPEC))
     words = f"versions.py --set servers={servers} --set max_version=6 --flaw hasty {limit}"
-    (command,) = quorate("check", *words.split(), "--json", "-").json["would_help"]
+    command, *_ = quorate("check", *words.split(), "--json", "-").json["would_help"]
     ran = pasted(quorate, command)
     assert (ran.status, ran.json["engine"]) == (1, "swarm" if change is str else "python")
     assert ran.json["violations"][0]["length"] == 3 * servers + 4

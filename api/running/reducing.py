@@ -1,0 +1,171 @@
+"""Searches with every reduction that is sound for the claims of a check."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from functools import cache, partial
+from pathlib import Path
+
+from quorate.checkers.result import (
+    AppliedReduction,
+    CheckResult,
+    PropertyVerdict,
+    SymmetryObstacle,
+)
+from quorate.checkers.specs.translated.results import left_open
+from quorate.language.instance import Instance
+from quorate.language.reduction import SoundReduction
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
+
+from ..catalog.settings import CheckSettings
+from ..observer import notify
+from .engines import EXPLORE, CheckLimits
+
+Decision = tuple[Instance, CheckResult]
+Claims = tuple[str, ...]
+
+TRIAL_STATES = 200_000
+"""A search for all claims that ends within so many states is not worth dividing."""
+_GROWTH = 8
+_OTHER_ORDER = "errors and assertions that a quantifier meets only in another order of its set"
+
+
+@dataclass
+class ReducedCheck:
+    """One check. Claims that allow more reduction than others get a search of their own."""
+
+    decide: Callable[[Instance, CheckSettings, CheckLimits], Decision]
+    instance: Instance
+    settings: CheckSettings
+    limits: CheckLimits
+
+    def __post_init__(self) -> None:
+        symmetry = self.settings.symmetry is not False
+        self._reductions = cache(self.instance.reducer(symmetry=symmetry))
+        self._deadline = Deadline(self.limits.time_limit)
+        asked = self.settings.properties
+        spans = {claim.name: claim.span for claim in self.instance.ir.properties}
+        spans |= {claim.name: claim.span for claim in self.instance.ir.refinements}
+        self._spans = {name: spans[name] for name in spans if asked is None or name in asked}
+
+    def decided(self) -> Decision:
+        """The result, and the instance that its traces belong to. Raises UsageError, SpecErrors."""
+        for option in self.limits.given("cluster", "checkpoint", "resume"):
+            raise UsageError(f"{option} is for one search, and reducing takes several: --no-reduce")
+        claims = sorted(self._spans, key=lambda name: self._reductions((name,))[0].strength)
+        return self._divided(tuple(reversed(claims)), self.limits)
+
+    def _gains(self, claims: Claims) -> list[str]:
+        best = self._reductions(claims)[0]
+        return AppliedReduction(best.left_out, best.symmetric).phrases()
+
+    def _divided(self, claims: Claims, limits: CheckLimits) -> Decision:
+        """Check some claims, of which the last ones allow the least.
+
+        Either search may be endless, so they take turns with ever more states.
+        """
+        fewer = claims
+        while fewer and self._gains(fewer) == self._gains(claims):
+            fewer = fewer[:-1]
+        others = claims[len(fewer) :]
+        search = partial(self._searched, claims, tuple(self._obstacles(fewer, others)))
+        most = TRIAL_STATES
+        while fewer:
+            turn = replace(limits, max_states=min(most, limits.max_states or most))
+            instance, result = search(turn)
+            if not _has_filled(result, turn):
+                return instance, result
+            found_in, part = self._divided(fewer, turn)
+            if part.violations:
+                unasked = OmissionKind.UNASKED_PROPERTY.each(others)
+                omissions = tuple(it for it in part.omissions if it not in unasked)
+                return found_in, left_open(replace(part, omissions=omissions), others, "")
+            if not part.cut_short:
+                notify(f"note: no claim fails so far, and only these are left: {', '.join(others)}")
+                instance, result = search(limits)
+                return instance, _with_verdicts(result, part)
+            if turn == limits or not _has_filled(part, turn):
+                return instance, result.stopped(part.stopped_by)
+            most *= _GROWTH
+        return search(limits)
+
+    def _obstacles(self, fewer: Claims, others: Claims) -> Iterator[str]:
+        for name in others:
+            span = self._spans[name]
+            place = f" ({Path(span.file).name}:{span.line})" if span else ""
+            if lost := [it for it in self._gains(fewer) if it not in self._gains((*fewer, name))]:
+                yield f"{name}{place} rules out a search {', '.join(lost)}"
+
+    def _searched(
+        self, claims: Claims, obstacles: tuple[str, ...], limits: CheckLimits
+    ) -> Decision:
+        """Search with one reduction after another, until a failure cannot be that of a guard."""
+        settings = self.settings
+        if len(claims) < len(self._spans):
+            settings = replace(settings, properties=claims)
+        failures: list[SymmetryObstacle] = []
+        for reduction in self._reductions(claims):
+            instance, result = self._with(reduction, settings, limits.within(self._deadline))
+            own = list(_failures(result))
+            failures += own
+            if not own:
+                break
+        if self.instance.is_translatable:  # Its traces are those of the spec as it is written.
+            instance = self.instance
+        elif result.engine != EXPLORE:  # CPython has taken over, and reduces nothing.
+            reduction = replace(reduction, left_out=(), symmetric=())
+        declined = result.search.symmetry_obstacles
+        symmetric = () if declined else reduction.symmetric
+        unsound = (failure for failure in dict.fromkeys(failures) if failure not in own)
+        search = replace(
+            result.search,
+            reduction=AppliedReduction(reduction.left_out, symmetric, obstacles),
+            symmetry_obstacles=(*declined, *unsound),
+            partial_order_obstacle=result.search.partial_order_obstacle * settings.partial_order,
+        )
+        result = replace(result, search=search)
+        return instance, result.omitting(*_unevaluated(result))
+
+    def _with(
+        self, reduction: SoundReduction, settings: CheckSettings, limits: CheckLimits
+    ) -> Decision:
+        """One search. The explorer says what stands in the way of the symmetry of a class."""
+        is_compiled = self.instance.compiled
+        if settings.symmetry is None and (reduction.symmetric or is_compiled):
+            settings = replace(settings, symmetry=True)
+        if reduction.left_out:  # The states that stand for others do not show all values.
+            limits = replace(limits, proposals_up_to=0)
+        elif is_compiled and settings.given.partial_order is None:
+            settings = settings.with_partial_order(True)
+        return self.decide(reduction.applied(), settings, limits)
+
+
+def _has_filled(result: CheckResult, limits: CheckLimits) -> bool:
+    return result.cut_short and (result.distinct_states or 0) >= (limits.max_states or 0)
+
+
+def _with_verdicts(result: CheckResult, part: CheckResult) -> CheckResult:
+    """A result in which the claims that it has left open have their verdicts of another search."""
+    verdicts = result.properties.items()
+    still_open = (name for name, verdict in verdicts if verdict is PropertyVerdict.INCONCLUSIVE)
+    known = {name: part.properties[name] for name in still_open if name in part.properties}
+    result = replace(result, properties={**result.properties, **known})
+    return result.omitting(*_unevaluated(part)) if known else result
+
+
+def _failures(result: CheckResult) -> Iterator[SymmetryObstacle]:
+    for violation in result.violations:
+        if trap := violation.trap():
+            place = violation.place or SourceLine("", 0)
+            yield SymmetryObstacle(trap.message, place.file, place.line)
+
+
+def _unevaluated(result: CheckResult) -> list[Omission]:
+    reduction = result.search.reduction or AppliedReduction()
+    texts = [f"errors in computing {', '.join(reduction.left_out)}"] if reduction.left_out else []
+    texts += [_OTHER_ORDER] if reduction.phrases() else []
+    omissions = (OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.CHOSEN) for text in texts)
+    return [replace(omission, own_remedy="check with --no-reduce") for omission in omissions]

@@ -1,0 +1,150 @@
+"""The things that `--reduce` leaves out, keeps, and says."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.api import check
+from quorate.api.running import reducing
+from quorate.support.errors import UsageError
+
+HERE = Path(__file__).parent
+
+
+@pytest.fixture
+def reduced(tmp_path):
+    def search(*lines, cfg="", members="a, b, c", **options):
+        head = ["---- MODULE M ----", "EXTENDS Integers, Sequences, FiniteSets", "CONSTANT Node"]
+        (tmp_path / "M.tla").write_text("\n".join([*head, *lines, "===="]))
+        own = f"INIT Init NEXT Next CHECK_DEADLOCK FALSE CONSTANT Node = {{{members}}} {cfg}"
+        (tmp_path / "M.cfg").write_text(own)
+        options = {"reduce": True, "trace_dir": tmp_path, "max_states": 3000} | options
+        return check(str(tmp_path / "M.tla"), **options).evidence.result
+
+    return search
+
+
+HISTORY = (
+    "VARIABLES up, history",
+    "Init == up = {} /\\ history = <<>>",
+    r"Next == \E n \in Node : up' = up \cup {n} /\ history' = Append(history, n)",
+    r"Small == Cardinality(up) <= 3",
+    r"Tiny == Cardinality(up) < 3",
+    r"TypeOK == history \in Seq(Node)",
+)
+
+
+# The 334 classes are those of a brute force over the 24,783 states without `lastHeard`.
+@pytest.mark.parametrize(
+    ("spec", "parameters", "history"),
+    [("Vote.tla", None, "lastHeard"), ("voting.py", {"nodes": 5}, "last_heard")],
+)
+def test_the_election_needs_no_view_and_no_symmetry_of_its_author(spec, parameters, history):
+    result = check(str(HERE / spec), parameters, reduce=True, confirm="none")
+    assert result.evidence.result.distinct_states == 334
+    reduction = result.document()["reduction"]
+    assert reduction["left_out"] == [history]
+    assert list(map(len, reduction["symmetric"])) == [5]
+    assert any(history in text for text in result.document()["not_checked"])
+
+
+@pytest.mark.parametrize("members", ["a, b, c", '"a", "b", "c"'])
+def test_an_endless_history_ends(reduced, members):
+    result = reduced(*HISTORY, cfg="INVARIANT Small", members=members)
+    assert (result.verdict.name, result.distinct_states) == ("HOLDS", 4)
+    assert reduced(*HISTORY, cfg="INVARIANT Small", members=members, reduce=False).cut_short
+
+
+def test_a_counterexample_has_the_history(reduced):
+    (violation,) = reduced(*HISTORY, cfg="INVARIANT Tiny").violations
+    assert violation.trace.variables == ("up", "history")
+    assert [len(history) for _, history in violation.trace.states] == [0, 1, 2, 3]
+
+
+def test_symmetry_can_be_ruled_out(reduced):
+    assert reduced(*HISTORY, cfg="INVARIANT Small", symmetry=False).distinct_states == 8
+
+
+def test_a_claim_that_reads_the_history_is_named_and_holds_up_no_other(reduced, monkeypatch):
+    monkeypatch.setattr(reducing, "TRIAL_STATES", 50)
+    result = reduced(*HISTORY, cfg="INVARIANTS TypeOK Small", max_states=100)
+    verdicts = {name: verdict.name for name, verdict in result.properties.items()}
+    assert verdicts == {"TypeOK": "INCONCLUSIVE", "Small": "HOLDS"}
+    assert result.verdict.name == "INCONCLUSIVE"
+    obstacles = result.search.reduction.obstacles
+    assert obstacles == ("TypeOK (M.tla:9) rules out a search without history",)
+
+
+@pytest.mark.parametrize(
+    ("guard", "left_out"),
+    [
+        (r"\A m \in sent : m.to # n \/ t = 1", ("sent[*].time",)),
+        (r"\A m \in sent : m.to # n \/ m.time = 1", ()),
+        (r"Cardinality(sent) < 3", ()),
+        (r"[to |-> n, time |-> 0] \notin sent", ()),
+    ],
+)
+def test_a_field_is_left_out_unless_it_or_the_identity_of_a_message_matters(
+    reduced, guard, left_out
+):
+    step = rf"({guard}) /\ sent' = sent \cup {{[to |-> n, time |-> t]}}"
+    lines = "VARIABLE sent", "Init == sent = {}", rf"Next == \E n \in Node, t \in 0..1 : {step}"
+    assert reduced(*lines).search.reduction.left_out == left_out
+
+
+@pytest.mark.parametrize("is_compiled", [False, True])
+@pytest.mark.parametrize(
+    ("choice", "members", "reason"),
+    [
+        (r"CHOOSE k \in Node : k = n", "a, b, c", ""),
+        (r"CHOOSE k \in Node \ up : TRUE", "a, b, c", "the order of {a, b, c} matters here"),
+        ("IF Len(n) = 1 THEN n ELSE n", '"a", "b", "cc"', "the letters of"),
+    ],
+)
+def test_a_line_that_tells_nodes_apart_is_named(
+    reduced, monkeypatch, is_compiled, choice, members, reason
+):
+    monkeypatch.setenv("QUORATE_COMPILE", "always" if is_compiled else "auto")
+    step = rf"Next == \E n \in Node \ up : up' = up \cup {{{choice}}}"
+    result = reduced("VARIABLE up", "Init == up = {}", step, members=members)
+    assert result.verdict.name == "HOLDS"
+    assert bool(result.search.reduction.symmetric) == (not reason)
+    obstacles = result.search.symmetry_obstacles
+    assert [(reason in it.text, it.line) for it in obstacles[:1]] == [(True, 6)] * bool(reason)
+
+
+def test_a_node_that_a_constant_singles_out_is_not_permuted(reduced):
+    leader = r"Leader == CHOOSE n \in Node : TRUE"
+    claim = r"Follows == Leader \in up \/ Cardinality(up) < 3"
+    result = reduced(*HISTORY, leader, claim, cfg="INVARIANT Follows")
+    assert result.search.reduction.symmetric == (("b", "c"),)
+    assert result.distinct_states == 6
+
+
+def test_a_checkpoint_is_refused(reduced, tmp_path):
+    with pytest.raises(UsageError, match="--no-reduce"):
+        reduced(*HISTORY, checkpoint=tmp_path / "saved")
+
+
+def test_a_large_set_of_the_configuration_tells_nodes_apart(reduced):
+    others = ", ".join(f"k{number}" for number in range(510))
+    lines = "CONSTANT Ok", "VARIABLE x", r"Init == x \in Node", "Next == x' = x", r"In == x \in Ok"
+    result = reduced(*lines, cfg=f"Ok = {{a, b, {others}}} INVARIANT In")
+    assert result.verdict.name == "VIOLATED"
+
+
+def test_an_endless_search_for_one_claim_does_not_hide_the_violation_of_another(
+    reduced, monkeypatch
+):
+    monkeypatch.setattr(reducing, "TRIAL_STATES", 10)
+    steps = r"Next == (x' = x + 1 /\ y' = y) \/ (y' = y + 1 /\ x' = x)"
+    claims = "Natural == x >= 0", "Small == x + y < 20"
+    lines = "VARIABLES x, y", r"Init == x = 0 /\ y = 0", steps, *claims
+    (violation,) = reduced(*lines, cfg="INVARIANTS Natural Small", max_states=None).violations
+    assert (violation.property, len(violation.trace)) == ("Small", 21)
+
+
+def test_an_assertion_that_only_another_order_reaches_is_named_as_not_checked(reduced):
+    claim = r"Some == \E n \in Node : n \in up \/ up = {}"
+    result = reduced(*HISTORY, claim, cfg="INVARIANT Some")
+    assert any("only in another order" in text for text in result.not_checked)
