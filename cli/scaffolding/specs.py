@@ -220,4 +220,5 @@ def _entries(instances: Mapping[Path, ModuleInstance]) -> Iterator[str]:
     for cfg in instances:
         name = "-".join(words_in(cfg.stem.rpartition("___")[2])) or "instance"
         names.append(f"{name}-{len(names) + 1}" if name in names else name)
-        yield f"[[instances]]\nname = {quoted(names[-1])}\ncfg = {quoted(cfg.as_posix())}"
+        file = quoted(cfg.as_posix())
+        yield f"[[instances]]\nname = {quoted(names[-1])}\ncfg = {file}\nreduce = true"
