@@ -174,8 +174,8 @@ class Race:
         assert fork is not None
         if self._pilot.ends_soon(search, self._compiled_states()):
             return False
-        if (found := self._provisional()) and self._pilot.ends_soon_at(search, _states(found)):
-            return False  # It may end before the second opinion, and then needs none.
+        if found := self._provisional():  # It may end before the second opinion, and need none.
+            return not self._pilot.ends_soon_at(search, _states(found))
         if self._leads(len(search.states)):
             return fork.is_searching or self._fill_memory_together(fork)
         has_use = self._shares_core or (fork.wants_cores and self._paused < _CROWDED)

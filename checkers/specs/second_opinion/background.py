@@ -115,13 +115,13 @@ class BackgroundComparison:
     def _retrace_meanwhile(self, result: CheckResult) -> None:
         """Use the core of a search that has ended first to compare along its shortest runs.
 
-        The depth of the levels is not known yet, so all runs are taken, with twice the time.
+        The depth of the levels is not known yet, so all runs are taken. A large search gets longer.
         """
         runs = [run for run in result.search.shortest_runs if run]
         is_large = (result.distinct_states or 0) > _MANY_STATES * self._allowed[0]
         stays_partial = is_large or self._allowed[0] < self._seconds
         if runs and stays_partial and self._background and self._background.is_running:
-            seconds = 2 * max(self._seconds, 1)
+            seconds = (2 if is_large else 1) * max(self._seconds, 1)
             self._retracing = self._begun(lambda comparison: comparison.retraced(runs, seconds))
 
     def along(self, traces: Sequence[Trace]) -> SecondOpinion:
