@@ -139,12 +139,15 @@ class ReducedCheck:
         if reduction.left_out:  # The states that stand for others do not show all values.
             limits = replace(limits, proposals_up_to=0)
         elif is_compiled and settings.given.partial_order is None:
-            settings = settings.with_partial_order(True)
+            instance, result = self.decide(self.instance, settings.with_partial_order(True), limits)
+            if not (result.search.skipped_steps and result.never_taken()):  # It may hide an action.
+                return instance, result
         return self.decide(reduction.applied(), settings, limits)
 
 
 def _has_filled(result: CheckResult, limits: CheckLimits) -> bool:
-    return result.cut_short and (result.distinct_states or 0) >= (limits.max_states or 0)
+    is_open = result.cut_short and not result.violations
+    return is_open and (result.distinct_states or 0) >= (limits.max_states or 0)
 
 
 def _with_verdicts(result: CheckResult, part: CheckResult) -> CheckResult:
