@@ -131,7 +131,7 @@ class ExplorationAttempt:
         witness = TraceBuilder(compiled, ENGINE)
         self.judge = PropertyJudge(compiled, self.search, witness, options.witness_traces)
         may_be_huge = bool(options.checkpoint or options.team or options.limits.max_states)
-        self.growth = UnboundedGrowthMonitor(
+        self.growth: UnboundedGrowthMonitor = UnboundedGrowthMonitor(
             compiled, self.search, measures=not options.once, may_be_huge=may_be_huge
         )
 

@@ -148,7 +148,9 @@ class ExpressionTranslator(ABC):
             case terms.Binding(Binder.FORALL):
                 return code.negation(self._exists(term, environment, code.negation))
             case terms.Case():
-                return self.case(term, environment, self.truth, partial(code.select, BOOL))
+                return self.case(
+                    term, environment, self.truth, lambda *arm: code.select(BOOL, *arm)
+                )
             case terms.Let() | terms.Call(arguments=[_, *_]) if not is_recursion(term):
                 return self.inlined(term, environment, self.truth)
         return code.converted(self.value(term, environment), BOOLEANS)
