@@ -14,6 +14,7 @@ from quorate.checkers.result import CheckResult, Violation
 from quorate.support.omissions import Omission, OmissionKind, limits_among
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
+from quorate.traces.itf.untyped import as_trace
 from quorate.traces.statements import StatementRow
 from quorate.traces.trace import Outcome, Setting, Trace
 
@@ -196,8 +197,6 @@ class NodeFailureSummary:
     @property
     def trace(self) -> Trace:
         """The events and the states, for display."""
-        from quorate.traces.itf.untyped import as_trace  # A check that holds needs none of it.
-
         return as_trace(self.document)
 
 
