@@ -184,4 +184,5 @@ def test_init_makes_it_an_instance(named, quorate):
     write()
     assert quorate("init", named).status == 0
     assert f'cfg = "{LAUNCH}"' in Path("Pool.manifest.toml").read_text()
-    assert states_in(quorate("check", "pool-tla").out) == 43
+    assert states_in(quorate("check", "pool-tla", "--no-reduce").out) == 43
+    assert "reduced to a search" in quorate("check", "pool-tla").out
