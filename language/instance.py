@@ -55,7 +55,6 @@ from .values.universe import Universe
 if TYPE_CHECKING:  # A check that holds may never need the plain engine.
     from .bound_parameters import SizeAttributes
     from .cpython.machine import SpecMachine
-    from .reduction import Reducer
 
 _Properties = dict[str, tuple[Callable[..., Any], type | None]]
 
@@ -308,12 +307,6 @@ class Instance:
             return self
         request = replace(self._origin.request, watched=kind)
         return request.translated(CapacityTable(self.capacities)).declaring(self.roles)
-
-    def reducer(self, *, symmetry: bool) -> Reducer:
-        """The means to find the reductions that are sound for some of its claims."""
-        from .reduction import class_reductions
-
-        return partial(class_reductions, self, symmetry=symmetry)
 
     def hiding(self, variables: tuple[str, ...]) -> Instance:
         """The instance in which states that differ only in some variables count as one."""

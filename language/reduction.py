@@ -5,15 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING
 
+from .instance import Instance
 from .ir import nodes
 from .ir.nodes import Stmt
 from .ir.walk import find, locals_read, state_read
 from .symmetry.order_dependence import dependences, needs_graph, symmetric_sorts
-
-if TYPE_CHECKING:
-    from .instance import Instance
 
 
 @dataclass(frozen=True)

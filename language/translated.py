@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 from itertools import islice
-from typing import Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from quorate.support.omissions import Omission
 
@@ -26,6 +26,9 @@ from .machine import Machine, MachineState, Predicate
 from .progress import cases
 from .values.core import State, Value
 from .values.labels import Label, Transition, Trap, Trapped
+
+if TYPE_CHECKING:
+    from .reduction import Reducer
 
 R = TypeVar("R")
 
@@ -114,6 +117,10 @@ class TranslatableInstance(Instance, ABC):
         If it `remembers`, it keeps translations in the folder of compiled code. That is not for
         random runs, which must not depend on earlier searches.
         """
+
+    @abstractmethod
+    def reducer(self, *, symmetry: bool) -> Reducer:
+        """The means to find the reductions that are sound for some of its claims."""
 
     @abstractmethod
     def starting_in(self, state: MachineState) -> Instance:

@@ -54,7 +54,7 @@ def run(
         decide = partial(decided_with_coroutines, engine, model, quiet=quiet)
         try:
             if settings.reduce and engine == EXPLORE:
-                from .reducing import ReducedCheck  # Other checks need none of its imports.
+                from .follow_ups.reducing import ReducedCheck  # Most checks do without it.
 
                 instance, result = ReducedCheck(decide, instance, settings, limits).decided()
             else:

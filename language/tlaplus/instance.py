@@ -262,10 +262,11 @@ class ModuleInstance(TranslatableInstance):
         return list(semantics.machine.alternatives(parts)), translator
 
     def reducer(self, *, symmetry: bool) -> Reducer:
-        """See `Instance`."""
+        """See `TranslatableInstance`."""
         from .reduction.reducer import ModuleReducer
 
-        return ModuleReducer(self, symmetry=symmetry)
+        evaluator = self.module_evaluator
+        return ModuleReducer(self.specification, evaluator, self.with_specification, symmetry)
 
     def starting_in(self, state: State) -> ModuleInstance:
         """See `TranslatableInstance`."""

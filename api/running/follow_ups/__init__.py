@@ -1,1 +1,1 @@
-"""Further work that some searches need before their advice or their counts can be judged."""
+"""Further work that only some checks need: for their reductions, their advice or their counts."""

@@ -45,7 +45,8 @@ def interchangeable(candidates: Iterable[Value], constants: set[Value]) -> Itera
 
     def are_alike(first: Value, second: Value) -> bool:
         swap = Orbits([{first: second, second: first}])
-        return _kind(first) == _kind(second) and all(map(swap.is_fixed, constants))
+        letters = {getattr(scalar, "type_letter", None) for scalar in (first, second)}
+        return len(letters) == 1 and all(map(swap.is_fixed, constants))
 
     left = [it for it in candidates if type(it) in (str, ModelValue) and it not in constants]
     while left:
@@ -53,10 +54,6 @@ def interchangeable(candidates: Iterable[Value], constants: set[Value]) -> Itera
         left = [other for other in left if other not in members]
         if len(members) > 1:
             yield members
-
-
-def _kind(scalar: Value) -> str | None:
-    return scalar.type_letter if type(scalar) is ModelValue else None
 
 
 def _is_interval(term: Term) -> bool:

@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from itertools import chain, permutations, product
 from math import factorial, inf
-from typing import TYPE_CHECKING
 
 from quorate.support.limits import LimitReached, interrupting_after
 
+from ...instance import Instance
 from ...reduction import SoundReduction
 from ..compiled.samples import ExtremeStates, RandomRuns
 from ..core.parts import EACH, OUTLINE, WHOLE, Paths, below, projected
 from ..core.printing import shown
-from ..core.specification import Claim
+from ..core.specification import Claim, Specification
 from ..core.terms import Builtin, Call, Literal, Record, Term
 from ..core.uses import Level, UseTable
 from ..core.values import State, Value, nested_values, pairs_of
+from ..evaluation.evaluator import Evaluator
 from ..formulas.rewriting import applied
 from ..formulas.tlc import draws_in
 from ..library.index import PROJECTED
@@ -27,25 +28,25 @@ from ..syntax.errors import deep_stack
 from .influence import Influence
 from .interchangeable import Guarding, constants_in, interchangeable
 
-if TYPE_CHECKING:
-    from ..instance import ModuleInstance
-
 _LARGEST_CONSTANT = 500  # elements; a larger set is judged by the terms that it is made of
 _SECONDS = 0.5  # for a constant, with the same result
 _MOST_PERMUTATIONS = 5040
 _SAMPLE = 4000  # successors
 
 
+@dataclass(eq=False)
 class ModuleReducer:
     """See `Reducer`. A declared `VIEW` stays as it is, and a declared `SYMMETRY` is extended."""
 
-    def __init__(self, instance: ModuleInstance, *, symmetry: bool) -> None:
-        self._symmetry = symmetry
-        self._instance = instance
-        self._whole = whole = instance.specification
+    _whole: Specification
+    _evaluator: Evaluator
+    _instance_of: Callable[[Specification], Instance]
+    _symmetry: bool
+
+    def __post_init__(self) -> None:
         self._uses = UseTable()
         self._value_of = cache(self._constant)
-        self._actions = [action.body for action in whole.actions]
+        self._actions = [action.body for action in self._whole.actions]
         self._influence = Influence(self._actions, self._uses)
 
     @deep_stack()
@@ -57,7 +58,7 @@ class ModuleReducer:
         sees_search = whole.evaluator_need or whole.module.level or draws_in(whole.module)
         is_judged_later = whole.assumed or any(part.of_search for part in whole.unchecked)
         if sees_search or is_judged_later or not whole.init or any(c.kind.of_runs for c in claims):
-            return [SoundReduction(lambda: self._instance)]
+            return [SoundReduction(partial(self._instance_of, whole))]
         parts = [part for claim in claims for part in (claim.predicate, claim.initially)]
         parts += [whole.constraint, whole.action_constraint, whole.view]
         predicates = [part for part in parts if part is not None]
@@ -84,13 +85,13 @@ class ModuleReducer:
         if uses.level is not Level.CONSTANT or uses.names or uses.effects:
             return None
         with suppress(LimitReached), interrupting_after(_SECONDS):  # No search may need it.
-            return self._instance.module_evaluator.constant_or_none(term, _LARGEST_CONSTANT)
+            return self._evaluator.constant_or_none(term, _LARGEST_CONSTANT)
         return None
 
     @cached_property
     def _sample(self) -> list[State]:
         """Some states, which show if a variable has parts that nothing reads."""
-        runs = RandomRuns(self._whole, self._instance.module_evaluator)
+        runs = RandomRuns(self._whole, self._evaluator)
         extremes = ExtremeStates()
         runs.walk(runs.starts(), extremes, inf, _SAMPLE)
         return extremes.states
@@ -136,11 +137,11 @@ class ModuleReducer:
     @deep_stack()
     def _applied(
         self, claims: Sequence[Claim], view: Term | None, sets: Sequence[Sequence[Value]]
-    ) -> ModuleInstance:
+    ) -> Instance:
         whole = self._whole
         members = list(chain.from_iterable(sets))
         if not members:
-            return self._instance.with_specification(replace(whole, view=view))
+            return self._instance_of(replace(whole, view=view))
         guarding = Guarding(members, self._value_of).term
 
         def guarded(term: Term | None) -> Term | None:
@@ -165,7 +166,7 @@ class ModuleReducer:
             view=guarded(view),
             symmetry=(*found[1:], *mixed),
         )
-        return self._instance.with_specification(reduced)
+        return self._instance_of(reduced)
 
 
 def _unread(value: Value, paths: Paths) -> Iterator[str]:

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from quorate.api import check
-from quorate.api.running import reducing
+from quorate.api.running.follow_ups import reducing
 from quorate.support.errors import UsageError
 
 HERE = Path(__file__).parent

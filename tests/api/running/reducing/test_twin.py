@@ -3,7 +3,7 @@
 import pytest
 
 from quorate.api import check
-from quorate.api.running import reducing
+from quorate.api.running.follow_ups import reducing
 from quorate.tests.api.running.reducing.generated import write_class, write_module
 from quorate.tests.depth import by_depth
 

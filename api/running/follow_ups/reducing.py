@@ -15,14 +15,15 @@ from quorate.checkers.result import (
 )
 from quorate.checkers.specs.translated.results import left_open
 from quorate.language.instance import Instance
-from quorate.language.reduction import SoundReduction
+from quorate.language.reduction import SoundReduction, class_reductions
+from quorate.language.translated import TranslatableInstance
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
 
-from ..catalog.settings import CheckSettings
-from ..observer import notify
-from .engines import EXPLORE, CheckLimits
+from ...catalog.settings import CheckSettings
+from ...observer import notify
+from ..engines import EXPLORE, CheckLimits
 
 Decision = tuple[Instance, CheckResult]
 Claims = tuple[str, ...]
@@ -44,7 +45,10 @@ class ReducedCheck:
 
     def __post_init__(self) -> None:
         symmetry = self.settings.symmetry is not False
-        self._reductions = cache(self.instance.reducer(symmetry=symmetry))
+        if isinstance(self.instance, TranslatableInstance):
+            self._reductions = cache(self.instance.reducer(symmetry=symmetry))
+        else:
+            self._reductions = cache(partial(class_reductions, self.instance, symmetry=symmetry))
         self._deadline = Deadline(self.limits.time_limit)
         asked = self.settings.properties
         spans = {claim.name: claim.span for claim in self.instance.ir.properties}
