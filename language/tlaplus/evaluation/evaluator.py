@@ -118,7 +118,7 @@ class Evaluator:
             state = tuple(target)
             if None in state:
                 raise self._incomplete(term, state, Phase.INITIAL)
-            self._check_sets(state)
+            self._require_sortable(state, term)
             states[state] = None
             if len(states) == count:
                 raise _BatchFull

@@ -62,6 +62,7 @@ Mixed == \E t \in {<<IF k = 3 THEN "a" ELSE k>> : k \in 1..4} : x' = x /\ f' = f
 Stores == x' = x /\ f' = {<<1>>, <<2, 2>>} \cup {<<"a">>}
 Tagged == x = 0 /\ f = {<<1, 1>>, <<2, "a">>, <<3, {}>>}
 Leaves == x' = 2 /\ f' = {<<0, x>>, <<1, x>>, <<1, "a">>}
+Outside == x \in {0, 2} /\ f = IF x = 0 THEN {} ELSE {<<0, x>>, <<1, x>>, <<1, "a">>}
 Idles == UNCHANGED vars
 ====
 """
@@ -208,6 +209,7 @@ CASES = {
     "kinds in a set that is enumerated": Case("INIT Init NEXT Mixed", 75, STARTED, "", False),
     "kinds in a set of a next state": Case("INIT Init NEXT Stores", 75, STARTED, "", False),
     "kinds in a set outside": Case("INIT Init NEXT Leaves CONSTRAINT Small", 0, PASSED),
+    "kinds in a start outside": Case("INIT Outside NEXT Idles CONSTRAINT Small", 0, PASSED),
     "kinds behind a tag": Case("INIT Tagged NEXT Idles", 0, PASSED),
     "runs deadlock": Case("INIT Init NEXT Up", 11, "Error: Deadlock reached.", "-simulate", False),
     "runs constraint": Case(
