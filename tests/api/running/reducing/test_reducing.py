@@ -144,7 +144,7 @@ def test_an_endless_search_for_one_claim_does_not_hide_the_violation_of_another(
     assert (violation.property, len(violation.trace)) == ("Small", 21)
 
 
-def test_an_assertion_that_only_another_order_reaches_is_named_as_not_checked(reduced):
+def test_a_reduced_result_says_that_quantifiers_ran_in_one_order(reduced):
     claim = r"Some == \E n \in Node : n \in up \/ up = {}"
     result = reduced(*HISTORY, claim, cfg="INVARIANT Some")
     assert any("only in another order" in text for text in result.not_checked)

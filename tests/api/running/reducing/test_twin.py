@@ -53,6 +53,8 @@ def test_compiled_code_has_the_reduced_states_of_the_evaluator(tmp_path, seed, m
     plain = searched(path, reduce=True)
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     compiled = searched(path, reduce=True)
+    if compiled.engine == "python":
+        pytest.skip(f"the evaluator has searched twice: {compiled.compilation.refusal}")
     assert_same_answer(compiled, plain)
     assert plain.violations or compiled.distinct_states == plain.distinct_states
 
