@@ -148,11 +148,9 @@ def _may_have_other_counts(
 ) -> bool:
     """True if an instance with a reduction was searched as it is, and a count differs."""
     reductions = settings.symmetry, settings.partial_order
-    if (
-        settings.reduce
-        or not settings.unchanged
-        or reductions != (entry.symmetry, entry.partial_order)
-    ):
+    if settings.reduce or not settings.unchanged:
+        return False
+    if reductions != (entry.symmetry, entry.partial_order):
         return False
     is_expected = result.engine == EXPLORE and result.verdict.value == entry.expected
     return any(reductions) and is_expected and bool(unmet_counts(entry, result))

@@ -124,11 +124,12 @@ class ReducedCheck:
         declined = result.search.symmetry_obstacles
         symmetric = () if declined else reduction.symmetric
         unsound = (failure for failure in dict.fromkeys(failures) if failure not in own)
+        why_not = result.search.partial_order_obstacle if settings.partial_order else ""
         search = replace(
             result.search,
             reduction=AppliedReduction(reduction.left_out, symmetric, obstacles),
             symmetry_obstacles=(*declined, *unsound),
-            partial_order_obstacle=result.search.partial_order_obstacle * settings.partial_order,
+            partial_order_obstacle=why_not,
         )
         result = replace(result, search=search)
         return instance, result.omitting(*_unevaluated(result))
@@ -172,7 +173,8 @@ def _failures(result: CheckResult) -> Iterator[SymmetryObstacle]:
 
 def _unevaluated(result: CheckResult) -> list[Omission]:
     reduction = result.search.reduction or AppliedReduction()
-    texts = [f"errors in computing {', '.join(reduction.left_out)}"] if reduction.left_out else []
-    texts += [_OTHER_ORDER] if reduction.phrases() else []
+    texts = [_OTHER_ORDER] if reduction.phrases() else []
+    if reduction.left_out:
+        texts.insert(0, f"errors in computing {', '.join(reduction.left_out)}")
     omissions = (OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.CHOSEN) for text in texts)
     return [replace(omission, own_remedy="check with --no-reduce") for omission in omissions]

@@ -56,8 +56,9 @@ def interchangeable(candidates: Iterable[Value], constants: set[Value]) -> Itera
             yield members
 
 
-def _is_interval(term: Term) -> bool:
-    return isinstance(meaning := behind_names(term), Builtin) and meaning.name == ".."
+def _may_hold_members(domain: Term | None) -> bool:
+    meaning = domain and behind_names(domain)
+    return meaning is not None and not (isinstance(meaning, Builtin) and meaning.name == "..")
 
 
 class Guarding(Copier):
@@ -66,6 +67,7 @@ class Guarding(Copier):
     def __init__(self, members: Collection[Value], value_of: ValueOf) -> None:
         super().__init__({})
         self._members = frozenset(members)
+        self._has_strings = any(type(member) is str for member in members)
         self._value_of = value_of
 
     def term(self, term: Term) -> Term:
@@ -77,20 +79,15 @@ class Guarding(Copier):
             if not (copy.library and copy.name in _SUMS):
                 copy.body = self.term(copy.body)
         match term := super().term(term):
-            case Binding(Binder.CHOOSE, (bound,)) if bound.domain and not _is_interval(
-                bound.domain
-            ):
+            case Binding(Binder.CHOOSE, (bound,)) if _may_hold_members(bound.domain):
                 candidates = self._unordered(replace(term, binder=Binder.FILTER))
                 anyone = terms.Bound((terms.Name("chosen"),), candidates)
                 return replace(term, bounds=(anyone,), body=Literal(TRUE, term.span))
             case Builtin("SetToSeq", (values,)):
                 return replace(term, arguments=(self._unordered(values),))
-            case Builtin(name, (items, *rest)) if name in OF_STRINGS and self._has_strings():
+            case Builtin(name, (items, *rest)) if name in OF_STRINGS and self._has_strings:
                 return replace(term, arguments=(applied(NOT_A_STRING, items), *rest))
         return term
-
-    def _has_strings(self) -> bool:
-        return str in map(type, self._members)
 
     def _unordered(self, values: Term) -> Term:
         return applied(UNORDERED, Literal(self._members, values.span), values)

@@ -29,7 +29,7 @@ from .influence import Influence
 from .interchangeable import Guarding, constants_in, interchangeable
 
 _LARGEST_CONSTANT = 500  # elements; a larger set is judged by the terms that it is made of
-_SECONDS = 0.5  # for a constant, with the same result
+_SECONDS = 0.5  # for a constant, after which it is judged by its terms too
 _MOST_PERMUTATIONS = 5040
 _SAMPLE = 4000  # successors
 
@@ -64,7 +64,8 @@ class ModuleReducer:
         predicates = [part for part in parts if part is not None]
         view, left_out = (whole.view, ()) if whole.view else self._view(predicates)
         sets = self._symmetric_sets(predicates)
-        choices = [sets, *([one] for one in sets if sets[1:]), *([[]] if sets else [])]
+        singles = [[members] for members in sets] if len(sets) > 1 else []
+        choices = [sets, *singles, []] if sets else [sets]
         order = whole.module.order
         return [
             SoundReduction(

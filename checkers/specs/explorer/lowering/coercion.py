@@ -46,7 +46,7 @@ def coerce(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refus
 
 
 def _content(fn: LlvmFunction, value: LlvmValue, layout: ValueLayout, bound: Refuse) -> LlvmValue:
-    """What an option or a union holds, in another one."""
+    """Move the content of an option or a union into another one."""
 
     def has_place(inner: LlvmValue) -> bool:
         match inner.layout.kind, layout.kind:
