@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import closing, suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 
 from quorate.language.base.diagnostics import Code, SpecErrors
@@ -53,25 +53,21 @@ def check(
         return attempts.result()
 
 
+@dataclass(eq=False)
 class _Attempts:
     """The attempts of a check. Each goes on from the closed levels of the last, where it can."""
 
-    def __init__(
-        self,
-        instance: Instance,
-        properties: Sequence[str] | None,
-        symmetry: bool,
-        options: ExplorerOptions,
-    ) -> None:
-        self._instance = instance
-        self._options = options
-        self._properties = properties
-        self._symmetry = symmetry
-        self._choice = options.partial_order
+    instance: Instance
+    properties: Sequence[str] | None
+    symmetry: bool
+    options: ExplorerOptions
+
+    def __post_init__(self) -> None:
+        self._choice = self.options.partial_order
         self._spent = 0.0  # seconds of the choice
         if self._choice is not None and self._choice.is_open:
-            chosen = restricted_to(instance.ir, properties)
-            self._choice.begin(chosen, options.deadlock, options.checkpoint)
+            chosen = restricted_to(self.instance.ir, self.properties)
+            self._choice.begin(chosen, self.options.deadlock, self.options.checkpoint)
         self._rules = self._symmetry_rules()
         self._doubted: list[Doubted] = []
         self._last: ExplorationAttempt | None = None
@@ -84,7 +80,7 @@ class _Attempts:
 
     def _symmetry_rules(self) -> SymmetryRules:
         """The rules of a saved search, or else all that are sound for this one."""
-        options = self._options
+        options = self.options
         if options.checkpoint is not None:
             from .checkpoint_identity import saved_symmetry_rules
 
@@ -92,7 +88,7 @@ class _Attempts:
                 return saved
         if self._choice and self._choice.is_sound:  # Skipped states would not be compared.
             return SymmetryRules.LISTS
-        if options.deadlock and bounds(self._instance.ir):  # Nor would the steps beyond a bound.
+        if options.deadlock and bounds(self.instance.ir):  # Nor would the steps beyond a bound.
             return SymmetryRules.COMPARED_PREDICATES
         return SymmetryRules.COMPARED_ACTIONS
 
@@ -123,16 +119,16 @@ class _Attempts:
             goes_on = self._fresh_code is None
             compiled = self._fresh_code or self._following(outcome)
             self._fresh_code = None
-        if self._options.remembered and compiled.native.sites and not outcome.cut_short:
-            self._options.remembered.keep(self._instance, compiled.widths)
+        if self.options.remembered and compiled.native.sites and not outcome.cut_short:
+            self.options.remembered.keep(self.instance, compiled.widths)
         return outcome
 
     def _code(self, widths: Widths, *, marked: bool = False) -> CompiledCheck:
         return CompiledCheck.of(
-            self._instance,
-            self._properties,
-            self._symmetry,
-            once=self._options.once,
+            self.instance,
+            self.properties,
+            self.symmetry,
+            once=self.options.once,
             marked=marked or self._marked,
             doubted=self._doubted,
             rules=self._rules,
@@ -164,9 +160,9 @@ class _Attempts:
 
     def _first_code(self) -> CompiledCheck:
         """Code for the declared types, or narrow code if these are too large for any layout."""
-        widths = self._options.widths
+        widths = self.options.widths
         tried = self._tried_code()
-        self._may_narrow = not self._marked and widths == DECLARED and has_slack(self._instance.ir)
+        self._may_narrow = not self._marked and widths == DECLARED and has_slack(self.instance.ir)
         if tried is not None:
             return tried
         try:
@@ -176,7 +172,7 @@ class _Attempts:
                 raise
             self._may_narrow = False
             try:
-                return self._code(Widths.least(self._instance.ir))
+                return self._code(Widths.least(self.instance.ir))
             except SpecErrors:
                 raise errors from None
 
@@ -185,10 +181,10 @@ class _Attempts:
         if self._choice is None or not self._choice.is_open:
             return None
         # A search with a checkpoint is large, and must be resumed on the same code.
-        is_saved = self._options.checkpoint is not None
+        is_saved = self.options.checkpoint is not None
         compiled = self._code(DECLARED)
-        goals = goals_of(compiled, self._options.deadlock)
-        deadline = Deadline(self._options.limits.seconds or None)
+        goals = goals_of(compiled, self.options.deadlock)
+        deadline = Deadline(self.options.limits.seconds or None)
         self._choice.decide(compiled, goals, deadline, is_large=is_saved)
         self._spent = deadline.elapsed
         return None if is_saved and not self._marked else compiled
@@ -206,12 +202,12 @@ class _Attempts:
         return self._marked
 
     def _attempt(self, compiled: CompiledCheck, *, goes_on: bool) -> ExplorationAttempt:
-        options = self._options
+        options = self.options
         last = self._last
         if options.checkpoint is not None:
             from .checkpoint_identity import fits
 
-            chosen_by = {"symmetry": self._symmetry, "deadlock": options.deadlock}
+            chosen_by = {"symmetry": self.symmetry, "deadlock": options.deadlock}
             chosen_by["partial order reduction"] = self._choice is not None
             unskipped = self._choice.declined_for if self._choice else ""
             if not fits(
@@ -246,7 +242,7 @@ class _Attempts:
         widths = first_widths(wide, attempt.search, _pilot_states(wide))
         with suppress(SpecErrors, LayoutError):
             layout = StateLayout.of_spec(narrowed(wide.native.spec, widths).ir)
-            worth = _WORTH_IF_INFERRED if self._instance.is_translation else _WORTH
+            worth = _WORTH_IF_INFERRED if self.instance.is_translation else _WORTH
             if layout.words <= worth * wide.native.words:
                 self._fresh_code = self._code(widths)
         return self._fresh_code is not None
@@ -256,9 +252,9 @@ class _Attempts:
         assert self._last is not None
         search = self._last.search
         is_small = self._may_narrow or search.figures.distinct < _pilot_states(compiled)
-        is_small = is_small and not compiled.native.sites and not self._options.checkpoint
+        is_small = is_small and not compiled.native.sites and not self.options.checkpoint
         is_marked = compiled.native.source.marked
-        is_foreign = self._doubted or is_marked or is_under_way(self._instance, besides=1)
+        is_foreign = self._doubted or is_marked or is_under_way(self.instance, besides=1)
         if is_small or is_foreign or search.deadline.is_over:
             self._last.growth.begins_anew(short)
             raise short
@@ -266,9 +262,9 @@ class _Attempts:
 
         search.space.end_threads()  # The new types of a translation get a new second opinion.
         try:
-            before = self._instance.ir
-            self._instance.grow(short)
-            if self._instance.is_translation and not has_same_shapes(before, self._instance.ir):
+            before = self.instance.ir
+            self.instance.grow(short)
+            if self.instance.is_translation and not has_same_shapes(before, self.instance.ir):
                 self._last.growth.begins_anew(short)
                 return self._first_code()  # The stored states mean nothing to the new IR.
             grown = self._following(widths_after_growth(compiled, search.findings))

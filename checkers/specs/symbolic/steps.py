@@ -105,25 +105,21 @@ class InductionQueries:
         return [] if isinstance(same, bool) else bits.parts(same)
 
 
+@dataclass(eq=False)
 class InductionStepChecker:
     """The last steps of runs of k + 1 states, of which the first k have all conjuncts."""
 
-    def __init__(
-        self,
-        formulas: TransitionUnrolling,
-        parts: Sequence[PropertyConjunct],
-        confirmed: TraceConfirmer,
-        k: int = 1,
-    ) -> None:
-        self.formulas = formulas
-        self.parts = parts
-        self.confirmed = confirmed
-        self.k = k
-        self.conditions = [with_value(formulas.predicate(it.expr)) for it in parts]
-        self._queries = InductionQueries(formulas, self.conditions, k)
+    formulas: TransitionUnrolling
+    parts: Sequence[PropertyConjunct]
+    confirmed: TraceConfirmer
+    k: int = 1
+
+    def __post_init__(self) -> None:
+        self.conditions = [with_value(self.formulas.predicate(it.expr)) for it in self.parts]
+        self._queries = InductionQueries(self.formulas, self.conditions, self.k)
         self._solver = self._queries.solver
         self._fails = [
-            self._solver.literal(bits.negation(formulas.at(condition, k + 1)))
+            self._solver.literal(bits.negation(self.formulas.at(condition, self.k + 1)))
             for condition in self.conditions
         ]
 

@@ -37,19 +37,10 @@ _FALSE = "always", "step"
 class _SearchAlong(CPythonStateSearch):
     """A search that expands only the states of some runs."""
 
-    def __init__(
-        self,
-        machine: Machine,
-        names: Sequence[str],
-        states: Collection[MachineState],
-        *,
-        deadlock: bool,
-    ) -> None:
-        super().__init__(machine, names, PythonSearchLimits(), deadlock=deadlock)
-        self._along = states
+    along: Collection[MachineState] = ()
 
     def _expand(self, number: int) -> None:
-        if self.states[number] in self._along:
+        if self.states[number] in self.along:
             super()._expand(number)
 
 
@@ -58,7 +49,7 @@ def failure_at_start(original: Instance, machine: Machine, names: Sequence[str])
     names = [name for name in names if machine.rules.claims[name].initially is not None]
     if not names:
         return False
-    search = _SearchAlong(machine, names, (), deadlock=False)
+    search = _SearchAlong(machine, names, PythonSearchLimits())
     return bool(search_under_cpython(original, properties=names, search=search).ended().violations)
 
 
@@ -69,7 +60,7 @@ def refuted_at_start(
     assert isinstance(original, TranslatableInstance)
     only = original.starting_in(state)
     assert isinstance(only.ir, SpecOutline)
-    search = _SearchAlong(only.ir.semantics.machine, [name], (), deadlock=False)
+    search = _SearchAlong(only.ir.semantics.machine, [name], PythonSearchLimits())
     own = search_under_cpython(only, properties=[name], search=search).ended()
     if not own.violations:
         return left_open(result, [name], "a value in its initial condition outgrows the types")
@@ -95,9 +86,10 @@ def confirmed(result: CheckResult, original: Instance, compiled: TranslatedInsta
         runs = (_along(found, result.engine, original, compiled) for found in result.violations)
         return replace(result, violations=tuple(runs))
     traces = [found.trace for found in result.violations if found.trace]
-    states = {compiled.decoded(state) for trace in traces for state in trace.states}
     names = [claim.name for claim in compiled.ir.properties if not claim.kind.of_runs]
-    search = _SearchAlong(compiled.machine, names, states, deadlock=_DEADLOCK in result.properties)
+    deadlock = _DEADLOCK in result.properties
+    search = _SearchAlong(compiled.machine, names, PythonSearchLimits(), deadlock=deadlock)
+    search.along = {compiled.decoded(state) for trace in traces for state in trace.states}
     own = search_under_cpython(original, properties=names, search=search).ended()
     if not own.violations:
         raise InternalDisagreement(f"only compiled code finds this: {result.violations[0].message}")

@@ -10,6 +10,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Generator, Sequence
 from contextlib import closing
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from quorate.language.base.diagnostics import SpecErrors
@@ -34,33 +35,27 @@ _MOST_TRANSLATIONS = 8
 _DEEPEST = 100_000  # steps of a run, all of whose states are kept
 
 
+@dataclass(eq=False)
 class CompiledSimulation:
     """Supplies the `beginnings` of some runs. `on_loss` hears why they are not compiled."""
 
-    def __init__(
-        self,
-        runs: UniformRuns,
-        translator: Translator,
-        workers: int,
-        on_loss: Callable[[str], None],
-    ) -> None:
-        self._runs = runs
-        self._translator = translator
-        self._workers = workers
-        self._on_loss = on_loss
-        self._seen: list[MachineState] = []
-        """The states that the plain engine has generated since the last translation."""
+    runs: UniformRuns
+    translator: Translator
+    workers: int
+    on_loss: Callable[[str], None]
+    _seen: list[MachineState] = field(default_factory=list, init=False)
+    """The states that the plain engine has generated since the last translation."""
 
     def beginnings(self, starts: Sequence[MachineState]) -> Generator[Beginning]:
         """The runs for the plain engine. All others are only added to its counts."""
-        runs = self._runs
+        runs = self.runs
         drawn = runs.drawn_beginnings(starts)
         runs.on_judged = self._note
         yield from itertools.takewhile(lambda _: len(self._seen) < FIRST_STATES, drawn)
         if self._pays():
             self._seen += starts
             if obstacle := (yield from self._compiled(starts)):
-                self._on_loss(obstacle)
+                self.on_loss(obstacle)
         runs.on_judged = lambda _: None
         yield from drawn
 
@@ -68,16 +63,16 @@ class CompiledSimulation:
         self._seen += (target for _, target in steps if not isinstance(target, Trap))
 
     def _pays(self) -> bool:
-        runs = self._runs
+        runs = self.runs
         count = runs.plan.count
         if count is not None and count < _WORTHWHILE * max(1, runs.runs):
             return False
         seconds = runs.limits.seconds
-        return seconds is None or seconds > _LEAST_TIME * self._translator.expected_seconds()
+        return seconds is None or seconds > _LEAST_TIME * self.translator.expected_seconds()
 
     def _compiled(self, starts: Sequence[MachineState]) -> Generator[Beginning, None, str]:
         """Return what keeps compiled code from taking all runs, if anything does."""
-        runs = self._runs
+        runs = self.runs
         if any(claim.kind.of_runs for claim in runs.claims):
             return "each run is judged for progress"
         if runs.plan.depth is None or runs.plan.depth > _DEEPEST:
@@ -88,9 +83,9 @@ class CompiledSimulation:
                 lanes = self._lanes(starts)
             except SpecErrors as errors:
                 return errors.diagnostics[0].message
-            patience = FIRST_STATES * self._translator.expected_seconds() * _PATIENCE**translations
+            patience = FIRST_STATES * self.translator.expected_seconds() * _PATIENCE**translations
             before = runs.generated
-            with closing(lanes.beginnings(self._workers)) as handed:
+            with closing(lanes.beginnings(self.workers)) as handed:
                 for beginning in handed:
                     count = len(self._seen)
                     yield beginning
@@ -110,8 +105,8 @@ class CompiledSimulation:
     def _lanes(self, starts: Sequence[MachineState]) -> Lanes:
         from .lanes import Lanes  # It loads LLVM.
 
-        runs = self._runs
+        runs = self.runs
         with limited_overall(runs.limits.seconds, runs.deadline.elapsed):
-            compiled = self._translator.for_runs(self._seen)
+            compiled = self.translator.for_runs(self._seen)
             self._seen.clear()
             return Lanes(runs, compiled, starts)

@@ -69,7 +69,7 @@ def widenings(search, monkeypatch):
         attempt = check._Attempts._attempt
 
         def first(self):
-            made = self._instance
+            made = self.instance
             starts = [one for one in made.evaluator().initial_states() if isinstance(one, tuple)]
             return self._wider(widths.Widths.of(made.ir, made.universe, starts))
 
