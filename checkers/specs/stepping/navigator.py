@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections import deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
@@ -141,17 +142,15 @@ class StateNavigator:
     def reached(self, roots: dict[State, NamedPath]) -> Iterator[tuple[State, NamedPath]]:
         """Yield the states that `roots` lead to, nearest first, each with a shortest path."""
         seen = set(roots)
-        level = roots
+        queue = deque(roots.items())
         yield from roots.items()
-        while level:
-            previous = level
-            level = {}
-            for state, path in previous.items():
-                for name, step in self.moves(state).items():
-                    if not isinstance(step.target, Trap) and step.target not in seen:
-                        seen.add(step.target)
-                        level[step.target] = path.then(name)
-                        yield step.target, level[step.target]
+        while queue:
+            state, path = queue.popleft()
+            for name, step in self.moves(state).items():
+                if not isinstance(step.target, Trap) and step.target not in seen:
+                    seen.add(step.target)
+                    queue.append((step.target, path.then(name)))
+                    yield queue[-1]
 
     @property
     def roots(self) -> dict[State, NamedPath]:
