@@ -6,7 +6,7 @@ from collections import Counter, OrderedDict, deque
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 from enum import Enum
-from typing import Any, Protocol
+from typing import Any
 
 from quorate.language.collections.collections import Bag, Nodes, Set
 from quorate.language.collections.frozen import freeze
@@ -39,66 +39,45 @@ _SETS = Set, set, frozenset
 _LISTS = list, tuple, deque
 
 
-class SpecValues(Protocol):
-    """The values of one instance."""
+class SpecValues:
+    """The values of one instance. Those of a module are compared with plain ones as they are."""
 
-    parameters: dict[str, Any]
-    """Its parameters or constants, as plain values."""
-    inherited: frozenset[str]
+    inherited = frozenset[str]()
     """The variables that it has from Quorate's library."""
+
+    def __init__(self, parameters: dict[str, Any]) -> None:
+        self.parameters = parameters
+        """Its parameters or constants, as plain values."""
 
     def plain(self, value: Value) -> Any:
         """A value of the spec, for the code."""
+        return plain(value)
 
     def shown(self, variable: str, item: Any) -> Value:
         """A plain value of a variable, in a form that can be compared with the spec's."""
+        return item
 
     def message(self, variable: str, depth: int, item: Any) -> Value:
         """The same for an element of a collection that lies behind so many keys."""
+        return item
 
     def result(self, action: str, item: Any) -> Value:
         """The same for the result of a step."""
+        return item
 
     def agrees(self, shown: Value, value: Value) -> bool:
         """True if a result of `shown` or `message` is a value of the spec."""
+        return stands_for(shown, value)
 
 
 def values_of(semantics: Semantics | None) -> SpecValues:
     """The values of a class or of a module. Raises UsageError for a spec that is neither."""
     if is_untyped(semantics):
-        return ModuleValues(semantics.constants())  # type: ignore[union-attr]
+        constants = semantics.constants()  # type: ignore[union-attr]
+        return SpecValues({name: plain(value) for name, value in constants.items()})
     if (machine := getattr(semantics, "machine", None)) is None:
         raise UsageError("a `System` needs the class or the module of its spec")
     return ClassValues(machine)
-
-
-class ModuleValues:
-    """See `SpecValues`. The values of a module are compared with plain ones as they are."""
-
-    inherited = frozenset[str]()
-
-    def __init__(self, constants: Mapping[str, Value]) -> None:
-        self.parameters = {name: plain(value) for name, value in constants.items()}
-
-    def plain(self, value: Value) -> Any:
-        """See `SpecValues`."""
-        return plain(value)
-
-    def shown(self, variable: str, item: Any) -> Value:
-        """See `SpecValues`."""
-        return item
-
-    def message(self, variable: str, depth: int, item: Any) -> Value:
-        """See `SpecValues`."""
-        return item
-
-    def result(self, action: str, item: Any) -> Value:
-        """See `SpecValues`."""
-        return item
-
-    def agrees(self, shown: Value, value: Value) -> bool:
-        """See `SpecValues`."""
-        return stands_for(shown, value)
 
 
 class _TypedResult(ExternalResult):
@@ -115,8 +94,8 @@ class _TypedResult(ExternalResult):
         return not all(result_differences(value, form) for form in self._forms)
 
 
-class ClassValues:
-    """See `SpecValues`. An item that does not fit its declared type stays, and so will differ."""
+class ClassValues(SpecValues):
+    """The values of a class. An item that does not fit its type stays, and so will differ."""
 
     def __init__(self, machine: SpecMachine) -> None:
         program = machine.program
@@ -125,10 +104,11 @@ class ClassValues:
         self._results = {x.name: x.declared_result(program) for x in actions if not x.is_silent}
         self._nodes = {node.name: node for node in program.hints.nodes}
         self.inherited = frozenset(library_variables(program.spec)) & self._types.keys()
-        self.parameters: dict[str, Any] = {
+        parameters = {
             name: [node.name for node in sorted(value)] if isinstance(value, Nodes) else value
             for name, value in program.parameters.items()
         }
+        super().__init__(parameters)
 
     def plain(self, value: Value) -> Any:
         """See `SpecValues`. A record keeps its class."""
