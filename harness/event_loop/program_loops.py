@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any, cast
 
 from .loop import SimulatedLoop, SimulatedSelector
-from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, unscheduled
+from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, replaced, unscheduled
 from .threaded import threads
 
 __tracebackhide__ = True  # for pytest
@@ -39,16 +39,13 @@ class ProgramLoop(SimulatedLoop):
         if threads.local.thread is not None:
             super().run_forever()
             return
-        outer = self.faults.loop
-        self.faults.loop = self
         self.network.stirred |= self._selector.sockets()  # another loop has passed them over
-        try:
-            super().run_forever()
-        except Deadlocked:
-            self.stuck()  # now, since the caller is about to cancel what waits
-            raise RunAborted from None
-        finally:
-            self.faults.loop = outer
+        with replaced(self.faults, "loop", self):
+            try:
+                super().run_forever()
+            except Deadlocked:
+                self.stuck()  # now, since the caller is about to cancel what waits
+                raise RunAborted from None
 
     def poll(self, ready: Callable[[], list[Any]]) -> list[Any]:
         """See `SimulatedLoop`. In another thread than the main one, the loop blocks as they do."""

@@ -169,6 +169,17 @@ here = _CurrentScheduler()
 
 
 @contextmanager
+def replaced(owner: object, name: str, value: object) -> Iterator[None]:
+    """Replace an attribute within a block."""
+    before = getattr(owner, name)
+    setattr(owner, name, value)
+    try:
+        yield
+    finally:
+        setattr(owner, name, before)
+
+
+@contextmanager
 def scheduled_by(scheduler: Scheduler | None) -> Iterator[None]:
     """Let the intercepted calls of this thread go to a scheduler."""
     outer = here.scheduler

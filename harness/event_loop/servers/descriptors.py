@@ -12,14 +12,14 @@ import re
 import select
 import socket
 import tempfile
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable
+from contextlib import AbstractContextManager, suppress
 from typing import Any
 
 from ...servers.contract import Address
 from ...servers.postgres.server import PostgresServer
 from ..real_sockets import RELAY_PREFIX, inode, server_of
-from ..scheduler import unscheduled
+from ..scheduler import replaced, unscheduled
 from ..threaded.threads import wait
 
 _CHUNK = 1 << 16
@@ -139,14 +139,9 @@ class RelayedDescriptor:
             self._owner.discard(self._end)
             self.connection.close()
 
-    @contextmanager
-    def without_points(self) -> Iterator[None]:
+    def without_points(self) -> AbstractContextManager[None]:
         """Answer our own statements at once."""
-        self.connection.has_points = False
-        try:
-            yield
-        finally:
-            self.connection.has_points = True
+        return replaced(self.connection, "has_points", False)
 
     def await_bytes(self, is_done: Callable[[], bool]) -> bool:
         """Wait in real time until a real thread has written. False if it is done instead."""

@@ -17,7 +17,7 @@ import threading
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, TypeVar
@@ -45,6 +45,7 @@ from ..scheduler import (
     Scheduler,
     TaskGroup,
     here,
+    replaced,
     unscheduled,
 )
 from .affinity import SharedCore
@@ -175,15 +176,9 @@ class ThreadScheduler:
         """True in the middle of an import, whose lock is a real one."""
         return len(_IMPORTS) > self._imports
 
-    @contextmanager
-    def peeking(self) -> Iterator[None]:
+    def peeking(self) -> AbstractContextManager[None]:
         """Read the state in the middle of a step. Nothing may wait then."""
-        outer = self.is_peeking
-        self.is_peeking = True
-        try:
-            yield
-        finally:
-            self.is_peeking = outer
+        return replaced(self, "is_peeking", True)
 
     def point(self, *, is_moment: bool = True) -> None:
         """Let others run first, if the schedule says so. No import is ever interrupted.
@@ -289,13 +284,11 @@ class ThreadScheduler:
         """
         self.ended = True
         log = logging.getLogger("concurrent.futures")
-        disabled = log.disabled
-        log.disabled = True  # a pool would report its unwound threads
-        while (thread := self._next_to_unwind()) is not None:
-            thread.resume()
-        for thread in self.left_behind:
-            thread.await_end()
-        log.disabled = disabled
+        with replaced(log, "disabled", True):  # a pool would report its unwound threads
+            while (thread := self._next_to_unwind()) is not None:
+                thread.resume()
+            for thread in self.left_behind:
+                thread.await_end()
 
     def _next_to_unwind(self) -> ScheduledThread | None:
         if self.running is not None:

@@ -36,6 +36,7 @@ from ...event_loop.scheduler import (
     HostDied,
     RunAborted,
     TaskGroup,
+    replaced,
     unscheduled,
 )
 from ...event_loop.threaded import threads
@@ -61,17 +62,6 @@ _WALL = 1_800_000_000
 _MONOTONIC = 100_000
 _NETWORK_ERRORS = (ConnectionError, TimeoutError)
 _PARSING_ERRORS = (EOFError, ValueError, struct.error, pickle.UnpicklingError)
-
-
-@contextmanager
-def replaced(owner: object, name: str, value: object) -> Iterator[None]:
-    """Replace an attribute within a block."""
-    before = getattr(owner, name)
-    setattr(owner, name, value)
-    try:
-        yield
-    finally:
-        setattr(owner, name, before)
 
 
 def _ends_connection(event: NodeEvent) -> bool:

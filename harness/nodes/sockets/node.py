@@ -13,11 +13,12 @@ from pathlib import Path
 from quorate.support.system import memory_folder
 
 from ...event_loop.intercepting import intercepting, number_newer_classes
+from ...event_loop.scheduler import replaced
 from ..base import FreeNode, options_of, require_plain_methods
 from ..events import ClusterSetup, EventKind, NodeEvent, NodeSystem, Reaction
 from ..output import NodeOutput
 from .imports import CompiledModules, PrivateModules, require_late_imports
-from .life import NodeLife, replaced
+from .life import NodeLife
 from .network import ClusterNetwork
 
 

@@ -10,13 +10,14 @@ import os
 import shutil
 import stat
 from collections.abc import Callable, Collection, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.support.plurals import counted
 
 from ...event_loop.disk import SQLITE_HEADER, Change, Disk, Entry, Inode, Naming, Write, path_of
+from ...event_loop.scheduler import replaced
 
 _PROGRAM = "the program"
 _KINDS = stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK
@@ -93,7 +94,7 @@ class FollowedFiles:
 
     def read_all(self) -> None:
         """Take the real files as they are. Whatever has changed in them counts as synced."""
-        with self._lasting():
+        with replaced(self, "loses_nothing", True):
             self.read_names()
             for file in self._files.values():
                 self.read_content(file)
@@ -103,7 +104,7 @@ class FollowedFiles:
 
         Such a change lasts, since its syncs are unknown too.
         """
-        with self._lasting():
+        with replaced(self, "loses_nothing", True):
             before = self._changes
             if None not in busy:
                 self.read_names()
@@ -112,13 +113,6 @@ class FollowedFiles:
             for file in self._files.values():
                 if file not in busy and self.read_content(file) and not file.is_mapped:
                     self.unfollowed[f"{file.inode} changed without a call that is watched"] = None
-
-    @contextmanager
-    def _lasting(self) -> Iterator[None]:
-        usual = self.loses_nothing
-        self.loses_nothing = True
-        yield
-        self.loses_nothing = usual
 
     def read_content(self, file: RealFile, *, is_resize: bool = False) -> Write | None:
         """Record how a file has changed. Return the last change, if there is any."""
