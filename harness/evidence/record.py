@@ -262,7 +262,7 @@ class StepRecord(LineRecorder):
         if step.is_credited and is_unseen and step.work < Work.WRITER:
             self.table.note(Fact.ELSEWHERE, step.label.action)
         if self.session is not None and self._has_skipped_restart(step):
-            self.session.objects.kept()
+            self.session.objects.restarted(has_run_code=False)
 
     def _has_skipped_restart(self, step: _Step) -> bool:
         """True if a restart has run no code after a fault, although it always does without one."""
@@ -326,7 +326,7 @@ class StepRecord(LineRecorder):
         if step.is_sample:
             self._note_changes(label.action, before, after)
         if label.kind in REBOOTS and step.work:
-            self.session.objects.restarted()
+            self.session.objects.restarted(has_run_code=True)
         for handler, is_bug, exception in step.caught:
             is_answered = result is not None and result is not IGNORE
             if handler.is_broad:

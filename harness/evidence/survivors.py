@@ -56,17 +56,14 @@ class HostedObjects:
         if has_memory:
             self._working[host, type(target)] = self._known[host, id(target)]
 
-    def restarted(self) -> None:
-        """Note the old objects whose replacements were thrown away, even if no step follows."""
-        for (host, kind), (old, life) in self._working.items():
-            is_replaced = self._newest[host, kind]() is not None
-            if life < self.lives.get(host, 0) and old() is not None and not is_replaced:
-                self.table.note(_OUTLIVED, host, kind.__name__)
+    def restarted(self, *, has_run_code: bool) -> None:
+        """Note the old objects that a restart has left in their places, even if no step follows.
 
-    def kept(self) -> None:
-        """Note the old objects that a restart has left in their places."""
+        If it `has_run_code`, those are the ones whose replacements were thrown away.
+        """
         for (host, kind), (old, life) in self._working.items():
-            if life < self.lives.get(host, 0) and old() is not None:
+            is_replaced = has_run_code and self._newest[host, kind]() is not None
+            if life < self.lives.get(host, 0) and old() is not None and not is_replaced:
                 self.table.note(_OUTLIVED, host, kind.__name__)
 
 

@@ -42,11 +42,6 @@ class Taken(NamedTuple):
     place: int
     stays: bool
 
-    def put_back(self) -> None:
-        """Undo the taking."""
-        if not self.stays:
-            self.network._held.insert(self.place, self.held)
-
 
 class Network:
     """The messages in the spec's variable that has the name of this attribute.
@@ -191,7 +186,8 @@ class Network:
 def put_back(taken: Sequence[Taken]) -> None:
     """Return messages to their networks."""
     for one in reversed(taken):
-        one.put_back()
+        if not one.stays:
+            one.network._held.insert(one.place, one.held)
 
 
 def _removed(old: Value, new: Value, *, is_ordered: bool) -> Iterable[tuple[int, Value]]:

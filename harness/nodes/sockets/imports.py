@@ -14,16 +14,13 @@ from typing import Any
 from quorate.support.errors import UsageError
 
 from ...event_loop.set_order import number_module
+from ...event_loop.threaded.libraries import covering_names
 
 CompiledModules = dict[str, SourceFileLoader]
 """The loaders of the modules that some life has imported, by name."""
 
 
-def _is_within(module: str, packages: Sequence[str]) -> bool:
-    return any(module == package or module.startswith(f"{package}.") for package in packages)
-
-
-def require_late_imports(node_class: type, packages: Sequence[str]) -> None:
+def require_late_imports(node_class: type, packages: tuple[str, ...]) -> None:
     """Raise UsageError if the module of a class holds on to the shared copy of a package."""
     for package in packages:
         if package == "quorate" or package.partition(".")[0] in sys.stdlib_module_names:
@@ -34,7 +31,7 @@ def require_late_imports(node_class: type, packages: Sequence[str]) -> None:
     for name, value in vars(glue).items():
         is_module = isinstance(value, ModuleType)
         origin = value.__name__ if is_module else getattr(value, "__module__", "")
-        if _is_within(str(origin), packages) and not _is_within(glue.__name__, packages):
+        if covering_names(str(origin), packages) and not covering_names(glue.__name__, packages):
             raise UsageError(
                 f"all nodes would share `{name}`, which comes from a package in `reimport`: "
                 "import it inside `start`"
@@ -49,7 +46,7 @@ class PrivateModules:
         self._compiled = compiled
         self._own: dict[str, ModuleType] = {}
         similar = [name for name in list(sys.modules) if name.startswith(self._packages)]
-        self._names = {name for name in similar if _is_within(name, packages)}
+        self._names = {name for name in similar if covering_names(name, self._packages)}
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -72,7 +69,7 @@ class PrivateModules:
         for package in self._packages:
             if package not in sys.modules and importlib.util.find_spec(package) is None:
                 raise UsageError(f"`reimport` names {package}, which is not installed")
-        if not _is_within(node_class.__module__, self._packages):
+        if not covering_names(node_class.__module__, self._packages):
             return node_class
         return attrgetter(node_class.__qualname__)(importlib.import_module(node_class.__module__))
 
@@ -80,7 +77,7 @@ class PrivateModules:
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
         """Find a module as the other finders do, and note it."""
-        if not _is_within(name, self._packages):
+        if not covering_names(name, self._packages):
             return None
         self._names.add(name)
         if (loader := self._compiled.get(name)) is not None:
