@@ -14,7 +14,7 @@ import random
 import time
 import weakref
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, NamedTuple, TypeVar
@@ -263,10 +263,10 @@ class _ReplayAttempt:
 
     def close(self) -> None:
         """Close the session and the loop."""
-        try:
-            self.run(self.wind_up)
-        finally:
+        with closing(self.loop):
             try:
+                self.run(self.wind_up)
+            finally:
                 if not self.is_resting or self.loop.has_leftovers():
                     with suppress(NondeterministicStep):
                         self.run(self.loop.cancel_all)
@@ -274,8 +274,6 @@ class _ReplayAttempt:
                 # A session may run in a daemon, and then its threads are daemons by default.
                 if self.loop.has_unfinished_threads(with_daemons=True):
                     note_omission(OmissionKind.UNFINISHED_THREAD.of("the adapter's `close`"))
-            finally:
-                self.loop.close()
 
 
 class ScheduledSession:
