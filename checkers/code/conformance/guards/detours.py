@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator
-from dataclasses import dataclass
+from collections.abc import Hashable, Iterable, Iterator
 from functools import cache
 from itertools import islice
 
@@ -14,20 +13,8 @@ _LOOPS = 6  # that one run takes before it joins the shortest
 _REPEATS = 1, 2, 3, 5
 _LAST_REPEATS = range(1, 11)  # of a loop at the end, where each run continues the one before
 
-
-@dataclass(frozen=True)
-class Detour:
-    """A run in three parts. Its `loop` may be empty."""
-
-    start: list[Edge]
-    loop: list[Edge]
-    rest: list[Edge]
-
-    def runs(self) -> Iterator[list[Edge]]:
-        """Yield the run with more and more iterations of its loop."""
-        repeats = _REPEATS if self.rest else _LAST_REPEATS
-        for times in repeats if self.loop else [0]:
-            yield self.start + self.loop * times + self.rest
+Detour = Iterable[list[Edge]]
+"""One run, or a run with more and more iterations of a loop."""
 
 
 class Detours:
@@ -50,10 +37,10 @@ class Detours:
             for step in self._into.get(state, ()):
                 action = step.label.action
                 if (away := self._runs_from(state).get(step.source)) is not None:
-                    yield ("loop", action), Detour(run[:at], [*away, step], run[at:])
+                    yield ("loop", action), _looping(run[:at], [*away, step], run[at:])
                 other = [*self._shortest(step.source), step]
                 if other not in (run[:at], [*run[:at], *(away or ()), step]):
-                    yield ("join", action), Detour(other, [], run[at:])
+                    yield ("join", action), [other + run[at:]]
 
     def with_loops_to(self, end: int) -> Iterator[tuple[Hashable, Detour]]:
         """Yield runs that take several loops away from the shortest run, and only then join it."""
@@ -63,7 +50,7 @@ class Detours:
             for step in self._into.get(state, ()):
                 if step.source not in states and (loops := self._loops_at(step.source)):
                     other = [*self._shortest(step.source), *loops, step]
-                    yield step.label.action, Detour(other, [], run[at:])
+                    yield step.label.action, [other + run[at:]]
 
     def _loops(self, state: int) -> list[Edge]:
         """The shortest loops through a state, one after the other."""
@@ -82,3 +69,7 @@ class Detours:
                     runs[target] = [*runs[state], step]
                     waiting.append(target)
         return runs
+
+
+def _looping(start: list[Edge], loop: list[Edge], rest: list[Edge]) -> Detour:
+    return (start + loop * times + rest for times in (_REPEATS if rest else _LAST_REPEATS))

@@ -255,7 +255,7 @@ class GuardProposer:
         guards = {guard for edge in edges for guard in edge.dropped} - self._unneeded
         end = self._record.steps + share * min(_DETOUR_STEPS * len(guards), self._steps // 5)
         for edge, detour in spread(choices, self._random):
-            for run in detour.runs():
+            for run in detour:
                 if self._record.steps >= end:
                     return
                 if self._is_kept(edge):
