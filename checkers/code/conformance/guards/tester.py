@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from dataclasses import dataclass
 from functools import cached_property, partial
 
 from quorate.harness import outside
@@ -28,22 +29,17 @@ _STEPS_PER_STATE = 8  # of the budget, which pay for one state of a search outsi
 _HANGS = 2  # calls that do not return, after which the stage ends
 
 
+@dataclass(eq=False)
 class GuardTester:
     """Tests the guards for some claims, or all, in about so many steps."""
 
-    def __init__(
-        self,
-        roles: ExploredRoles,
-        adapter: Adapter,
-        options: ConformanceOptions,
-        claims: Collection[str] | None,
-        steps: int,
-    ) -> None:
-        self._roles = roles
-        self._adapter = adapter
-        self._options = options
-        self._claims = claims
-        self._steps = steps
+    roles: ExploredRoles
+    adapter: Adapter
+    options: ConformanceOptions
+    claims: Collection[str] | None
+    steps: int
+
+    def __post_init__(self) -> None:
         self._runs: Runs = iter(())
         self._current: list[Edge] | None = None
         self._hangs = 0
@@ -51,16 +47,16 @@ class GuardTester:
     @cached_property
     def _record(self) -> GuardRecord | GuardCoverage:
         """The record, or the result at once if there is nothing to test."""
-        if not len(self._roles.graph.initial):
+        if not len(self.roles.graph.initial):
             return GuardCoverage()
-        rule = GuardRule(self._roles)
+        rule = GuardRule(self.roles)
         if (semantics := unguarded(rule.instance, rule.may_drop)) is None:
             omission = OmissionKind.OTHER_GUARDS.of("the guards of a spec without source")
             return GuardCoverage(omissions=(omission,))
-        graph = UnguardedGraph(semantics, rule, self._claims)
+        graph = UnguardedGraph(semantics, rule, self.claims)
         if not (graph.claims or semantics.machine.has_assertions()):
             return GuardCoverage()
-        return GuardRecord(graph, GuardNeeds(max(self._steps // _STEPS_PER_STATE, LEAST_STATES)))
+        return GuardRecord(graph, GuardNeeds(max(self.steps // _STEPS_PER_STATE, LEAST_STATES)))
 
     def coverage(self) -> GuardCoverage:
         """The result so far, which `is_late` while there is work left."""
@@ -77,11 +73,11 @@ class GuardTester:
         while record.is_late:
             if record.needs.is_late:
                 record.needs.advance(record.graph, Deadline(deadline.remaining / 2))
-                steps = (self._steps - record.steps) // 4 if record.needs.is_late else self._steps
-                self._runs = GuardProposer(record, steps, self._options.seed).runs()
+                steps = (self.steps - record.steps) // 4 if record.needs.is_late else self.steps
+                self._runs = GuardProposer(record, steps, self.options.seed).runs()
                 self._current = []
             # The contacts get a new record, since a forbidden step may well block.
-            with outside.recording(), strict_awaiting(self._adapter):
+            with outside.recording(), strict_awaiting(self.adapter):
                 ended = self._drive(record, deadline)
             if ended is StopReason.INTERRUPTED:
                 raise KeyboardInterrupt
@@ -96,7 +92,7 @@ class GuardTester:
         if self._hangs >= _HANGS or any(not guards for _, guards in record.violations):
             return True
         has_failed = record.violations or record.fates
-        return bool(self._options.strict and self._options.fail_fast and has_failed)
+        return bool(self.options.strict and self.options.fail_fast and has_failed)
 
     def _remaining(self, record: GuardRecord) -> Runs:
         """The runs, from the one that was broken off."""
@@ -106,9 +102,9 @@ class GuardTester:
 
     def _drive(self, record: GuardRecord, deadline: Deadline) -> StopReason:
         """Ask the code. An action whose call does not return is not asked for again."""
-        options = self._options
+        options = self.options
         instance = record.graph.rule.instance
-        runner = judged_runner(instance, self._adapter, options.flaws, options.step_limit)
+        runner = judged_runner(instance, self.adapter, options.flaws, options.step_limit)
         driver = GuardDriver(record, runner)
         work = partial(driver.take_all, self._remaining(record))
         ended = runner.watch(
@@ -117,6 +113,6 @@ class GuardTester:
         if ended is StopReason.STUCK:
             record.note_hang(driver.asked, runner.stuck().reason)
             self._hangs += 1
-            self._runs = GuardProposer(record, self._steps - record.steps, options.seed).runs()
+            self._runs = GuardProposer(record, self.steps - record.steps, options.seed).runs()
             self._current = []
         return ended
