@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import errno
 import re
-from abc import ABC, abstractmethod
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -82,7 +81,7 @@ class Victim(Protocol):
 
 
 @dataclass
-class FaultTrial(ABC):
+class FaultTrial:
     """A step with a fault at the moment of its case. If that never comes, the fault follows it.
 
     The session has come to the state of the case. A trial that fails ends the run. One that
@@ -162,11 +161,11 @@ class FaultTrial(ABC):
         self._note_fault()
         self.victim.crash(self._lone)
 
-    @abstractmethod
     async def _follow(self) -> None:
         """Take what comes between the fault and the look at the state."""
+        await self._recover(self._then)
 
-    async def _go_on(self, judgement: Judgement) -> None:  # noqa: B027 - some trials end here
+    async def _go_on(self, judgement: Judgement) -> None:
         """Test more, from a state that the spec allows."""
 
     def _complaint(self, shown: Named) -> str:
@@ -440,9 +439,6 @@ class CrashInStep(FaultTrial):
     That must also be true of what the adapter hides. So the step is taken again, as by a client
     that has had no answer, and the node crashes once more.
     """
-
-    async def _follow(self) -> None:
-        await self._recover(self._then)
 
     async def _go_on(self, judgement: Judgement) -> None:
         self._excuse(judgement)
