@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -46,7 +46,7 @@ class CrashRecord:
     cases: Counter[str] = field(default_factory=Counter)
     works_late: set[str] = field(default_factory=set)
     """The actions that call for files after their answer."""
-    is_seen: dict[str, bool] = field(default_factory=dict)
+    is_seen: dict[str, bool] = field(default_factory=lambda: defaultdict(bool))
     """Each action with file calls, with True if the state after a crash has shown its effect."""
     unjudged: set[str] = field(default_factory=set)
     """The actions that have a doubt about a run that has failed."""
@@ -301,9 +301,7 @@ class CrashCase:
         run.hidden = self._ahead = ahead = _differing(undone, shown)
         if lasting := _differing(undone, done):
             is_seen = bool((lasting - ahead) & visible_variables(undone, shown))
-            self.record.is_seen[self._action] = is_seen or self.record.is_seen.get(
-                self._action, False
-            )
+            self.record.is_seen[self._action] |= is_seen
         if ahead:
             text = f"{', '.join(sorted(ahead))} after a crash inside a step, since no file has it"
             self.record.omissions[OmissionKind.OUT_OF_SCOPE.of(text)] = None
