@@ -6,7 +6,9 @@ never exits. Only the names in `__all__` are public, and each is loaded when it 
 
 from __future__ import annotations
 
+import ast
 from importlib import import_module
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from quorate import moved  # noqa: F401 - keeps old import paths working
@@ -124,66 +126,12 @@ __all__ = [
 ]
 
 _HOMES = {
-    "check": ".functions.check",
-    "validate": ".functions.validate",
-    "stress": ".functions.stress",
-    "replay": ".functions.replay",
-    "conform": ".functions.conform",
-    "ci": ".functions.ci",
-    "resolve": ".functions.resolve",
-    "import_trace": ".functions.import_trace",
-    "export": ".functions.export",
-    "ExportReport": ".functions.export",
-    "histories": ".functions.histories",
-    "interleave": ".functions.interleave",
-    "review": ".functions.review",
-    "mutate": ".functions.mutate",
-    "infer": ".functions.infer",
-    "measure": ".functions.measure",
-    "bisect": ".functions.bisect",
-    "report": ".functions.report",
-    "run_module": ".functions.run_module",
-    "parse_module": ".functions.run_module",
-    "translate": ".functions.translate",
-    "TranslationReport": ".functions.translate",
-    "Result": ".results",
-    "Status": "quorate.support.results",
-    "Counterexample": ".results",
-    "Progress": ".progress",
-    "CheckReport": ".running.results",
-    "LogCheckReport": ".functions.validate",
-    "StressReport": ".functions.stress",
-    "NodeGroup": "quorate.checkers.code.stress.target",
-    "StressTarget": "quorate.checkers.code.stress.target",
-    "ReplayedFile": ".running.replay_verdict",
-    "FinishedReplay": ".running.replay_verdict",
-    "ConformanceReport": ".running.conform",
-    "NodeReplay": ".running.nodes.replays",
-    "NodeReport": ".running.nodes.verdict",
-    "JobResult": "quorate.reports.judged",
-    "CiConfiguration": ".catalog.configuration",
-    "ResolutionReport": ".functions.resolve",
-    "ImportReport": ".functions.import_trace",
-    "JudgedHistory": ".functions.histories",
-    "InterleavingReport": ".functions.interleave",
-    "ReviewResult": "quorate.checkers.specs.review.result",
-    "MutationReport": ".functions.mutate",
-    "InferenceReport": ".functions.infer",
-    "MarkovReport": "quorate.reports.measures",
-    "BisectReport": ".functions.bisect",
-    "ReportResult": ".functions.report",
-    "ReportContents": "quorate.reports.contents",
-    "ModuleReport": ".running.modules.report",
-    "ModuleFailure": ".running.modules.report",
-    "FailureKind": ".running.modules.report",
-    "ModuleRun": ".running.modules.report",
-    "ParseReport": ".running.modules.report",
-    "RandomRuns": "quorate.checkers.specs.cpython.uniform_runs",
-    "UsageError": "quorate.support.errors",
-    "SpecErrors": "quorate.language.base.diagnostics",
-    "SpecProblem": "quorate.checkers.errors",
-    "LimitReached": "quorate.support.limits",
+    alias.name: f"{'.' * statement.level}{statement.module}"
+    for statement in ast.walk(ast.parse(Path(__file__).read_bytes()))
+    if isinstance(statement, ast.ImportFrom)
+    for alias in statement.names
 }
+"""The module of each name, as the imports for type checkers above give it."""
 
 if not TYPE_CHECKING:  # A type checker would accept any misspelled name.
 
