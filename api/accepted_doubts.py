@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.omissions.acceptances import AcceptedDoubt, with_present_lines, with_reasons
 
+from .catalog.manifest import Manifest
 from .running.instances import CORRECT
-
-if TYPE_CHECKING:
-    from .catalog.manifest import Manifest
 
 
 def acceptances_for(manifest: Manifest, code: str, instance: str) -> tuple[AcceptedDoubt, ...]:

@@ -13,6 +13,7 @@ from quorate.language.base.diagnostics import (
     SpecErrors,
     UnusableSpec,
 )
+from quorate.language.base.source_maps import written_in
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
 from quorate.support.omissions import SourceLine
@@ -70,8 +71,6 @@ def _failure(violation: Violation) -> SpecErrorEntry:
 
 def _line_entry(code: str | None, message: str, place: SourceLine | None) -> SpecErrorEntry:
     """An error of which at most the line is known."""
-    from quorate.language.base.source_maps import written_in
-
     entry: SpecErrorEntry = dict.fromkeys(("code", "message", "help", "file", *_PLACE))
     entry |= {"code": code, "message": message}
     if place is not None:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from types import ModuleType
-from typing import TYPE_CHECKING
 
+from quorate.checkers.code.interleaving import Interleaving
 from quorate.checkers.code.places.locating import entered
 from quorate.language.base.sources import source_files
 from quorate.language.instance import Instance
@@ -16,9 +16,6 @@ from quorate.traces.trace import Trace
 from ..catalog.model import Model
 from ..observer import running_user_code
 from ..running.causes import DivergenceCause, locator_of
-
-if TYPE_CHECKING:
-    from quorate.checkers.code.interleaving import Interleaving
 
 _MOST = 12
 """Maximum functions per step, to keep reports readable."""

@@ -15,6 +15,7 @@ from quorate.checkers.errors import SpecProblem
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.second_opinion.budgets import budget
 from quorate.harness.adapter import Control
+from quorate.harness.evidence.verdict import NO_CODE
 from quorate.harness.judgement import (
     CodeGrade,
     ReplayVerdict,
@@ -356,8 +357,6 @@ def _driven(
 
 def _why_undecided(report: conform.ConformanceReport) -> str:
     """Say how far an inconclusive campaign came, and what stopped it."""
-    from quorate.harness.evidence.verdict import NO_CODE
-
     result = report.result
     wanted = counted(result.transitions.wanted, "step was tried", "steps were tried")
     reasons = [*result.reasons, *(group.first.reason for group in result.groups)]

@@ -11,6 +11,7 @@ from quorate.checkers.code.interleaving.timeline import table_lines
 from quorate.checkers.code.switches import SwitchedOff
 from quorate.checkers.errors import SpecProblem
 from quorate.checkers.result import PYTHON, PropertyVerdict
+from quorate.checkers.specs.line_coverage import line_coverage
 from quorate.checkers.specs.review.result import ReviewResult
 from quorate.harness.judgement import judge_replay, of_correct, same_end
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
@@ -381,8 +382,6 @@ def _listing(
     model: Model, instance: Instance, entry: str, effort: ReportLimits
 ) -> CoverageListing | None:
     """Measure line coverage; None if the spec is not compiled, or a step fails."""
-    from quorate.checkers.specs.line_coverage import line_coverage
-
     if not (instance.compiled and effort.seconds):
         return None
     path = Path(class_file(model.spec))

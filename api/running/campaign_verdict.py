@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import asdict
-from typing import TYPE_CHECKING
 
+from quorate.checkers.code.conformance import Conformance, DivergenceGroup
+from quorate.checkers.code.conformance.result import Divergence
 from quorate.checkers.code.stages import CampaignStage
+from quorate.harness.replay import ReplayResult
 from quorate.reports.json_objects import Json
 from quorate.support.omissions import bug_phrase
 from quorate.support.plurals import counted
@@ -20,11 +22,6 @@ from quorate.traces.trace import KeyedSteps, Outcome
 from ..catalog.settings import assignments
 from .causes import DivergenceCause
 from .conform import ConformanceReport
-
-if TYPE_CHECKING:
-    from quorate.checkers.code.conformance import Conformance, DivergenceGroup
-    from quorate.checkers.code.conformance.result import Divergence
-    from quorate.harness.replay import ReplayResult
 
 _TABLE = "the table shows only the lines where a task waits or ends"
 

@@ -13,6 +13,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
+from quorate.checkers.code.conformance import Conformance, CoverageGoal, DivergenceGroup
+from quorate.checkers.code.conformance.campaign import CampaignResult, InstanceFamily, run_campaign
+from quorate.checkers.code.conformance.inputs import ConformanceOptions
+from quorate.checkers.code.conformance.result import with_evidence
+from quorate.checkers.code.interleaving import Interleaving
 from quorate.checkers.code.roles.absent import unrecognised_none
 from quorate.checkers.code.stages import CampaignStage
 from quorate.checkers.code.switches import campaign_switches
@@ -20,7 +25,11 @@ from quorate.checkers.result import SecondOpinion
 from quorate.checkers.specs.string_coverage import untried_in
 from quorate.harness.adapter import Adapter, Control, KeyedAdapter
 from quorate.harness.event_loop.schedule import LOST_ANSWER
+from quorate.harness.evidence.modules import implementation_modules
+from quorate.harness.evidence.record import recording
 from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.bound_parameters import bound_names
+from quorate.language.instance import Instance
 from quorate.reports.json_objects import Json, conformance_json
 from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
 from quorate.support.errors import UsageError
@@ -54,11 +63,6 @@ from .saving import file_name, save
 from .second_opinion import remarks_on
 
 if TYPE_CHECKING:
-    from quorate.checkers.code.conformance import Conformance, DivergenceGroup
-    from quorate.checkers.code.conformance.campaign import CampaignResult, InstanceFamily
-    from quorate.checkers.code.interleaving import Interleaving
-    from quorate.language.instance import Instance
-
     from .small_instances import ChosenInstance
 
 ENGINE = "conform"
@@ -456,12 +460,6 @@ def _campaign(
     progress: ProgressMeter,
     folder: Path,
 ) -> tuple[list[ChosenInstance], CampaignResult]:
-    from quorate.checkers.code.conformance import CoverageGoal
-    from quorate.checkers.code.conformance.campaign import run_campaign
-    from quorate.checkers.code.conformance.inputs import ConformanceOptions
-    from quorate.checkers.code.conformance.result import with_evidence
-    from quorate.harness.evidence.record import recording
-
     from ..cache.runs import kept_runs
     from .replay import saved_failures
     from .small_instances import InstanceChooser
@@ -534,7 +532,6 @@ def _with_largest_bounds(model: Model, small: ChosenInstance) -> ChosenInstance:
 
 def _threshold(adapter: ModuleType) -> int:
     from quorate.checkers.code.thresholds import threshold_of
-    from quorate.harness.evidence.modules import implementation_modules
 
     return threshold_of(implementation_modules(adapter))
 
@@ -549,8 +546,6 @@ def _second_key(adapter: ModuleType) -> list[Omission]:
 
 def _family(model: Model, chosen: Sequence[ChosenInstance]) -> InstanceFamily:
     """The spec in any size. It must keep the claims that all small instances make."""
-    from quorate.checkers.code.conformance.campaign import InstanceFamily
-
     instances = [small.explored.graph.instance for small in chosen]
     flaws = chosen[0].settings.flaws
     built = runnable if all(instance.compiled for instance in instances) else under_python
@@ -584,8 +579,6 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
 
     A declared size stays: a step that overfills it is one that the code must refuse.
     """
-    from quorate.language.bound_parameters import bound_names
-
     if (sizes := instance.declared_sizes()) is not None:
         bounds = filter(sizes.names.cuts_steps, sizes.bounds)
         raised = {name: 2 * instance.parameters[name] + 1 for name in bounds}

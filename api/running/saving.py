@@ -7,9 +7,10 @@ import hashlib
 import re
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING
 
+from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
+from quorate.traces import itf
 from quorate.traces.itf.document import ItfDocument, document_of
 from quorate.traces.trace import Setting, Trace, setting_text
 
@@ -20,9 +21,6 @@ from ..catalog.settings import CheckSettings, with_defaults
 from ..folders import require_writable
 from ..observer import notify
 from .engines import EXPLORE
-
-if TYPE_CHECKING:
-    from quorate.language.instance import Instance
 
 SUFFIX = ".itf.json"
 MOST_BYTES = 200
@@ -39,8 +37,6 @@ def save(
 
     A failure does not stop the other writes and leaves no empty folder.
     """
-    from quorate.traces import itf
-
     if not traces:
         return {}, ""
     made = [place for place in (folder, *folder.parents) if not place.exists()]
@@ -68,8 +64,6 @@ def save(
 
 def in_memory(trace: Trace, instance: Instance) -> ItfDocument:
     """A counterexample that could not be saved, in a form that another process can replay."""
-    from quorate.traces import itf
-
     return document_of(itf.encode(trace, instance.ir, instance.universe), "(not saved)")
 
 

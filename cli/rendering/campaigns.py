@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from rich.text import Text
 
@@ -22,6 +21,7 @@ from quorate.api.running.campaign_verdict import (
 )
 from quorate.api.running.conform import ConformanceReport
 from quorate.api.running.second_opinion import remarks_on
+from quorate.checkers.code.conformance import Conformance, DivergenceGroup
 from quorate.checkers.code.stages import CampaignStage
 from quorate.reports.evidence.words import evidence_lines
 from quorate.support.omissions import OmissionKind
@@ -35,9 +35,6 @@ from quorate.traces.formatting import step_text
 from ..terminal.detail import is_verbose
 from ..terminal.screen import NotChecked, ScreenSection, heading, more, to_copy, window
 from .checks import title
-
-if TYPE_CHECKING:
-    from quorate.checkers.code.conformance import Conformance, DivergenceGroup
 
 
 def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:

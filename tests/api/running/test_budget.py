@@ -9,7 +9,7 @@ import pytest
 
 from quorate import api
 from quorate.api.catalog.objects import held_modules
-from quorate.checkers.code.conformance import campaign
+from quorate.api.running import conform as running
 from quorate.checkers.code.conformance.larger import stage as larger
 from quorate.cli import plugin
 from quorate.language import Spec
@@ -28,7 +28,7 @@ def no_doubts_in_our_summary(monkeypatch):
 @pytest.fixture
 def limits(monkeypatch):
     """The time limits of the campaigns so far, in any process. Each campaign is cut short."""
-    run = campaign.run_campaign
+    run = running.run_campaign
     file = Path("limits.txt").resolve()
 
     def noted(instances, adapter, options, family):
@@ -37,7 +37,7 @@ def limits(monkeypatch):
         return run(instances, adapter, options, family)
 
     monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=0")
-    monkeypatch.setattr(campaign, "run_campaign", noted)
+    monkeypatch.setattr(running, "run_campaign", noted)
     monkeypatch.setattr(larger, "run_larger", lambda *_, **__: larger.LargerRuns(is_complete=False))
     return lambda: file.read_text().split()
 
