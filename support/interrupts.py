@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import signal
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
@@ -32,6 +32,20 @@ def _note(number: int, frame: object) -> None:
 
 
 @contextmanager
+def handling_interrupts(handler: Callable[[int, object], None]) -> Iterator[None]:
+    """Within it, the signals that would raise KeyboardInterrupt in this thread call a handler."""
+    is_main = threading.current_thread() is threading.main_thread()
+    usual = [n for n in _SIGNALS if is_main and signal.getsignal(n) is signal.default_int_handler]
+    try:
+        for number in usual:
+            signal.signal(number, handler)
+        yield
+    finally:
+        for number in usual:
+            signal.signal(number, signal.default_int_handler)
+
+
+@contextmanager
 def deferring_interrupts() -> Iterator[None]:
     """Within it, a KeyboardInterrupt waits for `raise_if_interrupted` or `allowing_interrupts`.
 
@@ -40,16 +54,12 @@ def deferring_interrupts() -> Iterator[None]:
     if _state.held or threading.current_thread() is not threading.main_thread():
         yield
         return
-    usual = [n for n in _SIGNALS if signal.getsignal(n) is signal.default_int_handler]
     _state.held = True
     _state.came = False
     try:
-        for number in usual:
-            signal.signal(number, _note)
-        yield
+        with handling_interrupts(_note):
+            yield
     finally:
-        for number in usual:
-            signal.signal(number, signal.default_int_handler)
         _state.held = False
 
 

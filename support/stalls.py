@@ -180,6 +180,13 @@ def skip_shutdown() -> None:
     _skips_shutdown = True
 
 
+def flush_streams() -> None:
+    """Write what the standard streams hold."""
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(AttributeError, OSError, ValueError):  # It may be closed.
+            stream.flush()
+
+
 def exit_despite_threads(status: int) -> None:
     """After `skip_shutdown`, let the process end with a status without waiting for any thread.
 
@@ -188,9 +195,7 @@ def exit_despite_threads(status: int) -> None:
 
     def leave() -> NoReturn:
         atexit._run_exitfuncs()
-        for stream in (sys.stdout, sys.stderr):
-            with suppress(AttributeError, OSError, ValueError):  # It may be closed.
-                stream.flush()
+        flush_streams()
         os._exit(status)
 
     if _skips_shutdown:  # The last function to be registered runs first, before any is joined.

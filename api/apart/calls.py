@@ -22,6 +22,7 @@ from quorate.support.coverage_py.forks import add_measurements, take_measurement
 from quorate.support.errors import UsageError
 from quorate.support.limits import LimitReached
 from quorate.support.results import CommandResult
+from quorate.support.stalls import flush_streams
 
 from ..calls import errors_of_library
 from ..catalog.imports import has_started_afresh, is_for_command, start_afresh
@@ -31,7 +32,7 @@ from ..programs import ending_programs
 from ..progress import CallbackObserver
 from ..results import Counterexample, Result
 from . import pickling, relay
-from .supervision import SupervisedFork, flush_streams
+from .supervision import SupervisedFork
 
 P = ParamSpec("P")
 R = TypeVar("R", bound=CommandResult[Any])

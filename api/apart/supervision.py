@@ -10,18 +10,17 @@ import math
 import multiprocessing
 import os
 import signal
-import sys
-import threading
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable
+from contextlib import suppress
 from multiprocessing.connection import Connection, wait
 from typing import Any
 
 from quorate.harness.outside import stalled_lines
 from quorate.support import lifeline
+from quorate.support.interrupts import handling_interrupts
 from quorate.support.limits import LimitReached
 from quorate.support.processes import ending_of
-from quorate.support.stalls import StallWatch, real_time
+from quorate.support.stalls import StallWatch, flush_streams, real_time
 from quorate.support.supervisor import die_with_parent
 
 _POLL = 0.1  # seconds; also the time in which a signal to the process group reaches both
@@ -74,7 +73,7 @@ class SupervisedFork:
         does not end after one.
         """
         sources: list[Any] = [self.pipe, self._signals]
-        with self._passing_on_interrupts():
+        with handling_interrupts(self._interrupt):  # None may cut a message short.
             while self.exit_code is None or (self.pipe in sources and self.pipe.poll()):
                 try:
                     self._attend(sources, receive)
@@ -135,23 +134,6 @@ class SupervisedFork:
                 os.kill(self._pid, signal.SIGTERM)
             self._asked_at = math.inf
 
-    @contextmanager
-    def _passing_on_interrupts(self) -> Iterator[None]:
-        """Note the signals that would raise KeyboardInterrupt, maybe in the middle of a message."""
-        is_main = threading.current_thread() is threading.main_thread()
-        usual = [
-            number
-            for number in lifeline.INTERRUPTS
-            if is_main and signal.getsignal(number) is signal.default_int_handler
-        ]
-        for number in usual:
-            signal.signal(number, self._interrupt)
-        try:
-            yield
-        finally:
-            for number in usual:
-                signal.signal(number, signal.default_int_handler)
-
     def _require_progress(self) -> None:
         if (stall := self._watch.stall(self._pid)) is not None:
             if lines := ", ".join(stalled_lines(stall)):
@@ -168,10 +150,3 @@ class SupervisedFork:
             return
         if ended:
             self.exit_code = os.waitstatus_to_exitcode(status)
-
-
-def flush_streams() -> None:
-    """Write what the standard streams hold."""
-    for stream in (sys.stdout, sys.stderr):
-        with suppress(AttributeError, OSError, ValueError):  # It may be closed.
-            stream.flush()
