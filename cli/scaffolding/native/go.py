@@ -26,11 +26,7 @@ _KEYWORDS = """
 class Go(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library: ClassVar = {
-        f"{LIBRARY}/lines.go": "lines/lines.go",
-        f"{LIBRARY}/steps.go": "native/go/steps.go",
-        f"{LIBRARY}/saved.go": "native/go/saved.go",
-    }
+    library = "lines.go", "steps.go", "saved.go"
     tool = "go"
     scalars: ClassVar = {
         ShapeKind.BOOLEAN: "bool",

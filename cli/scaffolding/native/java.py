@@ -40,12 +40,8 @@ _DEPENDENCY = """\
 class Java(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library: ClassVar = {
-        f"{_TESTS}/quorate/Lines.java": "lines/Lines.java",
-        f"{_TESTS}/quorate/Steps.java": "native/java/Steps.java",
-        f"{_TESTS}/quorate/Player.java": "native/java/Player.java",
-        f"{_TESTS}/quorate/SavedRuns.java": "native/java/SavedRuns.java",
-    }
+    library = "Lines.java", "Steps.java", "Player.java", "SavedRuns.java"
+    library_folder = f"{_TESTS}/quorate"
     tool = "java"
     scalars: ClassVar = {
         ShapeKind.BOOLEAN: "boolean",

@@ -14,6 +14,8 @@ from quorate.language.roles.words import words_in
 from ..project import ProjectScaffold, ScaffoldFile, quoted, template
 from .shapes import Shape, ShapeKind, SpecTypes, TypedAction
 
+_KEEP = "the library; keep it as it is"
+
 
 def snake(name: str) -> str:
     """A name as `some_name`."""
@@ -51,8 +53,9 @@ class NativeLanguage(ABC):
     name: str
     spec: Path
 
-    library: ClassVar[Mapping[str, str]]
-    """The template of each file of the library."""
+    library: ClassVar[Sequence[str]]
+    """The files of the library. The first carries the lines of JSON, as it does for free nodes."""
+    library_folder: ClassVar[str] = LIBRARY
     tool: ClassVar[str]
     scalars: ClassVar[Mapping[ShapeKind, str]]
     """The types that have no parts, with that of any JSON for MIXED."""
@@ -94,10 +97,10 @@ class NativeLanguage(ABC):
         self, types: SpecTypes, runs: Sequence[str], campaign: Sequence[str]
     ) -> Iterator[ScaffoldFile]:
         """The files that the user does not edit."""
-        for name, source in self.library.items():
-            yield ScaffoldFile(
-                name, template(source), "the library; keep it as it is", replaces=True
-            )
+        for name in self.library:
+            place = "lines" if name == self.library[0] else f"native/{type(self).__name__.lower()}"
+            text = template(f"{place}/{name}")
+            yield ScaffoldFile(f"{self.library_folder}/{name}", text, _KEEP, replaces=True)
         self._records[types.constants] = "Constants"
         self._declarations.append(self._record("Constants", types.constants.parts))
         yield self.actions(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import ClassVar
 
 from quorate.api.catalog.manifest import read_table
@@ -26,11 +26,7 @@ _DERIVED = "Clone, Debug, PartialEq, serde::Deserialize, serde::Serialize"
 class Rust(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library: ClassVar = {
-        f"{LIBRARY}/lines.rs": "lines/lines.rs",
-        f"{LIBRARY}/steps.rs": "native/rust/steps.rs",
-        f"{LIBRARY}/saved.rs": "native/rust/saved.rs",
-    }
+    library = "lines.rs", "steps.rs", "saved.rs"
     tool = "cargo"
     scalars: ClassVar = {
         ShapeKind.BOOLEAN: "bool",
@@ -102,7 +98,7 @@ class Rust(NativeLanguage):
 
     def actions(self, types: SpecTypes, runs: Sequence[str], **parts: str) -> ScaffoldFile:
         """See `NativeLanguage`."""
-        variants = [line for pair in self._variants(types) for line in self._variant(*pair)]
+        variants = [self._variant(*pair) for pair in self._variants(types)]
         has_results = any(action.has_result for action in types.actions)
         text = filled(
             "native/rust/actions.rs.in",
@@ -118,12 +114,12 @@ class Rust(NativeLanguage):
         names = identifiers((action.name for action in types.actions), pascal, ["Self"])
         return [(action, names[action.name]) for action in types.actions]
 
-    def _variant(self, action: TypedAction, variant: str) -> Iterator[str]:
+    def _variant(self, action: TypedAction, variant: str) -> str:
         fields = self._parameters(action, snake)
         fields += [("#step", "step", "quorate::Step")] if action.takes_step else []
         texts = (f"{_renamed(name, own)}{own}: {kind}" for name, own, kind in fields)
         body = f" {{ {', '.join(texts)} }}" if fields else ""
-        yield f"{_renamed(action.name, variant)}{variant}{body},"
+        return f"{_renamed(action.name, variant)}{variant}{body},"
 
     def _record(self, name: str, fields: Sequence[tuple[str, Shape]]) -> str:
         names = identifiers((field for field, _ in fields), snake, self.keywords)

@@ -22,12 +22,7 @@ _KEYWORDS = """
 class TypeScript(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library: ClassVar = {
-        f"{LIBRARY}/lines.mjs": "lines/lines.mjs",
-        f"{LIBRARY}/steps.mjs": "native/typescript/steps.mjs",
-        f"{LIBRARY}/saved.mjs": "native/typescript/saved.mjs",
-        f"{LIBRARY}/watchdog.mjs": "native/typescript/watchdog.mjs",
-    }
+    library = "lines.mjs", "steps.mjs", "saved.mjs", "watchdog.mjs"
     tool = "node"
     scalars: ClassVar = {
         ShapeKind.BOOLEAN: "boolean",
