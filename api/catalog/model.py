@@ -185,7 +185,6 @@ class Model(abc.ABC):
 
         It is `followed` if the steps will come from a log instead of being enumerated.
         """
-        del followed
         return self.runnable(parameters, flaws)
 
     def require_instance(self, parameters: Mapping[str, Any]) -> None:
@@ -225,7 +224,6 @@ class Model(abc.ABC):
 
     def meaning_of(self, claim: str) -> str:
         """The author's summary of a claim, if there is one."""
-        del claim
         return ""
 
     def require_class(self, purpose: str) -> None:
@@ -338,7 +336,6 @@ class Model(abc.ABC):
 
     def for_instance(self, name: str | None, set_: Iterable[str] = ()) -> Model:
         """The model with the configuration of an instance, and the values of `--set`."""
-        del name, set_
         return self
 
     @property
@@ -348,7 +345,6 @@ class Model(abc.ABC):
 
     def with_claims(self, names: Iterable[str]) -> Model:
         """The model that also claims these definitions, which its configuration need not name."""
-        del names
         return self
 
     def name_with(self, cfg: Path) -> str:
@@ -357,12 +353,10 @@ class Model(abc.ABC):
 
     def failing_instance(self, found_in: Instance, claim: str) -> str | None:
         """The instance of a module that has the same constants, and is meant to violate a claim."""
-        del found_in, claim
         return None
 
     def for_code(self, implementation: str = "") -> Model:
         """The model with the configuration in which an implementation is tested."""
-        del implementation
         return self
 
     def unpinned(self) -> Model:
@@ -371,7 +365,6 @@ class Model(abc.ABC):
 
     def correct_designs(self, failing: Instance, implementation: str) -> Iterable[Instance]:
         """The counterparts of an instance whose mistake is its configuration, the best first."""
-        del failing, implementation
         return ()
 
     def site_of(self, span: SourceSpan) -> MutationSite:
@@ -382,7 +375,6 @@ class Model(abc.ABC):
 
     def editor(self, parameters: Mapping[str, Any]) -> SourceEditor[Instance] | None:
         """The means to mutate the text of an instance; None where that is done on the IR."""
-        del parameters
         return None
 
     def without_symmetry(self) -> Model:

@@ -176,7 +176,6 @@ class ClassModel(AnyModel):
 
     def step_kinds(self, instance: Instance) -> dict[str, Kind | None]:
         """Also those of the actions that the instance's parameters switch off."""
-        del instance
         return step_kinds(self.spec)
 
     def glossary(self, instance: Instance) -> SpecGlossary:
@@ -189,7 +188,6 @@ class ClassModel(AnyModel):
         """See `Model`."""
         from .texts.of_classes import class_texts
 
-        del instance
         return class_texts(self.spec, {name: self.definition(name) for name in self.properties})
 
     def meaning_of(self, claim: str) -> str:

@@ -132,13 +132,9 @@ def _prepare(*, code: bool) -> None:
     from quorate.checkers.specs.explorer.jit.kernel_code import load_kernels
     from quorate.language.compiler import translation  # noqa: F401
     from quorate.support.cache import say_if_closed
-    from quorate.traces import itf  # noqa: F401
 
     if code:
         import numpy.ma  # noqa: F401 - `numpy.unique` imports it
-
-        from quorate.checkers.code.conformance import campaign  # noqa: F401
-        from quorate.harness.evidence import verdict  # noqa: F401
 
         from ..running import small_instances  # noqa: F401
     say_if_closed()
