@@ -292,10 +292,9 @@ class InstanceEntry:
         _require_among("expected", self.expected, EXPECTED)
         if (self.expected == "holds") != (self.violates is None):
             raise ManifestError("`violates` goes with an expected verdict other than 'holds'")
-        if self.length is not None and self.violates is None:
-            raise ManifestError("`length` needs `violates`: no counterexample is expected")
-        if self.loop is not None and self.violates is None:
-            raise ManifestError("`loop` needs `violates`: no counterexample is expected")
+        for key in "length", "loop":
+            if getattr(self, key) is not None and self.violates is None:
+                raise ManifestError(f"`{key}` needs `violates`: no counterexample is expected")
         if self.loop is not None and self.length is not None and self.loop >= self.length:
             raise ManifestError(f"loop = {self.loop}: the last state is {self.length - 1}")
         if self.replay is not None and self.implementation is None:

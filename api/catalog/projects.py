@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -56,19 +56,15 @@ def project_of(folder: Path) -> ProjectManifests:
     return project
 
 
-def _configured(folder: Path) -> Iterator[tuple[Path, Manifest | ManifestError]]:
-    file = _nearest(folder, PROJECT)
-    if file is not None and (configuration := configured(file)) is not None:
-        yield from manifests_of(configuration, file.parent)
-
-
-def _nearest(folder: Path, name: str) -> Path | None:
-    """The file of that name in a folder or above it, as it is called from where we are."""
+def _configured(folder: Path) -> Iterable[tuple[Path, Manifest | ManifestError]]:
+    """The manifests that the nearest `pyproject.toml` lists, as they are called from here."""
     full = folder.resolve()
     for place in (full, *full.parents):
-        if (place / name).is_file():
-            return Path(os.path.relpath(place / name))
-    return None
+        if (place / PROJECT).is_file():
+            file = Path(os.path.relpath(place / PROJECT))
+            configuration = configured(file)
+            return () if configuration is None else manifests_of(configuration, file.parent)
+    return ()
 
 
 def strictness(model: Model | Manifest, configuration: CiConfiguration | None = None) -> Strictness:

@@ -394,7 +394,7 @@ def run(
     tolerated = []
     taken = set(names.values())
     for group in result.tolerated:
-        kept, unsaved = _saved_doubt(model, chosen, asked, group, command, trace_dir, taken)
+        kept, unsaved = _saved_doubt(model, chosen, asked, group, command, folder, taken)
         tolerated.append(kept)
         problem = problem or unsaved
     report = ConformanceReport(
@@ -420,7 +420,7 @@ def _saved_doubt(
     asked: ConformRequest,
     group: DivergenceGroup,
     command: str,
-    trace_dir: Path | None,
+    folder: Path,
     taken: set[str],
 ) -> tuple[DivergenceGroup, str]:
     """Save the trace of a tolerated finding, and name it in its doubt. Return any problem too.
@@ -444,7 +444,6 @@ def _saved_doubt(
     names = (file_name(model, settings, parameters, text, ENGINE) for text in numbered)
     name = next(name for name in names if name not in taken)
     taken.add(name)
-    folder = trace_dir or DEFAULT_TRACE_DIR
     saved, problem = save({name: trace}, {name: name}, lambda _: instance, folder)
     doubt = group.doubt
     if name in saved:
