@@ -73,7 +73,8 @@ class SupervisedFork:
         does not end after one.
         """
         sources: list[Any] = [self.pipe, self._signals]
-        with handling_interrupts(self._interrupt):  # None may cut a message short.
+        # A KeyboardInterrupt could come in the middle of a message.
+        with handling_interrupts(self._interrupt):
             while self.exit_code is None or (self.pipe in sources and self.pipe.poll()):
                 try:
                     self._attend(sources, receive)
