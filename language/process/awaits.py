@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from typing import Any
 
 from ..base.failures import UndeclaredClass
@@ -50,6 +51,7 @@ def limit(test: str, names: ProcessScope, at: ast.AST, **parts: ast.expr) -> ast
     return standing_for(made, at)  # type: ignore[no-any-return]
 
 
+@dataclass(eq=False)
 class AwaitHoister:
     """Rewrites statements until an `await` is a whole statement, or all that a name is assigned.
 
@@ -57,15 +59,11 @@ class AwaitHoister:
     `is_method` of attributes whose function depends on nothing but their object.
     """
 
-    def __init__(
-        self,
-        names: ProcessScope,
-        is_stable: Callable[[ast.expr], bool],
-        is_method: Callable[[ast.Attribute], bool],
-    ) -> None:
-        self._names = names
-        self._is_stable = is_stable
-        self._is_method = is_method
+    names: ProcessScope
+    is_stable: Callable[[ast.expr], bool]
+    is_method: Callable[[ast.Attribute], bool]
+
+    def __post_init__(self) -> None:
         self._assigned: set[str] = set()
 
     def statement(self, node: ast.stmt) -> list[ast.stmt]:
@@ -108,7 +106,7 @@ class AwaitHoister:
         """A local for the value of some syntax, named after it."""
         parts = (getattr(one, "attr", "") or name_of(one) for one in within(node))
         word = next(filter(None, parts), "").strip("_")
-        return self._names.local((origin(node), type(node), role), f"{word}_{role}".lstrip("_"))
+        return self.names.local((origin(node), type(node), role), f"{word}_{role}".lstrip("_"))
 
     def _kept(self, node: ast.expr, out: list[ast.stmt]) -> ast.expr:
         """An expression for the value that another one has now."""
@@ -122,7 +120,7 @@ class AwaitHoister:
                 return node
             case ast.Name(name) if name not in self._assigned:
                 return node
-        if not isinstance(node, ast.Name) and self._is_stable(node):
+        if not isinstance(node, ast.Name) and self.is_stable(node):
             return node
         name = self._temporary(node, "value")
         out.append(assignment(name, node))
@@ -157,7 +155,7 @@ class AwaitHoister:
         """Evaluate the operands of an expression, up to the last one with an `await`."""
         places = list(_operands(node))
         if isinstance(called := getattr(node, "func", None), ast.Attribute):
-            places[0] = places[0] if self._is_method(called) else (vars(node), "func")
+            places[0] = places[0] if self.is_method(called) else (vars(node), "func")
         last = max((at for at, (one, key) in enumerate(places) if waits(one[key])), default=-1)
         for at, (holder, field) in enumerate(places[: last + 1]):
             holder[field] = self._value(holder[field], out)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 from collections import Counter
 from collections.abc import Callable, Collection
+from dataclasses import dataclass
 from functools import cached_property
 from graphlib import TopologicalSorter
 from typing import Any
@@ -23,22 +24,19 @@ DEEPEST = 24
 """Nodes that are written one inside the other, at most: Python limits the nesting of blocks."""
 
 
+@dataclass(eq=False)
 class StepCodeWriter:
     """`arrive` gives the statements for reaching a point or the end, from the names used so far.
 
     `enter` gives those that come before any other node.
     """
 
-    def __init__(
-        self,
-        names: ProcessScope,
-        arrive: Callable[[FlowNode, Used], list[ast.stmt]],
-        enter: Callable[[FlowNode], list[ast.stmt]],
-    ) -> None:
-        self.names = names
-        self.arrive = arrive
-        self.enter = enter
-        self.next = names.local("next", "next_block")
+    names: ProcessScope
+    arrive: Callable[[FlowNode, Used], list[ast.stmt]]
+    enter: Callable[[FlowNode], list[ast.stmt]]
+
+    def __post_init__(self) -> None:
+        self.next = self.names.local("next", "next_block")
         self._numbers: dict[FlowNode, int] = {}
         self.targets: set[FlowNode] = set()  # the nodes that come after a test of a number
         self._cycles: dict[FlowNode, set[FlowNode]] = {}

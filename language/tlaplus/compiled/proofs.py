@@ -5,6 +5,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise
 from pathlib import Path
@@ -32,21 +33,17 @@ _WIDEST_CONSTANT = 40
 _WIDEST_CELL = 36  # A longer value does not widen its column.
 
 
+@dataclass(eq=False)
 class ModuleProofTerms:
     """See `ProofTerms`."""
 
-    def __init__(
-        self,
-        specification: Specification,
-        evaluator: Evaluator,
-        translation: Translation,
-        hints: Hints,
-    ) -> None:
-        self._specification = specification
-        self._module = specification.module
-        self._evaluator = evaluator
-        self._translation = translation
-        self._hints = hints
+    specification: Specification
+    evaluator: Evaluator
+    translation: Translation
+    hints: Hints
+
+    def __post_init__(self) -> None:
+        self._module = self.specification.module
 
     @cached_property
     def _constants(self) -> dict[str, Value]:
@@ -58,13 +55,13 @@ class ModuleProofTerms:
         for name, definition in {**module.constants, **replaced}.items():
             if not definition.parameters:
                 with suppress(EvaluationError):  # It may be infinite.
-                    found[name] = self._evaluator.constant(definition.body, limit=MOST_ELEMENTS)
+                    found[name] = self.evaluator.constant(definition.body, limit=MOST_ELEMENTS)
         return found
 
     @cached_property
     def _stated(self) -> dict[int, Shape]:
-        claims = self._specification.claims
-        return stated_shapes(claims, Constants(self._evaluator), ValueShapes(()))
+        claims = self.specification.claims
+        return stated_shapes(claims, Constants(self.evaluator), ValueShapes(()))
 
     def _shown(self, value: Value) -> str:
         return shown(value, self._module.order)
@@ -89,29 +86,27 @@ class ModuleProofTerms:
         notation = ShapeNotation(Vocabulary(self._module, sets))
         return [
             rf"{variable.name} \in {notation.set_of(shape)}"
-            for variable, shape in zip(
-                self._module.variables, self._translation.shapes, strict=True
-            )
+            for variable, shape in zip(self._module.variables, self.translation.shapes, strict=True)
             if not (variable.index in self._stated and covers(shape, self._stated[variable.index]))
         ]
 
     def open_ends(self) -> dict[str, frozenset[str]]:
         """See `ProofTerms`."""
-        pairs = zip(self._module.variables, map(open_ends, self._translation.shapes), strict=True)
+        pairs = zip(self._module.variables, map(open_ends, self.translation.shapes), strict=True)
         return {variable.name: kinds for variable, kinds in pairs if kinds}
 
     def is_valid(self) -> Expr:
         """See `ProofTerms`."""
-        pairs = zip(self._translation.shapes, self._translation.ir.variables, strict=False)
+        pairs = zip(self.translation.shapes, self.translation.ir.variables, strict=False)
         return validity.all_of(validity.is_valid(it, Var(var.type, var.name)) for it, var in pairs)
 
     def initial_condition(self, claim: str) -> Expr:
         """See `ProofTerms`."""
-        specification = self._specification
+        specification = self.specification
         (condition,) = (own.initially for own in specification.claims if own.name == claim)
         assert condition is not None
-        shapes = self._translation.shapes
-        translated = predicate_translator(specification, self._evaluator, self._hints, shapes)
+        shapes = self.translation.shapes
+        translated = predicate_translator(specification, self.evaluator, self.hints, shapes)
         return translated(condition, {})
 
     def table(self, states: Sequence[State], headings: Sequence[str]) -> list[str]:
@@ -137,8 +132,8 @@ class ModuleProofTerms:
 
     def false_part(self, claim: str, states: Sequence[State]) -> str:
         """See `ProofTerms`."""
-        (formula,) = (own.predicate for own in self._specification.claims if own.name == claim)
-        parts = PartEvaluator(self._evaluator, self._module.order)
+        (formula,) = (own.predicate for own in self.specification.claims if own.name == claim)
+        parts = PartEvaluator(self.evaluator, self._module.order)
         descent = Descent(parts, formula, Scope(states[0], *states[1:2]))
         text = text_of_term(descent.part)
         if not text:

@@ -6,7 +6,7 @@ import hashlib
 import pickle
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -16,7 +16,7 @@ from quorate.support.cache import cache_directory, read_sealed, write_sealed
 from ...base.diagnostics import Code, SpecErrors
 from ...base.kinds import PropertyKind
 from ..core.specification import Claim, Specification
-from ..core.terms import Call, Definition, Term, subterms
+from ..core.terms import Call, Definition, Term, reached
 from ..core.values import State
 from ..semantics import ModuleSemantics
 from ..syntax.errors import deep_stack, error
@@ -32,27 +32,20 @@ _SECONDS_A_TERM = 0.0002
 _MOST_SECONDS = 20.0
 
 
+@dataclass(eq=False)
 class ModuleTranslator:
     """See `Translator`. A damaged entry of the cache counts as missing."""
 
-    def __init__(
-        self,
-        instance: Instance,
-        semantics: ModuleSemantics,
-        specification: Specification,
-        *,
-        remembers: bool,
-    ) -> None:
-        self._instance = instance
-        self._semantics = semantics
-        self._remembers = remembers
-        self._specification = specification
-        self._last: CompiledModule | None = None
+    instance: Instance
+    semantics: ModuleSemantics
+    specification: Specification
+    remembers: bool = field(kw_only=True)
+    _last: CompiledModule | None = field(default=None, init=False)
 
     @deep_stack()
     def expected_seconds(self) -> float:
         """See `Translator`."""
-        specification = self._specification
+        specification = self.specification
         terms = [action.body for action in specification.actions]
         terms += [claim.predicate for claim in specification.claims]
         terms += [fairness.step for fairness in specification.fairness]
@@ -71,8 +64,8 @@ class ModuleTranslator:
             return None
         translation, hints = pickle.loads(kept)
         names = {claim.name for claim in translation.ir.properties}
-        claims = [claim for claim in self._specification.claims if claim.name in names]
-        inputs = self._inputs(_with_claims(self._specification, claims))
+        claims = [claim for claim in self.specification.claims if claim.name in names]
+        inputs = self._inputs(_with_claims(self.specification, claims))
         return inputs.instance_of(translation, hints)
 
     def translated(self, states: Collection[State] | None) -> TranslatedInstance:
@@ -96,7 +89,7 @@ class ModuleTranslator:
 
     def _at_most(self, translate: Callable[[TranslationInputs], CompiledModule]) -> CompiledModule:
         """A translation, without the temporal formulas if they are in the way."""
-        whole = self._specification
+        whole = self.specification
         try:
             return translate(self._inputs(whole))
         except SpecErrors:
@@ -114,10 +107,10 @@ class ModuleTranslator:
             if fairness.enabling:
                 message = "the fairness is about variables that an instance replaces"
                 raise error(Code.SUBSET, message, fairness.span)
-        return TranslationInputs(self._instance, self._semantics, specification, self._keep)
+        return TranslationInputs(self.instance, self.semantics, specification, self._keep)
 
     def _keep(self, compiled: CompiledModule, hints: bytes | None) -> None:
-        if not self._remembers:
+        if not self.remembers:
             return
         with suppress(RecursionError):  # A very deep IR is translated again next time.
             kept = pickle.dumps((compiled.translation, compiled.hints))
@@ -126,22 +119,22 @@ class ModuleTranslator:
 
     @cached_property
     def _hints(self) -> bytes | None:
-        return read_sealed(_path(self._key)) if self._remembers else None
+        return read_sealed(_path(self._key)) if self.remembers else None
 
     @cached_property
     def _key(self) -> str:
         """All that names the search, and that an edit of a formula leaves as it is."""
-        specification = self._specification
+        specification = self.specification
         files = [str(file.resolve()) for file in specification.module.files]
         variables = [variable.name for variable in specification.module.variables]
         reductions = specification.view is not None, bool(specification.symmetry)
-        return repr((files, variables, self._instance.parameters, reductions))
+        return repr((files, variables, self.instance.parameters, reductions))
 
     @cached_property
     def _exact_key(self) -> str:
         from .digests import translation_key
 
-        return translation_key(self._specification)
+        return translation_key(self.specification)
 
 
 def _path(key: str) -> Path:
@@ -195,11 +188,8 @@ def _with_claims(specification: Specification, claims: Sequence[Claim]) -> Speci
 
 def _inlined_size(terms: Iterable[Term], sizes: dict[Definition, int]) -> int:
     """The number of terms if each call were replaced by its definition."""
-    waiting = list(terms)
     size = 0
-    while waiting:
-        term = waiting.pop()
-        waiting += subterms(term)
+    for term in reached(terms, enters=lambda _: False):
         size += 1
         if isinstance(term, Call):
             definition = term.definition
