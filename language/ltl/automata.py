@@ -15,6 +15,7 @@ from functools import cache
 from operator import or_
 from typing import Any, NamedTuple
 
+from ..base.graphs import depth_first
 from .formulas import (
     FALSE,
     Formula,
@@ -208,14 +209,8 @@ class _Tableau:
 
     def reachable(self, start: int) -> dict[int, list[_Branch]]:
         """The branches of each state that some letters lead to."""
-        found: dict[int, list[_Branch]] = {}
-        waiting = [start]
-        while waiting:
-            state = waiting.pop()
-            if state not in found:
-                found[state] = self._of_state(state)
-                waiting += {branch.owed for branch in found[state]}
-        return found
+        states = depth_first([start], lambda state: {one.owed for one in self._of_state(state)})
+        return {state: self._of_state(state) for state in states}
 
     def _expanded_state(self, state: int) -> list[_Branch]:
         branches = self._product([self._of(self._by_bit[bit]) for bit in _bits_in(state)])

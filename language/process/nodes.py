@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from ..base.graphs import depth_first
 from ..base.kinds import Kind, SourceSpan
 
 
@@ -121,10 +122,4 @@ def reachable(
     first: FlowNode, passes: Callable[[FlowNode], bool] = lambda _: True
 ) -> Iterator[FlowNode]:
     """The nodes that one or more edges lead to. Only those that pass are left again."""
-    seen = set[FlowNode]()
-    todo = list(first.edges())
-    while todo:
-        if (node := todo.pop()) not in seen:
-            seen.add(node)
-            yield node
-            todo += node.edges() if passes(node) else ()
+    return depth_first(first.edges(), lambda node: node.edges() if passes(node) else ())

@@ -21,7 +21,6 @@ from ...ir.nodes import Apply, Expr, Key, Local, Op, Path, SourceSpan, Var
 from ...ir.types import (
     DictType,
     MapType,
-    NodeType,
     OptionType,
     RecordType,
     SeqType,
@@ -55,6 +54,7 @@ from ..core.alias_facts import (
     local_of,
 )
 from ..core.builder import Builder
+from ..core.construct import is_node_domain
 from ..core.context import CompileUnit
 from ..core.ir_paths import path_of
 from ..core.typing_rules import has_blank, without_none
@@ -233,14 +233,9 @@ def _is_library(unit: CompileUnit, value: Expr | None) -> bool:
     value = bare(value)
     frozen = isinstance(value, Apply) and value.op is Op.FIELD and freezes(value.args[0].type)
     given = isinstance(value, Local) and value.name not in {*unit.types, *unit[AliasTable].facts}
-    declared = frozen or given or isinstance(path_of(value)[0], Var) or _is_nodes(value)
+    declared = frozen or given or isinstance(path_of(value)[0], Var) or is_node_domain(value)
     collection = isinstance(value.type, SetType | SeqType | MapType)
     return declared and collection and not getattr(value.type, "spelled", "")
-
-
-def _is_nodes(value: Expr) -> bool:
-    is_domain = isinstance(value, Apply) and value.op is Op.DOMAIN
-    return is_domain and isinstance(getattr(value.type, "element", None), NodeType)
 
 
 class _StateWrite:

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from functools import cache
 
+from ...base.graphs import depth_first
 from ..core import terms
 from ..core.terms import Definition
 
@@ -17,26 +18,13 @@ def mark_recursive(candidates: Iterable[Definition]) -> None:
         if candidate.is_recursive:
             continue
         callers: defaultdict[Definition, list[Definition]] = defaultdict(list)
-        pending = [candidate]
-        while pending:
-            caller = pending.pop()
+        for caller in depth_first([candidate], callees):
             for callee in callees(caller):
-                if callee not in callers:
-                    pending.append(callee)
                 callers[callee].append(caller)
-        pending = callers.pop(candidate, [])
-        while pending:
-            caller = pending.pop()
+        for caller in depth_first(callers[candidate], callers.__getitem__):
             caller.is_recursive = True
-            pending += callers.pop(caller, [])
 
 
 def _callees(definition: Definition) -> set[Definition]:
-    seen = set()
-    pending = [definition.body]
-    while pending:
-        term = pending.pop()
-        if term not in seen:
-            seen.add(term)
-            pending += terms.subterms(term)
-    return {term.definition for term in seen if isinstance(term, terms.Call)}
+    parts = depth_first([definition.body], terms.subterms)
+    return {term.definition for term in parts if isinstance(term, terms.Call)}

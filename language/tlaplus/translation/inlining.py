@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from ...base.graphs import depth_first
 from ..core import terms
 from ..core.terms import Definition, Name, Term
 from ..core.uses import Level, UseTable
@@ -82,17 +83,12 @@ def is_recursion(term: Term) -> bool:
 
 def level_of(uses: UseTable, thunk: Thunk) -> Level:
     """The level of a term, with that of the arguments that it names."""
-    level = Level.CONSTANT
-    seen = {thunk}
-    todo = [thunk]
-    while todo:
-        thunk = todo.pop()
-        level = max(level, uses.of(thunk.term).level)
-        meanings = map(thunk.environment.get, uses.of(thunk.term).names)
-        new = {meaning for meaning in meanings if isinstance(meaning, Thunk)} - seen
-        seen |= new
-        todo += new
-    return level
+
+    def arguments(user: Thunk) -> list[Thunk]:
+        meanings = map(user.environment.get, uses.of(user.term).names)
+        return [meaning for meaning in meanings if isinstance(meaning, Thunk)]
+
+    return max(uses.of(one.term).level for one in depth_first([thunk], arguments))
 
 
 def tested_names(uses: UseTable, body: Term) -> frozenset[Name]:

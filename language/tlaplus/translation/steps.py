@@ -346,17 +346,8 @@ class StepTranslator(ExpressionTranslator):
 
     def _has_effect_in_alternative(self, term: Term) -> bool:
         """True if a test could miss an effect, since it stops at the first true alternative."""
-        seen: set[Term] = set()
-        waiting = [term]
-        while waiting:
-            part = waiting.pop()
-            if part in seen or not self.constants.has_effect(part):
-                continue
-            seen.add(part)
+        for part in terms.reached([term], skips=lambda part: not self.constants.has_effect(part)):
             match part:
                 case terms.Builtin("\\/", (_, _, *_)) | terms.Binding(Binder.EXISTS):
                     return True
-                case terms.Call(definition):
-                    waiting.append(definition.body)
-            waiting += terms.subterms(part)
         return False
