@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Any
 
 from quorate.language.instance import Instance
-from quorate.language.values.core import Node, Value
-from quorate.language.values.universe import Universe
+from quorate.language.values.core import Node
 from quorate.support.shrinking import shrink
 
 from ..adapter import Adapter
@@ -180,13 +178,14 @@ class ScheduleShrinker:
             instance = self.resized({**_sizes(failure.instance), sort: size})
         except ValueError:
             return None
-        hosted = runs(session_of(self.adapter).vocabulary, sort)
-        before = failure.instance.universe
-        after = instance.universe
-        renaming = _NodeRenaming(before, after, sort, index, hosted)
-        steps = tuple(
-            renamed for step in failure.steps if (renamed := renaming.step(step)) is not None
-        )
+        before = failure.instance.universe.nodes[sort]
+        after = instance.universe.nodes[sort]
+        steps = failure.steps
+        if runs(session_of(self.adapter).vocabulary, sort):
+            steps = tuple(step for step in steps if not _involves(step, before[index].name))
+        # The first of its set stands for the node, and those behind it move up.
+        successors = dict(zip(before, (*after[:index], after[0], *after[index:]), strict=False))
+        steps = tuple(_renamed(step, successors) for step in steps)
         return self.tried(FailingSchedule(instance, steps, failure.violated))
 
     def _shrink_faults(self, failure: FailingSchedule) -> FailingSchedule:
@@ -199,55 +198,21 @@ class ScheduleShrinker:
         return failure
 
 
-@dataclass(frozen=True)
-class _NodeRenaming:
-    """Steps of a cluster that lacks one node: those behind it move up, and so do their names."""
-
-    before: Universe
-    after: Universe
-    sort: str
-    index: int
-    hosted: bool
-    """True if the node is a site. Any other node is replaced by the first of its set."""
-
-    def step(self, step: Step) -> Step | None:
-        """The step without the node; None where it is the node's own."""
-        match step:
-            case RequestStep(label):
-                values = [(name, self._value(value)) for name, value in label.parameters]
-                if any(value is _GONE for _, value in values):
-                    return None
-                return step._replace(label=replace(label, parameters=tuple(values)), answer=None)
-            case DeliveryStep(sender, to):
-                new_sender = self._name(sender)
-                other = self._name(to)
-                if new_sender is None or other is None:
-                    return None
-                return step._replace(sender=new_sender, to=other)
-            case CrashStep(site) | RestartStep(site) | TimeoutStep(site) | ClockStep(site):
-                name = self._name(site)
-                return None if name is None else step._replace(site=name)
-
-    def _name(self, name: str) -> str | None:
-        nodes = self.before.nodes[self.sort]
-        found = next((node for node in nodes if node.name == name), None)
-        if found is None:
-            return name
-        value = self._value(found)
-        return None if value is _GONE else str(value.name)
-
-    def _value(self, value: Value) -> Value:
-        if not isinstance(value, Node) or value.sort.name != self.sort:
-            return value
-        index = value.index - (value.index > self.index)
-        if value.index == self.index:
-            if self.hosted:
-                return _GONE
-            index = 0
-        return self.after.nodes[self.sort][index]
+def _involves(step: Step, site: str) -> bool:
+    return site in _sites(step) or (isinstance(step, DeliveryStep) and step.sender == site)
 
 
-_GONE: Any = object()
+def _renamed(step: Step, successors: Mapping[Node, Node]) -> Step:
+    """A step with other nodes in place of some."""
+    names = {old.name: new.name for old, new in successors.items()}
+    match step:
+        case RequestStep(label):
+            values = tuple((name, successors.get(value, value)) for name, value in label.parameters)
+            return step._replace(label=replace(label, parameters=values), answer=None)
+        case DeliveryStep(sender, to):
+            return step._replace(sender=names.get(sender, sender), to=names.get(to, to))
+        case CrashStep(site) | RestartStep(site) | TimeoutStep(site) | ClockStep(site):
+            return step._replace(site=names.get(site, site))
 
 
 def _sizes(instance: Instance) -> dict[str, int]:
