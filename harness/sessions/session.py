@@ -33,14 +33,7 @@ from .vocabulary import Vocabulary
 N = TypeVar("N", bound=Network)
 T = TypeVar("T")
 
-_NOT_COPIED = {
-    "translation",
-    "parameters",
-    "label",
-    "chronicle",
-    "_effect_usage",
-    "_partial_refusal",
-}
+_NOT_COPIED = {"translation", "parameters", "label", "chronicle", "_effect_usage"}
 
 
 class CoreSession(Generic[N]):
@@ -96,7 +89,6 @@ class CoreSession(Generic[N]):
         """An independent copy that shares the immutable parts."""
         copied = copy(self)
         copied.chronicle = copy(self.chronicle)
-        copied._partial_refusal = copy(self._partial_refusal)
         for name, value in vars(self).items():
             if name not in _NOT_COPIED:
                 setattr(copied, name, deepcopy(value, memo))
