@@ -72,6 +72,7 @@ _as_completed = asyncio.as_completed
 _lock = threading.Lock
 _LOCKS = (_thread.LockType, _thread.RLock)
 _TAKING = "acquire", "release", "_acquire_restore"
+_SOCKET_CALLS = "send", "sendall", "sendto", "recv", "recv_into", "recvfrom", "accept"
 _FEW = 256  # objects that `gc.get_referrers` looks for faster than a loop in Python
 _all_tasks = asyncio.all_tasks
 _users = 0
@@ -145,11 +146,7 @@ def _install() -> None:
             "run_forever",
             partial(run_loop, asyncio.BaseEventLoop.run_forever),
         ),
-        *((socket.socket, name, real_socket) for name in ("connect", "send", "sendall", "sendto")),
-        *(
-            (socket.socket, name, real_socket)
-            for name in ("accept", "recv", "recv_into", "recvfrom")
-        ),
+        *((socket.socket, name, real_socket) for name in ("connect", *_SOCKET_CALLS)),
     ]
     for owner, name, virtual in methods:
         _set(owner, name, _routed(getattr(owner, name), virtual))
@@ -209,7 +206,7 @@ def _replace_native_methods() -> None:
         _put(_dictionary(owner), name, native.with_points(method) if callable(method) else method)
     for owner, name, method in escapes.poller_methods():
         _put(_dictionary(owner), name, method)
-    for name in ("send", "sendall", "sendto", "recv", "recv_into", "recvfrom", "accept"):
+    for name in _SOCKET_CALLS:
         _set(SimulatedSocket, name, native.with_points(getattr(SimulatedSocket, name)))
     real = ctypes.CDLL.__init__
 
@@ -293,17 +290,11 @@ def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[objec
     Return True if any of these held one.
     """
     ours = {id(globals()), id(vars(threads)), *map(id, spared)}
-    ours |= {
-        id(cell)
-        for replacement in new.values()
-        for cell in getattr(replacement, "__closure__", None) or ()
-    }
-    ours |= {id(x._virtual.args) for x in new.values() if type(vars(x).get("_virtual")) is partial}
-    ours |= {
-        id(part)
-        for replacement in new.values()
-        for part in (replacement, vars(replacement), *vars(replacement).values())
-    }
+    for replacement in new.values():
+        ours.update(map(id, (replacement, vars(replacement), *vars(replacement).values())))
+        ours.update(map(id, getattr(replacement, "__closure__", None) or ()))
+        if type(virtual := vars(replacement).get("_virtual")) is partial:
+            ours.add(id(virtual.args))
     holders = [
         referrer for referrer in _referrers(old) if id(referrer) not in ours and referrer is not old
     ]
@@ -405,7 +396,6 @@ def _replace_locks() -> None:
         for key, value in [*space.items()]:
             if type(value) in _LOCKS:
                 wrapped.setdefault(id(value), threads.SimulatedLock(value))
-            if id(value) in wrapped:
                 _put(space, key, wrapped[id(value)])
 
 
@@ -502,11 +492,8 @@ def _replace_now() -> None:
     methods = _dictionary(datetime)
     for name, virtual in (("now", now), ("utcnow", utcnow)):
         _put(methods, name, classmethod(_routed(methods[name], virtual)))
-    if held:
-        _replace(
-            {id(method): partial(methods[method.__name__].__func__, datetime) for method in held},
-            held,
-        )
+    new = {id(method): partial(methods[method.__name__].__func__, datetime) for method in held}
+    _replace(new, held)
 
 
 def _seeded(scheduler: Scheduler, chance: random.Random, a: Any = None, version: int = 2) -> None:
