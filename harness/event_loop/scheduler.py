@@ -6,7 +6,7 @@ import math
 import threading
 import time
 from collections.abc import Callable, Hashable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum
@@ -179,18 +179,12 @@ def replaced(owner: object, name: str, value: object) -> Iterator[None]:
         setattr(owner, name, before)
 
 
-@contextmanager
-def scheduled_by(scheduler: Scheduler | None) -> Iterator[None]:
+def scheduled_by(scheduler: Scheduler | None) -> AbstractContextManager[None]:
     """Let the intercepted calls of this thread go to a scheduler."""
-    outer = here.scheduler
-    here.scheduler = scheduler
-    try:
-        yield
-    finally:
-        here.scheduler = outer
+    return replaced(here, "scheduler", scheduler)
 
 
-unscheduled = partial(scheduled_by, None)
+unscheduled = partial(replaced, here, "scheduler", None)
 """Lets the intercepted calls of this thread be real."""
 
 
