@@ -21,7 +21,6 @@ from ...servers.postgres.statements import Statement
 from ...servers.protocols import known_servers
 from ..real_sockets import RELAY_PREFIX, copied_sockets, server_of
 from ..scheduler import here
-from ..servers.connections import RoundTrip
 from ..servers.descriptors import RelayedDescriptor
 from .runs import has_crashed, unobserved
 
@@ -185,17 +184,15 @@ class Origin:
             copy.descriptor.loop.drivers.at_end.callback(_name_unset, copy.descriptor, given)
 
 
-def _trips(descriptor: RelayedDescriptor) -> list[RoundTrip]:
+def _log_entries(descriptor: RelayedDescriptor) -> list[Any]:
     log = descriptor.loop.servers.log
-    return [entry.trip for entry in log if entry.connection is descriptor.connection and entry.trip]
+    return [entry for entry in log if entry.connection is descriptor.connection and entry.trip]
 
 
 def _not_rolled_back(descriptor: RelayedDescriptor) -> list[Request]:
     lasting: list[Request] = []
     pending: list[Request] = []
-    for entry in descriptor.loop.servers.log:
-        if entry.connection is not descriptor.connection or entry.trip is None:
-            continue
+    for entry in _log_entries(descriptor):
         pending.append(entry.trip.request)
         if not entry.is_in_transaction:
             lasting += [] if entry.trip.request.rolls_back else pending
@@ -206,7 +203,7 @@ def _not_rolled_back(descriptor: RelayedDescriptor) -> list[Request]:
 def _name_unset(descriptor: RelayedDescriptor, setup: str) -> None:
     """Name the custom settings that a copy has read, and that only its original may have."""
     assigned = set(_CUSTOM_WRITE.findall(setup.lower()))
-    for trip in _trips(descriptor):
+    for trip in (entry.trip for entry in _log_entries(descriptor)):
         if isinstance(trip.request, Statement) and _ON_SETTINGS.search(trip.request.query.text):
             text = trip.request.text.lower()
             assigned.update(_CUSTOM_WRITE.findall(text))
