@@ -8,6 +8,7 @@ import re
 import sys
 from functools import cache, lru_cache
 from pathlib import Path
+from traceback import walk_stack
 from typing import Any
 
 from .expiry import SHIFT
@@ -75,12 +76,10 @@ def remember(script: bytes) -> bytes:
 
 def is_registered(name: bytes) -> bool:
     """True if a script is being called through the result of redis-py's `register_script`."""
-    frame: Any = sys._getframe(1)
-    while frame is not None:
+    for frame, _ in walk_stack(sys._getframe(1)):
         is_driver = frame.f_globals.get("__package__") in ("redis", "redis.commands")
         if is_driver and frame.f_code.co_qualname.endswith("Script.__call__"):
             return bool(frame.f_locals["self"].sha.encode() == name)
-        frame = frame.f_back
     return False
 
 
@@ -90,11 +89,8 @@ def text_of(name: bytes) -> bytes | None:
     It may have been loaded before the run, and the server does not give it back.
     """
     if name not in _texts:
-        variables: list[object] = []
-        frame: Any = sys._getframe(1)
-        while frame is not None:
-            variables += frame.f_locals.values()
-            frame = frame.f_back
+        callers = walk_stack(sys._getframe(1))
+        variables = [value for frame, _ in callers for value in frame.f_locals.values()]
         nearby = _search(name, variables, _NEARBY)
         _texts[name] = nearby or _search(name, [sys.modules, *variables, *gc.get_objects()])
         variables.clear()

@@ -94,7 +94,11 @@ class Translator:
         if not info.accepts(len(command.words)):
             return Translation(command.payload)
         self._keyspace.judge(command, request)
-        if (special := self._program(command, request) or self._special(command, request)) is None:
+        try:
+            special = self._program(command, request) or self._special(command, request)
+        except ReplyError as error:  # as for CONFIG on a managed server
+            return _answered(error.frame)
+        if (special := special or self._by_handler(command, request)) is None:
             is_admin = b"admin" in info.flags and command.name not in _HARMLESS_ADMINISTRATION
             if is_admin or command.name in _REFUSED or command.name.endswith("SUBSCRIBE"):
                 raise refusal(command.name if command is request else f"{command.name} in MULTI")
@@ -102,47 +106,44 @@ class Translator:
 
     def _program(self, command: Command, request: Command) -> Translation | None:
         name = command.name
-        try:
-            if name.startswith(("SCRIPT", "FUNCTION")):
-                return _answered(self._programs.answer(command))
-            if not name.startswith(("EVAL", "FCALL")):
-                return None
-            verb, called, keys, *rest = command.words
-            if keys.isdigit() and int(keys) > len(rest):
-                return _answered(b"-ERR Number of keys can't be greater than number of args\r\n")
-            if name.startswith("FCALL"):
-                called, text = self._programs.function(called, request)
-            else:
-                text = self._programs.script(command, request)
-                verb = b"EVALSHA_RO" if name.endswith("_RO") else b"EVALSHA"
-                called = self._keyspace.load(scripts.wrapped(text))
-            if found := _UNTRANSLATED.search(text):
-                what = f"a script that uses {found[0].decode()}"
-                if self._keyspace.address in partly_provided:  # It could reach other databases.
-                    raise refusal(what)
-                request.omissions += (OmissionKind.UNCONTROLLED_SERVER.of(what),)
-            if not request.is_urgent:
-                request.omissions += (OmissionKind.UNDIVIDED_SCRIPT.of(name),)
-            return self._in_lua([verb, called, keys, *rest], text, command, request)
-        except ReplyError as error:
-            return _answered(error.frame)
+        if name.startswith(("SCRIPT", "FUNCTION")):
+            return _answered(self._programs.answer(command))
+        if not name.startswith(("EVAL", "FCALL")):
+            return None
+        verb, called, keys, *rest = command.words
+        if keys.isdigit() and int(keys) > len(rest):
+            return _answered(b"-ERR Number of keys can't be greater than number of args\r\n")
+        if name.startswith("FCALL"):
+            called, text = self._programs.function(called, request)
+        else:
+            text = self._programs.script(command, request)
+            verb = b"EVALSHA_RO" if name.endswith("_RO") else b"EVALSHA"
+            called = self._keyspace.load(scripts.wrapped(text))
+        if found := _UNTRANSLATED.search(text):
+            what = f"a script that uses {found[0].decode()}"
+            if self._keyspace.address in partly_provided:  # It could reach other databases.
+                raise refusal(what)
+            request.omissions += (OmissionKind.UNCONTROLLED_SERVER.of(what),)
+        if not request.is_urgent:
+            request.omissions += (OmissionKind.UNDIVIDED_SCRIPT.of(name),)
+        return self._in_lua([verb, called, keys, *rest], text, command, request)
 
     def _special(self, command: Command, request: Command) -> Translation | None:
-        words = command.words
-        match command.name, words[1:]:
+        match command.name, command.words[1:]:
             case "SET", [_, _]:
-                return None
+                return Translation(command.payload)
             case "SELECT" | "MOVE" | "COPY", _:
-                return self._with_database(command)
+                self._lease_database(command)
             case "CONFIG SET", [_, b"notify-keyspace-events", events]:
-                try:
-                    frame = _replaced(command, -1, events + self._keyspace.borrow_events())
-                except ReplyError as error:  # as on a managed server
-                    return _answered(error.frame)
+                frame = _replaced(command, -1, events + self._keyspace.borrow_events())
                 return Translation(frame, partial(self._keyspace.note_events, events))
             case "XREADGROUP", _:  # It may block, which it cannot in Lua.
                 adopt = partial(self._adopt_deliveries, self.number, command, request)
                 return Translation(command.payload, adopt)
+        return None
+
+    def _by_handler(self, command: Command, request: Command) -> Translation | None:
+        words = command.words
         if (script := scripts.translations().get(words[0].lower())) is None:
             return None
         if len(words) > _MOST_WORDS:
@@ -150,18 +151,13 @@ class Translator:
         call = [b"EVALSHA", self._keyspace.load(script), b"0", *words]
         return self._in_lua(call, words[0], command, request)
 
-    def _with_database(self, command: Command) -> Translation | None:
+    def _lease_database(self, command: Command) -> None:
         options = command.words[3:] if command.name == "COPY" else command.words[-1:]
-        if not (numbers := [word for word in options if word.isdigit()]):
-            return None
-        number = int(numbers[-1])  # COPY takes the last of several.
-        try:
+        if numbers := [word for word in options if word.isdigit()]:
+            number = int(numbers[-1])  # COPY takes the last of several.
             self._keyspace.lease(number)
-        except ReplyError as error:
-            return _answered(error.frame)
-        if command.name == "SELECT":
-            self.number = number
-        return None
+            if command.name == "SELECT":
+                self.number = number
 
     def _in_lua(
         self, call: list[bytes], text: bytes, command: Command, request: Command
