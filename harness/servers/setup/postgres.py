@@ -107,10 +107,6 @@ class PostgresProvider:
         except FAILURES as error:
             raise UsageError(f"cannot set up {self._cluster.problem(error)}") from None
 
-    @property
-    def _plan(self) -> ResetPlan | None:
-        return self._facts.plan
-
     def _freeze(self) -> _TemplateFacts:
         """Make the template."""
         plan = None
@@ -144,10 +140,10 @@ class PostgresProvider:
         self._accepted_marks = self._present_marks()
 
     def _present_marks(self) -> Marks | None:
-        if self._plan is not None:
+        if self._facts.plan is not None:
             with suppress(*FAILURES), closing(self._cluster.connect(self._name, **SETTINGS)) as own:
-                self._plan.prepare(own)
-                return self._plan.marks(own)
+                self._facts.plan.prepare(own)
+                return self._facts.plan.marks(own)
         return self._accepted_marks
 
     @contextmanager
@@ -191,13 +187,13 @@ class PostgresProvider:
             os.close(file)
 
     def _reset(self, name: str, marks: Marks) -> Marks:
-        if self._plan is not None:
+        if self._facts.plan is not None:
             with (
                 excused(),
                 suppress(*FAILURES, NeedsCopy),
-                self._resetter(name, self._plan) as (backend, prepared),
+                self._resetter(name, self._facts.plan) as (backend, prepared),
             ):
-                self._plan.reset(backend, marks, prepared)
+                self._facts.plan.reset(backend, marks, prepared)
                 return marks
         return self._copy(name)
 
@@ -205,10 +201,10 @@ class PostgresProvider:
         try:
             with excused():
                 self._cluster.create(name, self._template, self._facts.properties)
-                if self._plan is None:
+                if self._facts.plan is None:
                     return Marks("", "", [])
-                with self._resetter(name, self._plan) as (backend, _):
-                    return self._plan.marks(backend)
+                with self._resetter(name, self._facts.plan) as (backend, _):
+                    return self._facts.plan.marks(backend)
         except FAILURES as error:
             problem = self._cluster.problem(error)
             raise Unschedulable(f"it gets no new database from {problem}") from None
