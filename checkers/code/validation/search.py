@@ -114,7 +114,12 @@ class LogMatchSearch(LogStepper):
             states = self.after(here.states, event)
             if states:
                 self._keep(LogMatchPoint(cut, states, here.count + 1))
-            elif not self._get_past(event):
+            elif (found := self._get_past(event)) is not None:
+                self.possible = ()
+                self._keep(found)
+            elif self._cut_short:
+                raise LimitReached(self._cut_short, Limit.STATES)
+            else:
                 return event
 
     def _keep(self, position: LogMatchPoint) -> None:
@@ -126,15 +131,12 @@ class LogMatchSearch(LogStepper):
 
     # What the log does not say
 
-    def _get_past(self, event: LogEvent) -> bool:
-        """Find a way past an event that is not possible directly, and go it."""
+    def _get_past(self, event: LogEvent) -> LogMatchPoint | None:
+        """Find a way past an event that is not possible directly, and back up to its beginning."""
         orders = self.runs.order is not EventOrder.LOG
         if not orders and not self.unlogged:
-            if self._cut_short:
-                raise LimitReached(self._cut_short, Limit.STATES)
-            return False
-        self.effort = 0
-        self._cut_short = ""
+            return None
+        self._afresh()
         back = 0
         far = len(self.trail) - 1
         while True:
@@ -142,24 +144,15 @@ class LogMatchSearch(LogStepper):
             found = self._path(self.trail[-1 - back], event, moved)
             if found is not None:
                 del self.trail[len(self.trail) - back :]
-                self.possible = ()
-                self._keep(found)
-                return True
+                return found
             if back == far or (not self.unlogged and not moved):
-                break
+                return self._get_past_in_any_order(event) if orders else None
             back = min(far, max(1, 2 * back)) if back < NEAR else far
-        if orders:
-            return self._get_past_in_any_order(event)
-        if self._cut_short:
-            raise LimitReached(self._cut_short, Limit.STATES)
-        return False
 
-    def _get_past_in_any_order(self, event: LogEvent) -> bool:
+    def _get_past_in_any_order(self, event: LogEvent) -> LogMatchPoint | None:
         """Retry from the start in every order, since earlier choices may have excluded a match."""
-        possible = self.possible
         for window in (self.limits.window, math.inf):
-            self.effort = 0
-            self._cut_short = ""
+            self._afresh()
             self._held_back = False
             self._window = window
             found = self._any_path(event)
@@ -168,15 +161,10 @@ class LogMatchSearch(LogStepper):
                 raise LimitReached(self._near_only(), Limit.STATES)
             if found is not None:
                 self.trail = [self._start()]
-                self.possible = ()
-                self._keep(found)
-                return True
-            if self._cut_short:
-                raise LimitReached(self._cut_short, Limit.STATES)
-            if not self._held_back:
+                return found
+            if self._cut_short or not self._held_back:
                 break
-        self.possible = possible
-        return False
+        return None
 
     def _any_path(self, event: LogEvent) -> LogMatchPoint | None:
         """The first position behind an event and all before it, in any order from the start."""
