@@ -98,13 +98,10 @@ class ExpressionSourceWriter(PythonWriter):
         match source, target:
             case types.IntType(), types.IntType(low, high):
                 wrong = f"not {low} <= {value} <= {high}"
-            case (types.SetType(inner), types.SetType(wanted, capacity)) if types.is_subtype(
-                inner, wanted
-            ):
-                wrong = f"len({value}) > {capacity}"
-            case (types.SeqType(inner), types.SeqType(wanted, capacity)) if types.is_subtype(
-                inner, wanted
-            ):
+            case (types.SetType(inner), types.SetType(wanted, capacity)) | (
+                types.SeqType(inner),
+                types.SeqType(wanted, capacity),
+            ) if types.is_subtype(inner, wanted):
                 wrong = f"len({value}) > {capacity}"
             case _:
                 return slowly

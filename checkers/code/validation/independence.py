@@ -15,7 +15,7 @@ from functools import cache
 
 from quorate.language.ir import nodes
 from quorate.language.ir.types import RecordType
-from quorate.language.ir.walk import children, parts_of
+from quorate.language.ir.walk import children, find, parts_of
 from quorate.language.values.tuples import field_value
 from quorate.language.values.universe import Universe
 
@@ -84,7 +84,8 @@ class EventIndependence:
         self._runs = runs
         self._growing = growing
         self._uses = cache(lambda name: _ActionFootprint(actions[name], universe, growing))
-        self._kept = set(growing) - set(_taken_from(actions.values()))
+        changes = find(tuple(actions.values()), nodes.Mutate)
+        self._kept = set(growing) - {one.place.var for one in changes if one.change not in _PUTS}
         self._unlogged = frozenset(t for one in unlogged for t in self._of_step(one, True))
         self._touches: dict[int, Touches] = {}
         self._same: dict[Touches, Touches] = {}  # few are different
@@ -155,13 +156,6 @@ def _allows(touches: Touches, others: Touches) -> bool:
     return all(a.allows(b) for a in touches for b in others if a.variable == b.variable)
 
 
-def _taken_from(actions: Iterable[nodes.Action]) -> Iterator[str]:
-    """The variables that actions may take elements out of."""
-    for part in parts_of(tuple(one.body for one in actions)):
-        if isinstance(part, nodes.Mutate) and part.change not in _PUTS:
-            yield part.place.var
-
-
 class _ActionFootprint:
     """The accesses of an action to the state, for arbitrary parameters."""
 
@@ -190,10 +184,6 @@ class _ActionFootprint:
     def _in(self, node: object) -> Iterator[_Found]:
         """Uses in statements or in an expression."""
         match node:
-            case tuple():
-                for one in node:
-                    yield from self._in(one)
-                return
             case nodes.Var(name=name):
                 yield name, _AccessKind.HAS if name in self._growing else _AccessKind.READS, ()
             case nodes.Apply(op=nodes.Op.CONTAINS, args=(nodes.Var(name=name), element)) if (

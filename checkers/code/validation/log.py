@@ -411,18 +411,15 @@ class _EventReader:
     def _logged(self, name: str, item: object, node: str, where: str) -> Iterator[LoggedValue]:
         """The logged value of a variable, or of the node's entry in it."""
         position, kind = self._variables[name]
-        key = self._own(kind, node)
-        if key is not None:
-            kind = _entry_type(kind)
-        pattern = self._values.read(item, kind, f"{where}, {name}")
-        told = LoggedValue(name, position, () if key is None else (key,), pattern)
-        yield from (told,) if isinstance(pattern, ExactPattern) else _by_key(told, where)
-
-    def _own(self, kind: Type, node: str) -> Value | None:
-        """The key of the node's own value, where a variable has one for each node."""
+        at: tuple[Value, ...] = ()
         if isinstance(kind, MapType | DictType) and isinstance(kind.key, NodeType):
-            return self._values.names(kind.key).get(node)
-        return None
+            names = self._values.names(kind.key)
+            if node in names:
+                at = (names[node],)
+                kind = _entry_type(kind)
+        pattern = self._values.read(item, kind, f"{where}, {name}")
+        told = LoggedValue(name, position, at, pattern)
+        yield from (told,) if isinstance(pattern, ExactPattern) else _by_key(told, where)
 
 
 class _UntypedEventReader(_EventReader):
@@ -493,9 +490,8 @@ def _require_parameters(action: Action, given: Iterable[str], where: str) -> Non
             raise TraceError(f"{where}: {action.name} has no parameter {name} ({allowed})")
 
 
-def _entry_type(kind: Type) -> Type:
+def _entry_type(kind: MapType | DictType) -> Type:
     """The type of a node's own value. In a dict, null stands for a node without an entry."""
-    assert isinstance(kind, MapType | DictType)
     plain = isinstance(kind, MapType) or isinstance(kind.value, OptionType)
     return kind.value if plain else OptionType(kind.value)
 

@@ -149,11 +149,7 @@ def hides_adds(told: Pattern) -> bool:
             inner = [only]
         case _:
             return False
-    return any(
-        (isinstance(one, SubsetPattern) and one.added) or hides_adds(one)
-        for one in inner
-        if not isinstance(one, ExactPattern)
-    )
+    return any((isinstance(one, SubsetPattern) and one.added) or hides_adds(one) for one in inner)
 
 
 def counted_from_zero(item: Json, names: Collection[str]) -> str:

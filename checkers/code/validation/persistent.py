@@ -222,8 +222,6 @@ class LargeSet(_HashTrie, AbstractSet[Value]):
     """A set of more than `MANY` elements."""
 
     __slots__ = ()
-    __eq__ = _HashTrie.__eq__
-    __hash__ = _HashTrie.__hash__
 
     @classmethod
     def _from_iterable(cls, it: Iterable[Value]) -> Any:
@@ -237,8 +235,6 @@ class LargeMap(_HashTrie, Mapping[Value, Value]):
     """A map with more than `MANY` keys."""
 
     __slots__ = ()
-    __eq__ = _HashTrie.__eq__
-    __hash__ = _HashTrie.__hash__
 
     def __getitem__(self, key: Value) -> Value:
         return self._items[(key,)]

@@ -184,14 +184,9 @@ def _name(told: LoggedValue) -> str:
 
 def _apart(told: Pattern, old: Value, new: Value, name: str) -> Iterator[str]:
     match told:
-        case _ if told.admits(new):
-            return
         case ExactPattern(value):
             for one in differences(plain(new), plain(value), name):
                 yield f"{one.field}: {_side(one.left)} in the spec, {_side(one.right)} in the log"
-        case FieldsPattern(parts, None):
-            for key, inner in parts:
-                yield from _apart(inner, old[key], new[key], f"{name}[{show(key)}]")
         case SubsetPattern(elements):
             added = [one for one in new if one not in old]
             lacks = [

@@ -101,13 +101,12 @@ def _longer(old: LongSeq, node: Mutate, args: tuple[Value, ...]) -> Value:
 def _larger(old: LargeSet, node: Mutate, argument: Value) -> Value:
     assert isinstance(node.place.type, SetType)
     capacity = node.place.type.capacity
-    match node.change:
-        case Change.DISCARD | Change.REMOVE:
-            if argument in old:
-                return settled(old.without(argument))
-            if node.change is Change.REMOVE:
-                raise ChangeRefusedError(TrapKind.MISSING)
-            return old
+    if node.change in (Change.DISCARD, Change.REMOVE):
+        if argument in old:
+            return settled(old.without(argument))
+        if node.change is Change.REMOVE:
+            raise ChangeRefusedError(TrapKind.MISSING)
+        return old
     for element in (argument,) if node.change is Change.ADD else argument:
         old = old.with_item(element, True)
     if exceeds(len(old), capacity, node.place.var):

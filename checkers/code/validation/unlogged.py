@@ -171,8 +171,6 @@ def _asks_only(stmt: nodes.Stmt, variable: str) -> bool:
             return variable not in state_read((place.steps, args))
         case nodes.Assign(place, value):
             return place.var != variable and variable not in state_read((place.steps, value))
-        case nodes.Choose(binder):
-            return variable not in state_read(binder)
     return variable not in state_read(stmt)
 
 
