@@ -22,7 +22,7 @@ from quorate.language.ir.nodes import (
     Var,
 )
 from quorate.language.ir.types import NodeType
-from quorate.language.ir.walk import children, conjuncts, rewritten, state_read
+from quorate.language.ir.walk import bare, children, conjuncts, rewritten, state_read
 from quorate.language.values.universe import Universe
 
 from .code import PredicateSourceWriter
@@ -78,7 +78,7 @@ class IncrementalPredicate:
         """Write and compile the functions."""
         self._code = PredicateSourceWriter(self.universe, steps=self.item.kind.of_steps)
         if has_assertions(self.item.predicate):  # Simplifying would drop them as unused.
-            whole = rewritten(self.item.predicate, Apply, _unconverted)
+            whole = rewritten(self.item.predicate, Apply, bare)
             read = frozenset(state_read(whole))
             self.conjuncts.append(PerNodeConjunct(self._function((), whole, None), read))
             return
@@ -187,10 +187,6 @@ class IncrementalPredicate:
             with code.loop(binder, "range(first, last)", code.fresh()):
                 code.write(f"if not {code.expr(body)}: return False")
             code.write(f"{name}[{nodes}] = last")
-
-
-def _unconverted(expr: Apply) -> Any:
-    return expr.args[0] if expr.op is Op.COERCE else expr
 
 
 def _read_once(lines: list[str], node: str) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import cache
 
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Property, TrapKind
@@ -27,7 +28,7 @@ class CounterexampleShrinker:
         """Prepare for a state or step property."""
         self._confirmed = TraceConfirmer(instance, ENGINE, (item,))
         self._item = item
-        self._known: dict[tuple[State, Label], State | None] = {}
+        self._target = cache(self._find_target)
         """Cached steps: deleting a step from a run leaves the prefix unchanged."""
         starts = self._confirmed.evaluator.initial_states()
         self._start = ReferenceRun(next((one,) for one in starts if not isinstance(one, Trap)))
@@ -74,13 +75,10 @@ class CounterexampleShrinker:
                     return run, True
         return run, False
 
-    def _target(self, state: State, label: Label) -> State | None:
-        step = state, label
-        if step not in self._known:
-            taken = self._confirmed.evaluator.taken(state, label)
-            found = (one.target for one in taken if one.label == label)
-            self._known[step] = next((one for one in found if not isinstance(one, Trap)), None)
-        return self._known[step]
+    def _find_target(self, state: State, label: Label) -> State | None:
+        taken = self._confirmed.evaluator.taken(state, label)
+        found = (one.target for one in taken if one.label == label)
+        return next((one for one in found if not isinstance(one, Trap)), None)
 
     def _is_violated(self, run: ReferenceRun) -> bool:
         return not self._holds(run)

@@ -53,8 +53,6 @@ class CommonPrefixCache:
     def agree(self, one: int, other: int, last: int) -> bool:
         """`same(sequences[one], sequences[other], 0, last)`."""
         known = self.length[one]
-        if known[other] >= last:
-            return True
         left = self._sequences[one]
         right = self._sequences[other]
         length = known[other] = common(left, right, known[other])
