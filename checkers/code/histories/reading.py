@@ -366,7 +366,7 @@ def _json(blocks: Iterator[list[str]]) -> Iterator[Event]:
 
 def _logged(lines: Iterable[str], source: _LineReader) -> Iterator[Event]:
     """The events in a log. Its other lines are passed over."""
-    known: dict[str, Any] = {}
+    value_of = lru_cache(10_000)(edn.first_value)
     seen = False
     for number, line in enumerate(lines, 1):
         found = _LOGGED.search(line)
@@ -376,13 +376,10 @@ def _logged(lines: Iterable[str], source: _LineReader) -> Iterator[Event]:
                 raise BadLineError(number, _LOG_FORM, cut=last)
             continue
         process, kind, f, text = found.groups()
-        if process == ":nemesis":
-            value = _fault(text)
-        else:
-            if len(known) > 10_000:
-                known.clear()
-            value = known[text] if text in known else _logged_value(number, text, cut=last)
-            known[text] = value
+        try:
+            value = _fault(text) if process == ":nemesis" else value_of(text)
+        except ValueError as error:
+            raise BadLineError(number, f"{error}: {_LOG_FORM}", cut=last) from None
         # Nothing shows whether `12` was `123`.
         ends_in_answer = last and kind == "ok" and f != "write"
         if ends_in_answer and re.fullmatch(r"(?!nil|true|false)\S*\w", text):
@@ -398,10 +395,3 @@ def _fault(text: str) -> Any:
     if text == "nil":
         return None
     return text[1:-1] if re.fullmatch(r'"[^"]*"', text) else text
-
-
-def _logged_value(number: int, text: str, *, cut: bool) -> Any:
-    try:
-        return edn.first_value(text)
-    except ValueError as error:
-        raise BadLineError(number, f"{error}: {_LOG_FORM}", cut=cut) from None

@@ -135,10 +135,8 @@ class CycleSearch:
                     self.is_complete = False
                     break
                 self._budget.check()
-                best = (
-                    self._from(start, automaton, components, len(best) - 1 if best else most)
-                    or best
-                )
+                longest = len(best) - 1 if best else most
+                best = self._from(start, automaton, components, longest) or best
                 if len(best) == least:
                     break
             if best:
@@ -161,10 +159,7 @@ class CycleSearch:
                 last = self._outgoing[node].get(start)
                 if operations[node].answered < called:
                     last = Dependency(node, start, REAL_TIME)
-                elif (
-                    last is None
-                    or automaton[state].get(_COUNTS_AS[last.kind]) != len(automaton) - 1
-                ):
+                elif last and automaton[state].get(_COUNTS_AS[last.kind]) != len(automaton) - 1:
                     last = None
                 if last is not None:
                     walk = [last]

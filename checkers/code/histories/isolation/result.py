@@ -91,15 +91,16 @@ class IsolationResult(HistoryResult):
         yield from (f"  {line}" for line in self.summary())
         for anomaly in self.anomalies:
             yield from ("", f"  {self.title(anomaly)}")
-            for at, one in enumerate(anomaly.transactions):
-                if at <= _last_shown(anomaly):
-                    text = f"{self.origin(one)}: {self.told(one)}"
-                    yield from _wrapped(f"    {f'T{at + 1}':<4}", " " * 8, text, width)
+            cycles = anomaly.cycles[:_CYCLES]
+            last = max((cycle.last_named for cycle in cycles), default=len(anomaly.transactions))
+            for at, one in enumerate(anomaly.transactions[: last + 1]):
+                text = f"{self.origin(one)}: {self.told(one)}"
+                yield from _wrapped(f"    {f'T{at + 1}':<4}", " " * 8, text, width)
             if anomaly.sentence:
                 yield from ("", *_wrapped("    ", "    ", anomaly.sentence, width))
             if len(anomaly.cycles) > 1:
                 yield from ("", *_wrapped("    ", "    ", anomaly.cases(_CYCLES), width))
-            for cycle in anomaly.cycles[:_CYCLES]:
+            for cycle in cycles:
                 yield from ("", *_drawn(cycle, width))
 
     def title(self, anomaly: Anomaly) -> str:
@@ -154,13 +155,6 @@ class IsolationResult(HistoryResult):
 
 def _levels(options: Sequence[str]) -> str:
     return ", ".join(one.replace("-", " ") for one in options)
-
-
-def _last_shown(anomaly: Anomaly) -> int:
-    """The last transaction that the text needs."""
-    if len(anomaly.cycles) <= _CYCLES:
-        return len(anomaly.transactions)
-    return max(cycle.last_named for cycle in anomaly.cycles[:_CYCLES])
 
 
 def _wrapped(first: str, other: str, text: str, width: int) -> list[str]:
