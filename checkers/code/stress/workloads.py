@@ -35,6 +35,10 @@ class _WritingWorkload(Workload):
             self._odd_answer = f"{call.f} counted as done, but was answered {reprlib.repr(result)}"
         return result
 
+    def last(self) -> Iterable[ClientCall]:
+        """One read."""
+        return [ClientCall("read")]
+
     def suspicion(self, operations: Sequence[Operation]) -> str:
         """A refusal that was taken for a success, or data of an earlier run."""
         first = min(_reads(operations), key=lambda one: one.answered, default=None)
@@ -205,10 +209,6 @@ class BroadcastWorkload(_WritingWorkload):
                 return messages
         raise WrongAnswer("a list of numbers")
 
-    def last(self) -> Iterable[ClientCall]:
-        """One read."""
-        return [ClientCall("read")]
-
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Messages that are read before anybody sends them."""
         sent = {x.value: x.call for x in operations if x.f == "broadcast" and x.outcome != "fail"}
@@ -257,10 +257,6 @@ class CounterWorkload(_WritingWorkload):
         if not _is_number(value := _normalized(0 if result is None else result)):
             raise WrongAnswer("a number")
         return value
-
-    def last(self) -> Iterable[ClientCall]:
-        """One read."""
-        return [ClientCall("read")]
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Answers that are no numbers, or more than all that anybody has tried to add."""
