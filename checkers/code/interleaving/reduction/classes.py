@@ -68,19 +68,15 @@ _native_bases: dict[type, type] = {}
 def native_base(cls: type) -> type:
     """The first class among the bases whose special methods are not all written in Python."""
     if cls not in _native_bases:
-        _native_bases[cls] = _find_native_base(cls)
+        base = next(base for base in cls.__mro__ if not _is_in_python(base))
+        is_error = issubclass(base, BaseException) and base.__module__ in ("builtins", "_queue")
+        _native_bases[cls] = BaseException if is_error else base
     return _native_bases[cls]
 
 
 def forget_classes() -> None:
     """Note that a special method of some class changes."""
     _native_bases.clear()
-
-
-def _find_native_base(cls: type) -> type:
-    base = next(base for base in cls.__mro__ if not _is_in_python(base))
-    is_builtin_error = issubclass(base, BaseException) and base.__module__ in ("builtins", "_queue")
-    return BaseException if is_builtin_error else base
 
 
 def _is_in_python(cls: type) -> bool:
