@@ -79,11 +79,9 @@ class DataFolder:
         if self.founders and not lost_data:
             folders = {node: own} | folders
         self.identity = NodeIdentity(node, own, ClusterIdentity(founders, dict(folders)), met)
-        self._generations: dict[str, int] = next(
-            (json.loads(entry) for key, entry in entries if key == _GENERATIONS), {}
-        )
-        self.identity.generations.update(self._generations)
-        self._stored = clusters[-1] if clusters else None
+        generations = json.loads(dict(entries).get(_GENERATIONS, b"{}"))
+        self.identity.generations.update(generations)
+        self._stored = {_CLUSTER: clusters[-1] if clusters else None, _GENERATIONS: generations}
         self.store_identity()
 
     def store_identity(self) -> None:
@@ -92,16 +90,12 @@ class DataFolder:
             self.note_folder(node, folder.encode("latin-1"))
         cluster = self.identity.cluster
         entry = {"version": _VERSION, "founders": [*cluster.founders], "folders": cluster.folders}
-        if entry != self._stored:
-            self._stored = entry
-            self.must_force = True
-            self.log.discard(_CLUSTER)
-            self.log.append(_CLUSTER, json.dumps(entry).encode(), forced=False)
-        if self.identity.generations != self._generations:
-            self._generations = dict(self.identity.generations)
-            self.must_force = True
-            self.log.discard(_GENERATIONS)
-            self.log.append(_GENERATIONS, json.dumps(self._generations).encode(), forced=False)
+        for key, value in {_CLUSTER: entry, _GENERATIONS: dict(self.identity.generations)}.items():
+            if value != self._stored[key]:
+                self._stored[key] = value
+                self.must_force = True
+                self.log.discard(key)
+                self.log.append(key, json.dumps(value).encode(), forced=False)
 
     def note_folder(self, node: str, folder: bytes) -> None:
         """Remember a node's folder, durably before anything else leaves."""

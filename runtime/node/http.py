@@ -336,16 +336,11 @@ def _date(second: int) -> bytes:
 
 def _response(status: int, body: bytes, fields: bytes, method: str = "") -> bytes:
     start = _HEADS.get(status) or b"HTTP/1.1 %d \r\n" % status
+    start += _date(int(time()))
     if status in (204, 304):  # Clients read no body after these.
-        return b"%b%b%b\r\n" % (start, _date(int(time())), fields)
+        return b"%b%b\r\n" % (start, fields)
     kind = _TEXT if body.startswith(b"#") else _JSON  # Metrics begin with a comment.
-    head = b"%b%b%b%bContent-Length: %d\r\n\r\n" % (
-        start,
-        _date(int(time())),
-        kind,
-        fields,
-        len(body),
-    )
+    head = b"%b%b%bContent-Length: %d\r\n\r\n" % (start, kind, fields, len(body))
     return head if method == "HEAD" else head + body
 
 

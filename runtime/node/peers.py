@@ -105,8 +105,7 @@ class _PeerLink:
         self.up = False
         self.tried = False  # A dial has ended, for whatever reason.
         self.was_asked = False  # A dial has ended or was answered.
-        self.told: ClusterIdentity | None = None  # in the writer's last greeting
-        self.told_generation = 0  # likewise
+        self.told: tuple[ClusterIdentity, int] | None = None  # in the writer's last greeting
         self.refusal: PeerObjection | None = None  # at the last dial
         self.marked: WriteMark | None = None  # the last that the writer has sent
         self.probe: asyncio.Task[None] | None = None
@@ -561,15 +560,14 @@ class PeerStreams:
         return bool(link.queue) or self._owes_greeting(link) or self._owes_mark(link)
 
     def _owes_greeting(self, link: _PeerLink) -> bool:
-        return link.told != self._me.cluster or link.told_generation != self._me.generation
+        return link.told != (self._me.cluster, self._me.generation)
 
     def _owes_mark(self, link: _PeerLink) -> bool:
         return link.marked != self._history.mark and not self._me.is_waiting
 
     def _next_frame(self, link: _PeerLink) -> bytes:
         if self._owes_greeting(link):
-            link.told = self._me.cluster
-            link.told_generation = self._me.generation
+            link.told = self._me.cluster, self._me.generation
             greeting = greetings.encoded(self._me, link.name)
             return msgspec.msgpack.encode((0, [("", _GREETING, greeting)]))
         items = []
