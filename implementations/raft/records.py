@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from quorate.runtime.contract import DamagedRecordError, LocalError, decoding, storable
+from quorate.runtime.contract.schema import conform
 
 from .configuration import Configuration
 from .messages import Command, Entry, NoOp, Payload, Snapshot
@@ -122,7 +123,7 @@ def decode(entry: bytes) -> Record:
         match fields["record"]:
             case "term":
                 term = _number(fields["term"])
-                vote = _name(fields["voted_for"])
+                vote = conform(fields["voted_for"], str | None)
                 return TermRecord(term, vote, _number(fields["commit"]), _part(fields))
             case "entries":
                 first = _number(fields["first"])
@@ -130,7 +131,7 @@ def decode(entry: bytes) -> Record:
                 return EntriesRecord(first, entries, _part(fields))
             case "checkpoint":
                 term = _number(fields["term"])
-                vote = _name(fields["voted_for"])
+                vote = conform(fields["voted_for"], str | None)
                 snapshot = _read_snapshot(fields["snapshot"])
                 entries = _entries(fields["entries"])
                 return CheckpointRecord(term, vote, snapshot, entries, _number(fields["commit"]))
@@ -168,11 +169,13 @@ def _payload(fields: dict[str, Any]) -> Payload:
     if "data" not in fields:
         return NoOp()
     data = b64decode(fields["data"], validate=True)
-    return Command(data, _name(fields.get("client")), _number(fields.get("sequence", 0)))
+    client = conform(fields.get("client"), str | None)
+    return Command(data, client, _number(fields.get("sequence", 0)))
 
 
 def _read_configuration(fields: dict[str, Any]) -> Configuration:
-    return Configuration(*(_names(fields[key]) for key in ("voters", "outgoing", "retired")))
+    keys = "voters", "outgoing", "retired"
+    return Configuration(*(conform(fields[key], tuple[str, ...]) for key in keys))
 
 
 def _read_snapshot(fields: dict[str, Any]) -> Snapshot:
@@ -180,7 +183,7 @@ def _read_snapshot(fields: dict[str, Any]) -> Snapshot:
         _number(fields["last_index"]),
         _number(fields["last_term"]),
         _read_configuration(fields["configuration"]),
-        tuple((_text(client), _number(last)) for client, last in fields["sessions"]),
+        tuple((conform(client, str), _number(last)) for client, last in fields["sessions"]),
         b64decode(fields["data"], validate=True),
     )
 
@@ -189,19 +192,3 @@ def _number(value: object) -> int:
     if not isinstance(value, int) or isinstance(value, bool) or value < 0:
         raise TypeError(f"{value!r} is not a non-negative integer")
     return value
-
-
-def _text(value: object) -> str:
-    if not isinstance(value, str):
-        raise TypeError(f"{value!r} is not a name")
-    return value
-
-
-def _name(value: object) -> str | None:
-    return None if value is None else _text(value)
-
-
-def _names(value: object) -> tuple[str, ...]:
-    if not isinstance(value, list):
-        raise TypeError(f"{value!r} is not a list of names")
-    return tuple(_text(name) for name in value)
