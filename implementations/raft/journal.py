@@ -22,7 +22,8 @@ class RaftJournal:
         entries = log.entries()
         self._generation = _generation(entries[-1][0]) if entries else 0
         if entries and entries[0][0] != entries[-1][0]:
-            self._forget({_generation(key) for key, _ in entries} - {self._generation})
+            for old in sorted({_generation(key) for key, _ in entries} - {self._generation}):
+                log.discard(str(old))
 
     def write(self, effects: Iterable[Effect]) -> tuple[Effect, ...]:
         """Write every record among the effects, forcing at most once; returns the other effects.
@@ -50,11 +51,7 @@ class RaftJournal:
             self._generation += 1
         self._log.append(str(self._generation), encode(record), forced=False)
         if self._generation != old:
-            self._forget({old})
-
-    def _forget(self, generations: set[int]) -> None:
-        for generation in sorted(generations):
-            self._log.discard(str(generation))
+            self._log.discard(str(old))
 
 
 def _generation(key: str) -> int:

@@ -59,16 +59,15 @@ class RingLogMap(ServedLogMap):
         """See `ServedLogMap`."""
         event = line["event"]
         node = line["node"]
+        told: Line = {}
         if event == "Start":
             yield from self.restart(node)
             action = "wake"
-            told = {}
         elif "message" in line:
             action = f"receive_{event.lower()}"
             told = {"message": self._message(line["message"])}
         elif event == "TimedOut" and line["sent"]:
             action = "resend"
-            told = {}
         else:
             return
         sent = [self._message(x["message"]) | {"to": self.names[x["to"]]} for x in line["sent"]]
