@@ -76,9 +76,7 @@ class LogicValueComparer(FreshSymbolFactory):
                     for p, (is_it, record) in cases.items()
                     if p in others
                 )
-            case LogicSet(element), LogicSet():
-                one_has = first.contains
-                other_has = second.contains
+            case LogicSet(element, one_has), LogicSet(_, other_has):
                 return self.for_all(element, lambda x: bits.same(one_has(x), other_has(x)))
             case UnorderedSequence(one), UnorderedSequence(other):
                 if () not in (one.items, other.items):
@@ -202,18 +200,15 @@ class LogicValueComparer(FreshSymbolFactory):
     def _not_negative(self, count: SetCardinality) -> Bit:
         """The formula for `count >= 0`. It is exact in every size, so it may also be negated."""
         of = count.of
-        times = count.times
-        sizes = count.sizes
-        plus = count.plus
-        if (times, sizes) < (0, 0):
-            opposite = replace(count, times=-times, sizes=-sizes, plus=-plus - 1)
+        if (count.times, count.sizes) < (0, 0):
+            opposite = replace(count, times=-count.times, sizes=-count.sizes, plus=-count.plus - 1)
             return bits.negation(self._not_negative(opposite))
-        if not (times or sizes):
-            return plus >= 0
-        common = math.gcd(times, sizes)
-        times = times // common
-        sizes = sizes // common
-        plus = plus // common
+        if not (count.times or count.sizes):
+            return count.plus >= 0
+        common = math.gcd(count.times, count.sizes)
+        times = count.times // common
+        sizes = count.sizes // common
+        plus = count.plus // common
         if not times and -plus <= self.least.get(count.sort, 1):
             return True
         if of is not None and (times, sizes) == (1, 0) and (count.exact or -plus <= 1):
@@ -296,15 +291,11 @@ class LogicValueComparer(FreshSymbolFactory):
                 return self._chosen_tuple(condition, then, otherwise)
             case LogicUnion(), LogicUnion():
                 return self._chosen_variants(condition, then, otherwise)
-            case LogicSet(element), LogicSet():
-                has = then.contains
-                other_has = otherwise.contains
+            case LogicSet(element, has), LogicSet(_, other_has):
                 return LogicSet(element, lambda x: bits.chosen(condition, has(x), other_has(x)))
             case UnorderedSequence(one), UnorderedSequence(other):
                 return UnorderedSequence(as_set(self.chosen(condition, one, other)))
-            case LogicMap(key, value), LogicMap():
-                get = then.get
-                other_get = otherwise.get
+            case LogicMap(key, value, get), LogicMap(_, _, other_get):
                 return LogicMap(key, value, lambda k: self.chosen(condition, get(k), other_get(k)))
             case KnownInt() | ParamOffset() | SortSize(), _ if then == otherwise:
                 return then

@@ -435,48 +435,32 @@ class LogicExpressionEncoder:
     def on_set(self, expr: Apply, args: list[Meaning]) -> Meaning:
         """The operators of sets."""
         kind: Any = expr.type
-        first = args[0] if args else None
-        match expr.op, first:
+        match expr.op, args:
             case Op.SET, _:
                 return self._written(kind.element, args)
             case Op.SEQ, _:
                 return UnorderedSequence(self._written(kind.element, args))
             case Op.RANGE, _:
                 return self._range(expr, args)
-            case Op.CONCAT, UnorderedSequence(members):
-                return UnorderedSequence(united(members, as_set(args[1])))
-            case Op.CONTAINS, UnorderedSequence(members):
-                return members.contains(args[1])
-            case Op.SIZE, UnorderedSequence(members):
+            case Op.CONCAT, [UnorderedSequence(members), more]:
+                return UnorderedSequence(united(members, as_set(more)))
+            case Op.CONTAINS, [LogicSet() | UnorderedSequence() as collection, item]:
+                return as_set(collection).contains(item)
+            case Op.SIZE, [UnorderedSequence(members)]:
                 return _zero_unless(bits.negation(self.meanings.is_empty(members)))
-        if not isinstance(first, LogicSet):
-            raise NotFirstOrder(f"the operator {expr.op.value} of something other than a set")
-        match expr.op:
-            case Op.CONTAINS:
-                return first.contains(args[1])
-            case Op.SIZE:
-                return SetCardinality(first)
-        second = args[1]
-        assert isinstance(second, LogicSet)
-        return self._of_two(expr.op, first, second)
-
-    def _of_two(self, op: Op, first: LogicSet, second: LogicSet) -> Meaning:
-        one = first.contains
-        other = second.contains
-        match op:
-            case Op.SUBSET:
-                return self.meanings.for_all(
-                    first.element, lambda x: bits.implies(one(x), other(x))
-                )
-            case Op.QUORUM:
+            case Op.SIZE, [LogicSet() as members]:
+                return SetCardinality(members)
+            case Op.QUORUM, [LogicSet() as first, LogicSet() as second]:
                 return self._quorum(first, second)
-            case Op.UNION:
+            case Op.UNION, [LogicSet() as first, LogicSet() as second]:
                 return united(first, second)
-            case Op.INTERSECTION:
-                return LogicSet(first.element, lambda x: bits.both(one(x), other(x)))
-            case Op.DIFFERENCE:
-                return LogicSet(first.element, lambda x: bits.both(one(x), bits.negation(other(x))))
-        raise NotFirstOrder(f"the operator {op.value}")
+            case Op.SUBSET, [LogicSet(element, one), LogicSet(_, other)]:
+                return self.meanings.for_all(element, lambda x: bits.implies(one(x), other(x)))
+            case Op.INTERSECTION, [LogicSet(element, one), LogicSet(_, other)]:
+                return LogicSet(element, lambda x: bits.both(one(x), other(x)))
+            case Op.DIFFERENCE, [LogicSet(element, one), LogicSet(_, other)]:
+                return LogicSet(element, lambda x: bits.both(one(x), bits.negation(other(x))))
+        raise NotFirstOrder(f"the operator {expr.op.value} of something other than a set")
 
     def _range(self, expr: Apply, args: list[Meaning]) -> Meaning:
         first, last = args

@@ -59,8 +59,7 @@ class FirstOrderSignature:
 
         Z3 knows the names of enumerations for good: one of other members needs another name.
         """
-        name = f"{kind.name}#{len(_names)}"
-        _names.append(name)
+        name = f"{kind.name}#{next(_enumerations)}"
         _, members = z3.EnumSort(name, [f"{name}.{member}" for member in kind.members])
         return list(members)
 
@@ -201,7 +200,7 @@ class FirstOrderSignature:
         return z3.ForAll([first, second], shared)
 
 
-_names: list[str] = []
+_enumerations = itertools.count()
 
 
 def exists(variables: Sequence[z3.ExprRef], body: Bit) -> Bit:
@@ -225,8 +224,6 @@ def forall(variables: Sequence[z3.ExprRef], body: Bit) -> Bit:
 
 def _solved(variables: list[z3.ExprRef], body: Bit) -> tuple[list[z3.ExprRef], Bit]:
     """Variables that a conjunct says what they are, replaced."""
-    if isinstance(body, bool):
-        return variables, body
     for part in bits.parts(body):
         if isinstance(part, bool) or not z3.is_eq(part):
             continue
