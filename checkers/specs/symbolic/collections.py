@@ -39,19 +39,17 @@ def items(collection: Collection) -> list[Item]:
 
     Distinct elements of sets and bags in canonical order; of a sequence, position by position.
     """
+    found: Iterable[Item]
     match collection:
         case DenseSet(domain, members):
-            pairs = zip(members, domain.constants, strict=True)
-            return [(member, value) for member, value in pairs if member is not False]
+            found = zip(members, domain.constants, strict=True)
         case DenseBag(domain, copies):
-            counts = zip(copies, domain.constants, strict=True)
-            found = [(_any_of(count), value) for count, value in counts]
-            return [(there, value) for there, value in found if there is not False]
+            found = zip(map(_any_of, copies), domain.constants, strict=True)
         case SparseSet(slots) | SparseBag(slots):
-            return [(s.present, s.element) for s in slots if s.present is not False]
+            found = ((slot.present, slot.element) for slot in slots)
         case SmtSequence(length, values):
-            places = ((numbers.less(numbers.known(i), length), v) for i, v in enumerate(values))
-            return [(there, value) for there, value in places if there is not False]
+            found = ((numbers.less(numbers.known(i), length), v) for i, v in enumerate(values))
+    return [(there, value) for there, value in found if there is not False]
 
 
 def _any_of(count: SmtInt) -> Bit:
@@ -100,14 +98,11 @@ def distinct(collection: Collection) -> SmtInt:
 
 def empty(kind: SetType | BagType, types: TypeEncoder) -> SetOrBag:
     """No elements, in the form of the type."""
-    if isinstance(kind, SetType):
-        if not is_dense(kind):
-            return SparseSet(())
-        domain = types.domain(kind.element)
-        return DenseSet(domain, (False,) * len(domain.values))
     if not is_dense(kind):
-        return SparseBag(())
+        return SparseSet(()) if isinstance(kind, SetType) else SparseBag(())
     domain = types.domain(kind.element)
+    if isinstance(kind, SetType):
+        return DenseSet(domain, (False,) * len(domain.values))
     return DenseBag(domain, (numbers.known(0),) * len(domain.values))
 
 
@@ -290,11 +285,8 @@ def subset(first: Collection, second: Collection) -> Bit:
 
 def cut(collection: Symbolic, capacity: int) -> Symbolic:
     """A sparse collection that is known to have at most so many elements, in so many slots."""
-    match collection:
-        case SparseSet(slots):
-            return SparseSet(slots[:capacity])
-        case SparseBag(slots):
-            return SparseBag(slots[:capacity])
+    if isinstance(collection, SparseSet | SparseBag):
+        return type(collection)(collection.slots[:capacity])
     return collection
 
 

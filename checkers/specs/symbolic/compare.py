@@ -242,8 +242,6 @@ def only_if(condition: Bit, slot: SetSlot) -> SetSlot:
 
 def chosen_slot(condition: Bit, then: SetSlot, otherwise: SetSlot) -> SetSlot:
     """A slot as the condition says."""
-    if isinstance(condition, bool):
-        return then if condition else otherwise
     return SetSlot(
         bits.chosen(condition, then.present, otherwise.present),
         chosen(condition, then.element, otherwise.element),

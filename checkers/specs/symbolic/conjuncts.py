@@ -61,12 +61,9 @@ def _parts(expr: Expr) -> Iterator[Expr]:
         case Apply(op=Op.NOT, args=(Apply(type=kind, op=Op.OR, args=args),)):
             for arg in args:
                 yield from _parts(Apply(kind, Op.NOT, (arg,), span=arg.span))
-        case Comprehension(fold=Fold.ALL, body=body):
-            parts = tuple(_parts(body))
-            for part in parts if len(parts) > 1 else ():
+        case Comprehension(fold=Fold.ALL, body=body) if len(parts := tuple(_parts(body))) != 1:
+            for part in parts:
                 yield replace(expr, body=part, span=part.span or expr.span)
-            if len(parts) == 1:
-                yield expr
         case Do(result=result):
             for part in _parts(result):
                 yield replace(expr, result=part, span=part.span or expr.span)

@@ -74,20 +74,19 @@ class OperatorEncoder:
                 self._note(TrapKind.DIVISION, expr, numbers.equal(second, numbers.known(0)))
                 apply = numbers.quotient if expr.op is Op.FLOORDIV else numbers.modulo
                 return apply(first, second)
-            case Op.FIELD | Op.IS | Op.NARROW | Op.IS_NONE | Op.COERCE | Op.RECORD:
-                return self._on_value(expr, args)
+            case Op.RECORD:
+                return SmtRecord(tuple(args))
+            case Op.FIELD | Op.IS | Op.NARROW | Op.IS_NONE | Op.COERCE:
+                return self._on_value(expr, args[0])
             case Op.GET | Op.WITH | Op.EACH:
                 return self._on_map(expr, args)
             case Op.SEQ | Op.AT | Op.TAKE | Op.DROP | Op.CONCAT:
                 return self._on_sequence(expr, args)
         return self._on_collection(expr, args)
 
-    def _on_value(self, expr: Apply, args: list[Symbolic]) -> Symbolic:
-        source = expr.args[0].type if expr.args else None
-        value = args[0] if args else None
+    def _on_value(self, expr: Apply, value: Symbolic) -> Symbolic:
+        source = expr.args[0].type
         match expr.op, value:
-            case Op.RECORD, _:
-                return SmtRecord(tuple(args))
             case Op.FIELD, SmtRecord(fields):
                 assert isinstance(source, RecordType)
                 names = [name for name, _ in source.fields]
@@ -112,8 +111,6 @@ class OperatorEncoder:
                 record = variants[position]
                 return self.anything(expr.type) if record is None else record
         assert expr.op is Op.COERCE
-        assert source is not None
-        assert value is not None
         coerced, fits = self.coerced(value, source, expr.type)
         self._note(TrapKind.BOUND, expr, bits.negation(fits))
         return coerced

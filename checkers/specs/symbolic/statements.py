@@ -7,7 +7,9 @@ formula says that it is in the collection. Both arms of an `if` are run and merg
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import partial
 
 from quorate.language.ir.nodes import (
     Assign,
@@ -166,15 +168,19 @@ class StatementEncoder:
         frame = made.frame
         place = stmt.place
         new = expressions.value(stmt.value, frame) if isinstance(stmt, Assign) else None
-        holders: list[tuple[Symbolic, Symbolic]] = []
+        updates: list[Callable[[Symbolic], Symbolic]] = []  # from a new part to its holder
         current = frame.variables[place.var]
         for step in place.steps:
             where = expressions.value(step.key if isinstance(step, Key) else step.index, frame)
-            if isinstance(current, SmtSequence):
-                where, inside = sequences.place(current, as_number(where))
-                expressions.trap(TrapKind.INDEX, stmt, bits.negation(inside))
-            holders.append((current, where))
-            inner = _held(current, where)
+            if isinstance(current, SmtMap):
+                updates.append(partial(with_value, current, where))
+                current = looked_up(current, where)
+                continue
+            assert isinstance(current, SmtSequence)
+            position, inside = sequences.place(current, as_number(where))
+            expressions.trap(TrapKind.INDEX, stmt, bits.negation(inside))
+            updates.append(partial(sequences.with_item, current, position))
+            inner = sequences.at(current, position)
             if inner is None:  # certainly not there: the trap has been noted
                 return
             current = inner
@@ -182,8 +188,8 @@ class StatementEncoder:
             args = [expressions.value(arg, frame) for arg in stmt.args]
             new = self._changed(stmt, current, args)
         assert new is not None
-        for holder, where in reversed(holders):
-            new = _replaced(holder, where, new)
+        for update in reversed(updates):
+            new = update(new)
         frame.variables[place.var] = new
 
     def _changed(self, stmt: Mutate, old: Symbolic, args: list[Symbolic]) -> Symbolic:
@@ -231,19 +237,3 @@ class StatementEncoder:
         if stmt.change is Change.POP_FIRST:
             return sequences.drop(old, numbers.known(1))
         return sequences.take(old, numbers.known(-1))
-
-
-def _held(holder: Symbolic, where: Symbolic) -> Symbolic | None:
-    """The value at a place, or None if the place cannot exist."""
-    if isinstance(holder, SmtMap):
-        return looked_up(holder, where)
-    assert isinstance(holder, SmtSequence)
-    return sequences.at(holder, as_number(where))
-
-
-def _replaced(holder: Symbolic, where: Symbolic, new: Symbolic) -> Symbolic:
-    """A map or sequence with one value changed; `where` is there."""
-    if isinstance(holder, SmtMap):
-        return with_value(holder, where, new)
-    assert isinstance(holder, SmtSequence)
-    return sequences.with_item(holder, as_number(where), new)

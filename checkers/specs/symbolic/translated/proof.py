@@ -226,7 +226,7 @@ class TranslatedProof:
             return f"nothing is proved: no invariant states a finite type of {untyped}"
         half = self._deadline.within(self._deadline.remaining / 2)
         deadline = half.within_work(_BY_ITSELF_SECONDS)
-        try:
+        with Limit.TIME.suppressed(), suppress(SpecErrors, TooLargeForFormulas, SolverGaveUp):
             if terms.assumed_types():
                 wider = self.instance.widened()
                 steps = self._steps(wider, deadline)
@@ -236,10 +236,7 @@ class TranslatedProof:
                 if failure is not None or wider.proof_terms().assumed_types():
                     return _TOO_LARGE
             return "" if steps.have_values() else _NO_VALUE
-        except (SpecErrors, TooLargeForFormulas, SolverGaveUp):
-            return _TOO_LARGE
-        except Limit.TIME.reached():
-            return _TOO_LARGE
+        return _TOO_LARGE
 
     # A step that is not
 
