@@ -513,9 +513,7 @@ class InvariantGrammar(AtomGrammar):
                 yield AtomTemplate(call, quorum, rest, positive_only=True)
 
     def _equal(self, first: _PatternTerm, second: _PatternTerm) -> AtomTemplate:
-        moved = second.moved(len(first.holes))
-        same = Apply(types.BOOL, Op.EQ, (first.expr, moved.expr))
-        return AtomTemplate(f"{first.text} == {moved.text}", same, (*first.holes, *second.holes))
+        return _comparison(first, "==", second.moved(len(first.holes)))
 
     def _compared(
         self, first: _PatternTerm, second: _PatternTerm, *, both: bool = True

@@ -17,6 +17,7 @@ import math
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cache
 
 from quorate.language.values.core import State
 from quorate.support.limits import Deadline
@@ -37,7 +38,7 @@ class ClauseSeparator:
     def __init__(self, seen: Sequence[TruthTable]) -> None:
         self._seen = seen
         self._prefixes: dict[tuple[tuple[str, ...], Tier], _Prefix] = {}
-        self._variables: dict[tuple[int, int, Tier], list[tuple[str, ...]]] = {}
+        self._ranges = cache(self._choices_of_ranges)
 
     def forget(self) -> None:
         """Drop what is known of the samples, after some have left the tables."""
@@ -74,20 +75,18 @@ class ClauseSeparator:
             self._prefixes[variables, tier] = _Prefix(self._seen, variables, tier)
         return self._prefixes[variables, tier]
 
-    def _ranges(self, size: int, count: int, tier: Tier) -> list[tuple[str, ...]]:
+    def _choices_of_ranges(self, size: int, count: int, tier: Tier) -> list[tuple[str, ...]]:
         """The choices of ranges for some variables that can all have different values."""
-        if (size, count, tier) not in self._variables:
-            grammar = self._seen[size].grammar
-            patterns = grammar.patterns[: grammar.patterns_up_to(tier)]
-            used = {name for one in patterns if not one.of_variables for name in one.holes}
-            lengths = {name: len(them) for name, them in grammar.values.items() if name in used}
-            self._variables[size, count, tier] = [
-                variables
-                for variables in itertools.combinations_with_replacement(lengths, count)
-                if all(times <= lengths[name] for name, times in Counter(variables).items())
-                and math.prod(map(lengths.__getitem__, variables)) <= MOST_BINDINGS
-            ]
-        return self._variables[size, count, tier]
+        grammar = self._seen[size].grammar
+        patterns = grammar.patterns[: grammar.patterns_up_to(tier)]
+        used = {name for one in patterns if not one.of_variables for name in one.holes}
+        lengths = {name: len(them) for name, them in grammar.values.items() if name in used}
+        return [
+            variables
+            for variables in itertools.combinations_with_replacement(lengths, count)
+            if all(times <= lengths[name] for name, times in Counter(variables).items())
+            and math.prod(map(lengths.__getitem__, variables)) <= MOST_BINDINGS
+        ]
 
 
 class _Grounding:
@@ -102,8 +101,8 @@ class _Grounding:
         self.bindings = sorted(
             grammar.bindings(variables), key=lambda one: -len(set(zip(variables, one, strict=True)))
         )
-        self._by_binding: dict[Positions, list[int]] = {}
-        self._by_atom: dict[int, list[int]] = {}
+        self.at = cache(self._at)
+        self.of = cache(self._of)
         # Most atoms share their holes and variables with others, and differ by an offset.
         self._kinds: dict[tuple[tuple[str, ...], Positions], ClauseLiteral] = {}
         self._of_kind = [
@@ -111,24 +110,20 @@ class _Grounding:
             for one in atoms
         ]
 
-    def at(self, binding: Positions) -> list[int]:
+    def _at(self, binding: Positions) -> list[int]:
         """The ground atom of each atom."""
-        if binding not in self._by_binding:
-            offsets = self._grammar.offsets
-            within = {
-                id(one): self._grammar.ground(one, binding) - offsets[one.pattern]
-                for one in self._kinds.values()
-            }
-            pairs = zip(self._atoms, self._of_kind, strict=True)
-            self._by_binding[binding] = [offsets[it.pattern] + within[id(of)] for it, of in pairs]
-        return self._by_binding[binding]
+        offsets = self._grammar.offsets
+        within = {
+            id(one): self._grammar.ground(one, binding) - offsets[one.pattern]
+            for one in self._kinds.values()
+        }
+        pairs = zip(self._atoms, self._of_kind, strict=True)
+        return [offsets[it.pattern] + within[id(of)] for it, of in pairs]
 
-    def of(self, atom: int) -> list[int]:
+    def _of(self, atom: int) -> list[int]:
         """The ground atom for each binding."""
-        if atom not in self._by_atom:
-            literal = self._atoms[atom]
-            self._by_atom[atom] = [self._grammar.ground(literal, one) for one in self.bindings]
-        return self._by_atom[atom]
+        literal = self._atoms[atom]
+        return [self._grammar.ground(literal, one) for one in self.bindings]
 
 
 class _Prefix:
