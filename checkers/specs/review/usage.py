@@ -114,17 +114,16 @@ class UnusedSpecPartFinder:
         for one in self.claims:
             for option in list(todo.values()):
                 yield from one.check()
-                effects = []
                 for effect in self._effects(one, option):
-                    effects.append(effect)
                     yield
-                tried |= {option.name} if effects else set()
-                if effects and effects[-1] is not False:
-                    del todo[option.name]
-                    if effects[-1] is Limit.METHOD:
-                        self._with_same_counts.append(option.name)
-                    if effects[-1] is not None:
-                        self._judged.add(option.name)
+                    tried.add(option.name)
+                    if effect is not False:
+                        del todo[option.name]
+                        if effect is Limit.METHOD:
+                            self._with_same_counts.append(option.name)
+                        if effect is not None:
+                            self._judged.add(option.name)
+                        break
         for name, option in todo.items():
             self._judged.add(name)
             if name in tried:
@@ -135,7 +134,7 @@ class UnusedSpecPartFinder:
     def _effects(
         self, claims: ClaimStrengthReview, option: ReviewedParameter
     ) -> Iterator[bool | Limit | None]:
-        """Try the values that the spec allows, up to one with an effect or without an answer."""
+        """Try each value that the spec allows, for its effect. None is no answer."""
         case = claims.case
         for value in option.neighbours(case.parameters[option.name]):
             parameters = {**case.parameters, option.name: value}
@@ -146,8 +145,6 @@ class UnusedSpecPartFinder:
                 effort = self.session.effort(claims.base.states + 2)
                 effect = self.session.ask(InstanceReviewer.differs, case, parameters, effort)
             yield effect
-            if effect is not False:
-                return
 
 
 def _place(span: SourceSpan) -> tuple[str, int]:
