@@ -43,15 +43,12 @@ def functions(file: str) -> tuple[tuple[str, int, int], ...]:
     found: list[tuple[str, int, int]] = []
 
     def collect(node: ast.AST, names: tuple[str, ...]) -> None:
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
+            names = (*names, node.name)
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            found.append((".".join(names), node.lineno, node.end_lineno or node.lineno))
         for child in ast.iter_child_nodes(node):
-            if isinstance(child, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
-                named = (*names, child.name)
-                if not isinstance(child, ast.ClassDef):
-                    last = child.end_lineno or child.lineno
-                    found.append((".".join(named), child.lineno, last))
-                collect(child, named)
-            else:
-                collect(child, names)
+            collect(child, names)
 
     collect(ast.parse("\n".join(_lines(file))), ())
     return tuple(found)
