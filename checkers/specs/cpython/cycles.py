@@ -5,7 +5,8 @@ from __future__ import annotations
 import heapq
 from bisect import bisect_right
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cache, partial
 from itertools import accumulate, pairwise, product
 from typing import Any, NamedTuple
 
@@ -14,12 +15,12 @@ from quorate.language.machine import Machine, MachineState, Predicate, PropertyR
 from quorate.language.values.labels import Label, Trap, Trapped
 
 from ...result import MAY_LIE_BEYOND, NEVER_TRUE
-from ..automaton_products import EMPTY_CLAIM
+from ..automaton_products import EMPTY_CLAIM, Path, Step
 from .search import CPythonStateSearch, EvidenceRun, PathToState
 from .step_fairness import ClaimRaised, Obligation, neglected, obligations_of
 
-Walk = list[tuple[int, Label]]
-"""Steps, each with the state that it leads to."""
+Walk = list[Step]
+"""Steps between states. Their edges are labels, and they request and grant nothing."""
 
 _RAISE = "raise the bound, let the goal also be met at the bound"
 
@@ -130,7 +131,7 @@ class _LivenessCheck:
         self._names_actions = any(rule.actions for rule in self._fairness)
         has_formulas = any(rule.formula for rule in self._fairness)
         self._formulas = search.step_fairness if has_formulas else None
-        self._obligations: dict[Label, frozenset[Obligation]] = {}
+        self._obligations = cache(partial(obligations_of, rules=self._fairness))
         self._settled = _where(search, claim, claim.once, ())
         self._enabled: list[frozenset[Obligation]] = []
         self._repeatable: list[dict[int, tuple[Label, frozenset[Obligation]]]] = []
@@ -156,9 +157,7 @@ class _LivenessCheck:
         if not self._names_actions:
             return found
         for label in (one for group in groups for one in group):
-            if label not in self._obligations:
-                self._obligations[label] = obligations_of(label, self._fairness)
-            found = found | self._obligations[label] if found else self._obligations[label]
+            found = found | self._obligations(label) if found else self._obligations(label)
         return found
 
     def _enabled_in(self, at: int) -> frozenset[Obligation]:
@@ -245,18 +244,18 @@ class _LivenessCheck:
         except Trapped:
             return True
 
-    def _waiting(self, asking: set[int], unmet: set[int]) -> dict[int, tuple[int, Label] | None]:
+    def _waiting(self, asking: set[int], unmet: set[int]) -> dict[int, Step | None]:
         """The states in which a wait may go on, nearest first, each with the step to it."""
         ends = list(accumulate(self._search.levels))
-        queue: list[Any] = [(bisect_right(ends, at), at, -1, 0) for at in sorted(asking)]
-        found: dict[int, tuple[int, Label] | None] = {}
+        queue: list[Any] = [(bisect_right(ends, at), at, -1, 0, None) for at in sorted(asking)]
+        found: dict[int, Step | None] = {}
         while queue:
-            depth, at, source, position = heapq.heappop(queue)
+            depth, at, source, _, label = heapq.heappop(queue)
             if at not in found:
-                found[at] = None if source < 0 else (source, self._edges[source].steps[position][1])
-                for position, (target, _) in enumerate(self._edges[at].steps):
+                found[at] = None if source < 0 else Step(source, label, at, 0, 0)
+                for position, (target, label) in enumerate(self._edges[at].steps):
                     if target in unmet and target not in found:
-                        heapq.heappush(queue, (depth + 1, target, at, position))
+                        heapq.heappush(queue, (depth + 1, target, at, position, label))
         return found
 
     def _fair_parts(self, states: set[int]) -> Iterator[set[int]]:
@@ -276,56 +275,63 @@ class _LivenessCheck:
                     todo.append({at for at in part if owed.isdisjoint(self._enabled_in(at))})
 
     def _lasso(
-        self,
-        parts: list[set[int]],
-        unmet: set[int],
-        parents: dict[int, tuple[int, Label] | None] | None,
+        self, parts: list[set[int]], unmet: set[int], parents: dict[int, Step | None] | None
     ) -> LivenessVerdict:
         homes = {at: part for part in parts for at in part}
-        entry = start = min(homes) if parents is None else next(at for at in parents if at in homes)
-        walk: Walk = []
-        while parents is not None and (before := parents[start]) is not None:
-            walk.insert(0, (start, before[1]))
-            start = before[0]
-        part = homes[entry]
-        loop = [] if entry in unmet else self._round_trip(entry, part, lambda _, to: to in unmet)
-        while True:
-            visited = [entry, *(at for at, _ in loop)]
-            owed = neglected(map(self._enabled_in, visited), self._met_on(list(pairwise(visited))))
-            if not owed:
-                break
-            obligation = min(owed, key=repr)
-
-            def meets(at: int, to: int, obligation: Obligation = obligation) -> bool:
-                pauses = not obligation[0].strong and obligation not in self._enabled_in(to)
-                return pauses or obligation in self._met_on([(at, to)])
-
-            loop += self._round_trip(entry, part, meets)
-        beyond = tuple((label, self._search.states[at]) for at, label in (*walk, *loop))
+        parents = parents or {min(homes): None}
+        entry = next(at for at in parents if at in homes)
+        start, walk = path_to(entry, parents)
+        round_trip = partial(self._round_trip, entry, homes[entry])
+        loop = [] if entry in unmet else round_trip(lambda step: step.target in unmet)
+        while owed := self._owed(entry, loop):
+            loop += round_trip(partial(self._settles, min(owed, key=repr)))
+        beyond = tuple((step.edge, self._search.states[step.target]) for step in (*walk, *loop))
         finding = EvidenceRun(self._claim.name, self._claim.kind.value, PathToState(start, beyond))
         return LivenessVerdict(finding, len(loop), fair_run=True)
 
-    def _round_trip(self, entry: int, part: set[int], wanted: Callable[[int, int], bool]) -> Walk:
-        """A short way inside a part: from its entry, over a wanted step, and back."""
-        there = self._walk(entry, part, wanted)
-        end = there[-1][0]
-        return there if end == entry else there + self._walk(end, part, lambda _, to: to == entry)
+    def _owed(self, entry: int, loop: Walk) -> frozenset[Obligation]:
+        visited = [entry, *(step.target for step in loop)]
+        return neglected(map(self._enabled_in, visited), self._met_on(list(pairwise(visited))))
 
-    def _walk(self, start: int, part: set[int], wanted: Callable[[int, int], bool]) -> Walk:
-        sources = {start: start}
-        queue = deque([start])
-        while True:
-            at = queue.popleft()
-            for to in (one for one in self._repeatable[at] if one in part):
-                if wanted(at, to):
-                    walk = [(to, self._repeatable[at][to][0])]
-                    while at != start:
-                        walk.append((at, self._repeatable[sources[at]][at][0]))
-                        at = sources[at]
-                    return walk[::-1]
-                if to not in sources:
-                    sources[to] = at
-                    queue.append(to)
+    def _settles(self, owed: Obligation, step: Step) -> bool:
+        pauses = not owed[0].strong and owed not in self._enabled_in(step.target)
+        return pauses or owed in self._met_on([(step.source, step.target)])
+
+    def _round_trip(self, entry: int, part: set[int], wanted: Callable[[Step], bool]) -> Walk:
+        """A short way inside a part: from its entry, over a wanted step, and back."""
+
+        def steps_from(at: int) -> Walk:
+            steps = self._repeatable[at].items()
+            return [Step(at, label, to, 0, 0) for to, (label, _) in steps if to in part]
+
+        walk = walk_to(entry, steps_from, wanted)
+        if walk[-1].target != entry:
+            walk += walk_to(walk[-1].target, steps_from, lambda step: step.target == entry)
+        return walk
+
+
+def path_to(node: int, arrivals: Mapping[int, Step | None] | Sequence[Step | None]) -> Path:
+    """The way to a node, from the step by which a search has come to each."""
+    steps = []
+    while step := arrivals[node]:
+        steps.append(step)
+        node = step.source
+    return Path(node, steps[::-1])
+
+
+def walk_to(
+    start: int, steps_from: Callable[[int], Iterable[Step]], wanted: Callable[[Step], bool]
+) -> list[Step]:
+    """The fewest steps from a node that end with a wanted one, which has to be in reach."""
+    arrivals: dict[int, Step | None] = {start: None}
+    queue = deque([start])
+    while True:
+        for step in steps_from(queue.popleft()):
+            if wanted(step):
+                return [*path_to(step.source, arrivals).steps, step]
+            if step.target not in arrivals:
+                arrivals[step.target] = step
+                queue.append(step.target)
 
 
 def components(states: set[int], targets: Callable[[int], Iterable[int]]) -> Iterator[set[int]]:

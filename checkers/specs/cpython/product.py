@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-from itertools import pairwise
+from itertools import islice, pairwise
 from typing import Any, NamedTuple
 
 from quorate.language.base.kinds import PropertyKind
@@ -26,7 +25,7 @@ from ..automaton_products import (
     Step,
     ungranted,
 )
-from .cycles import LivenessVerdict, components, is_budget, trapping, unfollowed
+from .cycles import LivenessVerdict, components, is_budget, path_to, trapping, unfollowed, walk_to
 from .search import CPythonStateSearch, EvidenceRun, PathToState
 from .step_fairness import ClaimRaised, Obligation, StepFairness, neglected, obligations_of
 
@@ -372,10 +371,7 @@ class _Product(Product):
 
     def find_fair_parts(self, *, one_is_enough: bool = False) -> bool:
         """See `Product`."""
-        for part in self._fair_parts():
-            self._parts.append(part)
-            if one_is_enough:
-                break
+        self._parts += islice(self._fair_parts(), 1 if one_is_enough else None)
         return bool(self._parts)
 
     def _fair_parts(self) -> Iterator[_FairPart]:
@@ -420,7 +416,7 @@ class _Product(Product):
             while waiting:
                 later = waiting.pop()
                 if later in ends:
-                    return self._path_to(node)
+                    return path_to(node, self._arrivals)
                 if later not in seen:
                     seen.add(later)
                     waiting += (step.target for step in self._steps[later])
@@ -428,30 +424,13 @@ class _Product(Product):
 
     def path_to_fair_part(self) -> Path:
         """See `Product`."""
-        return self._path_to(min(min(part.nodes) for part in self._parts))
-
-    def _path_to(self, node: int) -> Path:
-        steps = []
-        while step := self._arrivals[node]:
-            steps.append(step)
-            node = step.source
-        return Path(node, steps[::-1])
+        return path_to(min(min(part.nodes) for part in self._parts), self._arrivals)
 
     def walk(self, start: int, demand: Demand) -> list[Step]:
         """See `Product`."""
         part = next(part for part in self._parts if start in part.nodes)
-        arrivals: dict[int, Step | None] = {start: None}
-        queue = deque([start])
-        while True:
-            for step in self._steps_from(queue.popleft(), part):
-                if self._meets(step, demand):
-                    walk = [step]
-                    while before := arrivals[walk[-1].source]:
-                        walk.append(before)
-                    return walk[::-1]
-                if step.target not in arrivals:
-                    arrivals[step.target] = step
-                    queue.append(step.target)
+        steps_from = partial(self._steps_from, part=part)
+        return walk_to(start, steps_from, partial(self._meets, demand=demand))
 
     def _meets(self, step: Step, demand: Demand) -> bool:
         owed = demand.obligation
