@@ -79,10 +79,9 @@ def confirmed(result: CheckResult, original: Instance, compiled: TranslatedInsta
         others = tuple(found for found in result.violations if found not in unreached)
         result = confirmed(replace(result, violations=others), original, compiled)
         return replace(result, violations=(*result.violations, *unreached))
-    if all(_follows_search(found.trace) for found in result.violations):
-        lassos = (_lasso(found, result.engine, original, compiled) for found in result.violations)
-        return replace(result, violations=tuple(lassos))
-    if compiled.has_wide_choice and all(found.kind in _FALSE for found in result.violations):
+    are_lassos = all(_follows_search(found.trace) for found in result.violations)
+    are_false = all(found.kind in _FALSE for found in result.violations)
+    if are_lassos or (are_false and compiled.has_wide_choice):
         runs = (_along(found, result.engine, original, compiled) for found in result.violations)
         return replace(result, violations=tuple(runs))
     traces = [found.trace for found in result.violations if found.trace]
@@ -118,12 +117,16 @@ def _along(
     violation: Violation, engine: str, original: Instance, compiled: TranslatedInstance
 ) -> Violation:
     """The machine's run through the states of a counterexample, without listing any others."""
-    assert violation.trace is not None
+    trace = violation.trace
+    assert trace is not None
     (claim,) = (own for own in original.ir.properties if own.name == violation.property)
     confirmer = TraceConfirmer(original, engine, (claim,))
-    run = machine_run(compiled, violation.trace.states)
-    shown = (compiled.machine.shown(compiled.decoded(state)) for state in run.states)
-    run = replace(run, states=tuple(shown))
+    shown = tuple(compiled.machine.shown(compiled.decoded(state)) for state in trace.states)
+    if _follows_search(trace):
+        knows_start = compiled.is_surely_initial(compiled.decoded(trace.states[0]))
+        run = confirmer.run(shown, knows_start=knows_start)
+        return confirmer.lasso(run, trace.loop, claim, knows_start=knows_start)
+    run = replace(machine_run(compiled, trace.states), states=shown)
     confirm = confirmer.step if claim.kind.of_steps else confirmer.state
     trace = confirm(run, claim, holds=False)
     return Violation(claim.name, claim.kind.value, trace, trace.claim)
@@ -142,19 +145,6 @@ def machine_run(
     if len(labels) < len(steps) or not compiled.is_surely_initial(decoded[0], numbers):
         raise InternalDisagreement(f"{compiled.interpreter} cannot take a run of the solver")
     return ReferenceRun(tuple(states), labels)
-
-
-def _lasso(
-    violation: Violation, engine: str, original: Instance, compiled: TranslatedInstance
-) -> Violation:
-    trace = violation.trace
-    assert trace is not None
-    (claim,) = (own for own in original.ir.properties if own.name == violation.property)
-    confirmer = TraceConfirmer(original, engine, (claim,))
-    states = [compiled.machine.shown(compiled.decoded(state)) for state in trace.states]
-    knows_start = compiled.is_surely_initial(compiled.decoded(trace.states[0]))
-    run = confirmer.run(states, knows_start=knows_start)
-    return confirmer.lasso(run, trace.loop, claim, knows_start=knows_start)
 
 
 def with_progress(safety: CheckResult, progress: CheckResult, names: Sequence[str]) -> CheckResult:
