@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import mmap
 from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import replace
-from typing import TYPE_CHECKING, Self, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
@@ -15,7 +16,7 @@ from quorate.support.limits import Limit, cut_off_at_limit, seconds_to_wrap_up
 from quorate.support.processes import BackgroundTask, ProcessDied
 from quorate.traces.trace import Trace, stored
 
-from ...result import CheckResult, SecondOpinion, ShortestRun, Verdict
+from ...result import CheckResult, SecondOpinion, ShortestRun, Verdict, Violation
 from .aliasing import may_differ
 
 if TYPE_CHECKING:
@@ -48,7 +49,18 @@ def awaited(task: BackgroundTask[Opinion], seconds: float, kind: Callable[..., O
         task.close()
 
 
-class BackgroundComparison:
+def runs_of(instance: Instance, result: CheckResult) -> list[Violation]:
+    """The violations whose traces begin in an initial state of this very instance."""
+    return [
+        violation
+        for violation in result.violations
+        if violation.trace is not None
+        and violation.kind != "inductive"
+        and violation.trace.meta.parameters == stored(instance.parameters)
+    ]
+
+
+class BackgroundComparison(AbstractContextManager["BackgroundComparison", None]):
     """Runs the comparison of a compiled instance that `compare` makes, while the block runs.
 
     `seconds` are of processor time; infinity asks for all states, and 0 for none.
@@ -64,9 +76,6 @@ class BackgroundComparison:
         self._allowed = memoryview(mmap.mmap(-1, 8)).cast("d")  # shared with the other process
         self._allowed[0] = seconds
         self._background = self._begun(self._searched) if seconds else None
-
-    def __enter__(self) -> Self:
-        return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
@@ -161,8 +170,7 @@ class BackgroundComparison:
                 f"it reaches {result.distinct_states:,} states, and {interpreter} {found.states:,}"
             )
             return replace(found, difference=told)
-        traces = [one.trace for one in result.violations if one.trace and one.kind != "inductive"]
-        traces = [one for one in traces if one.meta.parameters == stored(self._instance.parameters)]
+        traces = [one.trace for one in runs_of(self._instance, result) if one.trace]
         if not traces or found.whole or found.obstacle or max(map(len, traces)) <= found.depth:
             return found
         along = self.along(traces)

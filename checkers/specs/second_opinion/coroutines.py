@@ -35,6 +35,7 @@ from ...result import CoroutineOpinion
 _BY_LEVELS = 0.6  # of the time; random runs get the rest
 _LONGEST_RUN = 100
 _MOST_EXITS = 50  # points that a discarded coroutine may still reach in its `finally` blocks
+_OF_THE_STATE = TrapKind.BOUND, TrapKind.LIMIT  # failures that a coroutine's locals do not have
 
 Who = tuple[str, tuple[Any, ...]]
 """The name of a process, and the arguments of an instance."""
@@ -48,7 +49,6 @@ class _Visit(NamedTuple):
     rule: ActionRule | None = None
     binding: Binding = ()
     script: tuple[int, ...] = ()
-    label: Label | None = None
 
 
 class _Mismatch(Exception):
@@ -57,6 +57,11 @@ class _Mismatch(Exception):
 
 class _Discarded(BaseException):
     """Ends a coroutine. Unlike `GeneratorExit`, it also ends helpers whose `finally` waits."""
+
+
+def _value(machine: SpecMachine, snapshot: Snapshot, name: str) -> Any:
+    at = list(machine.program.variables).index(name)
+    return machine.objects.value(snapshot[at], snapshot, at)
 
 
 class _World:
@@ -170,8 +175,7 @@ class _World:
     def _of_instance(self, target: Snapshot, who: Who) -> Iterator[tuple[str, Any, Any]]:
         objects = self._machine.objects
         table = self._expansion.tables[who[0]]
-        own = {name: self._names.index(name) for name in table.variables}
-        state = {name: objects.value(target[at], target, at) for name, at in own.items()}
+        state = {name: _value(self._machine, target, name) for name in table.variables}
         place = table.places[table.read(state, who[1])]
         waiting = self._instance(who)
         name = "ended" if waiting is None else START if waiting[1] is None else waiting[1].name
@@ -197,8 +201,8 @@ class CoroutineCrossCheck:
 
     def __init__(self, machine: SpecMachine) -> None:
         self._machine = machine
-        self._tables = expansion_of(machine.program.spec).tables
-        self._owners = {action: one for one in self._tables.values() for action in one.actions}
+        tables = expansion_of(machine.program.spec).tables
+        self._owners = {action: one for one in tables.values() for action in one.actions}
         self._compared: set[Snapshot] = set()
         self._whole = False
 
@@ -241,15 +245,12 @@ class CoroutineCrossCheck:
                     options = [o for o in self._successors(visit) if o.snapshot != visit.snapshot]
 
     def _follow(self, trace: Trace, *, fails: bool) -> None:
-        names = list(self._machine.program.variables)
-        value = self._machine.objects.value
-        places = [names.index(name) for name in trace.variables]
         visits = self._starts()
         for state, label in zip(trace.states, (*trace.labels, None), strict=True):
             here = {
                 one.snapshot: one
                 for one in visits
-                if state == tuple(value(one.snapshot[at], one.snapshot, at) for at in places)
+                if state == tuple(_value(self._machine, one.snapshot, v) for v in trace.variables)
             }
             if label or fails:
                 visits = [one for visit in here.values() for one in self._successors(visit, label)]
@@ -272,13 +273,8 @@ class CoroutineCrossCheck:
         """False for an action of an instance that waits elsewhere, or whose node is down."""
         if (table := self._owners.get(rule.name)) is None:
             return True
-        objects = self._machine.objects
-        names = list(self._machine.program.variables)
-
-        def read(name: str) -> Any:
-            return objects.value(snapshot[names.index(name)], snapshot, names.index(name))
-
-        arguments = tuple(objects.value(one, snapshot) for one in binding)
+        read = partial(_value, self._machine, snapshot)
+        arguments = tuple(self._machine.objects.value(one, snapshot) for one in binding)
         counter = table.read({table.variable(): read(table.variable())}, arguments)
         hosts = expansion_of(self._machine.program.spec).hosts[table.name]
         is_up = all(read(variable)[arguments[at]] for variable, at in hosts)
@@ -288,7 +284,7 @@ class CoroutineCrossCheck:
         """Pair the ends of one step on both sides."""
         steps = self._machine.taken(rule, visit.snapshot, binding)
         ends = (one.target for one in steps)
-        if any(isinstance(one, Trap) and self._is_of_the_state(one) for one in ends):
+        if any(isinstance(one, Trap) and one.kind in _OF_THE_STATE for one in ends):
             return
         script = ChoiceScript(self._machine.objects)
         left = list(steps)
@@ -298,15 +294,11 @@ class CoroutineCrossCheck:
                     left = [one for one in left if one.label != step.label]
                     if not isinstance(step.target, Trap):
                         taken = tuple(script.script)
-                        yield _Visit(step.target, visit, rule, binding, taken, step.label)
+                        yield _Visit(step.target, visit, rule, binding, taken)
             if not script.advance():
                 break
         for one in left:
             raise _Mismatch(f"{step_text(one.label)} is not possible in the real coroutines")
-
-    def _is_of_the_state(self, trap: Trap) -> bool:
-        """True for the failure of a bound or a limit, which a coroutine's locals do not have."""
-        return trap.kind in (TrapKind.BOUND, TrapKind.LIMIT)
 
     def _paired(
         self,

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from contextlib import AbstractContextManager
 from dataclasses import replace
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING
 
 from quorate.language.cpython_fallback import uncompiled
 from quorate.language.declare.flaws import with_flaws
@@ -13,16 +14,15 @@ from quorate.language.instance import Instance
 from quorate.language.outline import class_machine_of
 from quorate.support.omissions import OmissionKind
 from quorate.support.processes import BackgroundTask
-from quorate.traces.trace import stored
 
 from ...result import CheckResult, CoroutineOpinion, PropertyVerdict, Violation, conclusion
-from .background import awaited
+from .background import awaited, runs_of
 
 if TYPE_CHECKING:
     from .coroutines import CoroutineCrossCheck
 
 
-class BackgroundCoroutineCheck:
+class BackgroundCoroutineCheck(AbstractContextManager["BackgroundCoroutineCheck", None]):
     """Compares the actions of an instance's processes with its coroutines, while the block runs.
 
     `seconds` are of processor time; infinity asks for all states, and 0 for none.
@@ -34,9 +34,6 @@ class BackgroundCoroutineCheck:
         self._search: BackgroundTask[CoroutineOpinion] | None = None
         if seconds:
             self._search = BackgroundTask(lambda: _cross_check(instance).searched(seconds))
-
-    def __enter__(self) -> Self:
-        return self
 
     def __exit__(self, *_: object) -> None:
         if self._search is not None:
@@ -64,7 +61,7 @@ class BackgroundCoroutineCheck:
 
     def _opinion_on(self, result: CheckResult) -> CoroutineOpinion:
         """Compare along the counterexamples if there are any, and else wait for the search."""
-        tasks = [_following(self._instance, run) for run in _runs_of(self._instance, result)]
+        tasks = [_following(self._instance, run) for run in runs_of(self._instance, result)]
         opinions = [awaited(task, self._seconds, CoroutineOpinion) for task in tasks]
         for opinion in opinions:
             if opinion.difference or opinion.obstacle:
@@ -87,7 +84,7 @@ def variant_after(instance: Instance, result: CheckResult, seconds: float) -> In
         return uncompiled(instance, unwinding(spec, cursors=True))
     if not expansion_of(with_flaws(spec)).has_finally or hasattr(spec, UNWINDING):
         return None
-    for violation in filter(_is_failed_step, _runs_of(instance, result)):
+    for violation in filter(_is_failed_step, runs_of(instance, result)):
         opinion = awaited(_following(instance, violation), seconds, CoroutineOpinion)
         if opinion.difference:
             return uncompiled(instance, unwinding(spec))
@@ -112,17 +109,6 @@ def _open_if_unfollowed(result: CheckResult) -> CheckResult:
     result = result.stopped(unfollowed[0].message)
     verdict, reason = conclusion(others, result.reason)
     return replace(result, verdict=verdict, reason=reason, properties=properties, violations=others)
-
-
-def _runs_of(instance: Instance, result: CheckResult) -> list[Violation]:
-    """The violations whose traces begin in an initial state of this very instance."""
-    return [
-        violation
-        for violation in result.violations
-        if violation.trace is not None
-        and violation.kind != "inductive"
-        and violation.trace.meta.parameters == stored(instance.parameters)
-    ]
 
 
 def _is_failed_step(violation: Violation) -> bool:
