@@ -11,7 +11,7 @@ from quorate.language.instance import Instance
 from quorate.language.ir import capacity
 from quorate.language.ir.capacity import FactKey, Key, StringFact, UnionPayloads
 from quorate.language.retries import is_under_way
-from quorate.support.cache import cache_directory, read, write
+from quorate.support.cache import cache_directory, read_sealed, write_sealed
 
 from ..jit.fingerprint import fingerprint
 from .widths import DECLARED, Widths, has_slack
@@ -40,7 +40,7 @@ class RememberedRoom:
         self._path = None
         if has_slack(instance.ir) or instance.provisional:
             self._path = self._path_for(instance)
-        self._known = self._path and read(self._path)
+        self._known = self._path and read_sealed(self._path)
 
     def _path_for(self, instance: Instance) -> Path:
         text = f"room {self._options} {fingerprint(instance.ir)}"
@@ -50,20 +50,15 @@ class RememberedRoom:
         """The widths of the last search, if there was one. The instance gets its capacities."""
         if not self._known or is_under_way(instance):
             return DECLARED
-        digest, _, text = self._known.partition(b"\n")
-        return take_room(instance, json.loads(text)) if digest == _digest(text) else DECLARED
+        return take_room(instance, json.loads(self._known))
 
     def keep(self, instance: Instance, widths: Widths) -> None:
         """Note the room of a search that has come to its end."""
         text = json.dumps(stored_room(instance, widths)).encode()
-        if self._path and (entry := _digest(text) + b"\n" + text) != self._known:
-            write(self._path, entry)
+        if self._path and text != self._known:
+            write_sealed(self._path, text)
             if instance.is_translation and instance.ir is not self._first_ir:
-                write(self._path_for(instance), entry)  # The next search begins with this IR.
-
-
-def _digest(text: bytes) -> bytes:
-    return hashlib.sha256(text).hexdigest().encode()
+                write_sealed(self._path_for(instance), text)  # The next search begins with this IR.
 
 
 def _stored(key: Key) -> tuple[str, str]:
