@@ -123,7 +123,7 @@ class SymmetryReduction:
         claims: list[SymmetryBreak] = []
         comparable: list[SymmetryBreak] = []
         for place in found:
-            if place.claim is not None and not _is_in(place.loop, doubted):
+            if place.claim is not None and all(place.loop is not other for other in doubted):
                 claims.append(place)
             elif place.unit not in doubted and _can_compare(place.unit, ir, rules):
                 comparable.append(place)
@@ -233,10 +233,6 @@ def _each_once(found: Iterable[Diagnostic]) -> list[Diagnostic]:
     for one in found:
         places.setdefault(one.span or one, one)
     return list(places.values())
-
-
-def _is_in(loop: For | None, loops: Sequence[Doubted]) -> bool:
-    return any(loop is other for other in loops)
 
 
 def _watching(ir: SpecIR, claims: Mapping[str, SymmetryBreak]) -> SpecIR:

@@ -37,8 +37,7 @@ def _split(mask: int, words: int) -> list[int]:
 
 
 def _mask_at(address: int, words: int) -> int:
-    own = (ctypes.c_uint64 * words).from_address(address)
-    return sum(word << 64 * position for position, word in enumerate(own))
+    return int.from_bytes(ctypes.string_at(address, 8 * words), "little")
 
 
 class KeyTable:

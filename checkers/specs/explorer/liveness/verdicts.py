@@ -28,11 +28,6 @@ from .possible import out_of_reach
 from .progress import LivenessBatchCheck, LivenessFinding
 from .stored_graph import LivenessGraph
 
-_STOPS = {
-    StateStoreError: "its states could not be read or written",
-    MemoryError: "the memory limit was reached",
-    KeyboardInterrupt: INTERRUPTED,
-}
 _RAISE = "raise the bound, let the goal also be met at the bound"
 
 
@@ -71,8 +66,12 @@ def judge_graph_properties(
                 yield answer
     except Limit.TIME.reached() as late:
         why = str(late)
-    except tuple(_STOPS) as stop:
-        why = next(text for kind, text in _STOPS.items() if isinstance(stop, kind))
+    except StateStoreError:
+        why = "its states could not be read or written"
+    except MemoryError:
+        why = "the memory limit was reached"
+    except KeyboardInterrupt:
+        why = INTERRUPTED
     else:
         why = "its parameters have no values, so it says nothing"
     yield from (LivenessAnswer(name, open=why) for name in left)

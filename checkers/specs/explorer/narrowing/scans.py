@@ -9,7 +9,7 @@ from functools import lru_cache, partial
 from quorate.language.ir import types
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.ir.signatures import fits, max_size
-from quorate.language.ir.walk import inner_types
+from quorate.language.ir.walk import inner_types, types_of
 
 from ..calls import call
 from ..jit.codegen import FAST, QUICK, LinkedCode, linked, object_code
@@ -113,8 +113,7 @@ class ExtremeStates:
 
 def _has_numbers(kind: types.Type) -> bool:
     """True if a type has an int or a collection in it."""
-    is_one = isinstance(kind, types.IntType | types.Collection)
-    return is_one or any(map(_has_numbers, inner_types(kind)))
+    return any(isinstance(inner, types.IntType | types.Collection) for inner in types_of((kind,)))
 
 
 def recoder(old: StateLayout, new: StateLayout, states: int) -> Callable[[bytes], bytes]:
