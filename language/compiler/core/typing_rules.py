@@ -75,10 +75,8 @@ def fits(source: Type, target: Type) -> bool:
     match source, target:
         case IntType(), IntType():
             return True
-        case OptionType(a), OptionType(b):
-            return fits(a, b)
         case _, OptionType(b):
-            return fits(source, b)
+            return fits(without_none(source), b)
         case MapType(k, a), DictType():
             return fits(dict_of(k, a), target)
         case DictType(), DictType():
@@ -110,12 +108,9 @@ def join(a: Type, b: Type) -> Type | None:
     match a, b:
         case IntType(l1, h1), IntType(l2, h2):
             return IntType(min(l1, l2), max(h1, h2))
-        case OptionType(x), OptionType(y):
-            return _option(join(x, y))
-        case OptionType(x), _:
-            return _option(join(x, b))
-        case _, OptionType(y):
-            return _option(join(a, y))
+        case (OptionType(), _) | (_, OptionType()):
+            inner = join(without_none(a), without_none(b))
+            return None if inner is None else OptionType(inner)
         case EnumType("str"), EnumType("str"):
             return strings((*a.members, *b.members))
         case (DictType(), _) | (_, DictType()):
@@ -174,10 +169,6 @@ def _dicts(one: Type, other: Type) -> Type | None:
     growable = capacity_of(b) or capacity_of(a)
     capacity = Capacity(most, growable.key) if growable else most
     return dict_of(key, value, None if has_slots(key) and most else capacity, *family)
-
-
-def _option(inner: Type | None) -> Type | None:
-    return None if inner is None else OptionType(inner)
 
 
 def _union(a: Type, b: Type) -> Type | None:
