@@ -157,13 +157,15 @@ MOST_ROUNDS = 5_000
 """The largest `while_limit`."""
 
 
-def limit_of(body: Builder, node: ast.expr, usual: int) -> int:
-    """The `while_limit` of the spec."""
+def limit_of(
+    body: Builder, node: ast.expr, usual: int, name: str = "while_limit", most: int = MOST_ROUNDS
+) -> int:
+    """The `while_limit` of the spec, or another limit that its class may set."""
     shape = body.shape
-    limit = shape.parameters.get("while_limit", getattr(shape.spec, "while_limit", usual))
-    if "while_limit" in shape.variables or type(limit) is not int or not 0 < limit <= MOST_ROUNDS:
-        message = f"while_limit must be a constant from 1 to {MOST_ROUNDS:,}"
-        advice = "write `while_limit = 200` in the class, without a type"
+    limit = shape.parameters.get(name, getattr(shape.spec, name, usual))
+    if name in shape.variables or type(limit) is not int or not 0 < limit <= most:
+        message = f"{name} must be a constant from 1 to {most:,}"
+        advice = f"write `{name} = {min(200, most // 2)}` in the class, without a type"
         body.fail(Code.DECLARATION, message, node, advice)
     return limit
 

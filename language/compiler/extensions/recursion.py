@@ -18,7 +18,7 @@ from ...syntax.templates import edited, located
 from ..analysis import aliases, callees
 from ..analysis.callees import InlinedHelpers
 from ..analysis.effects import effects_of
-from ..core import construct
+from ..core import construct, symbols
 from ..core.builder import Builder
 from ..core.context import SkipStatement
 from ..core.typing_rules import BLANK_LIST
@@ -44,12 +44,7 @@ def enter(body: Builder, child: Builder, node: ast.Call) -> None:
         raise SkipStatement
     if child.function.__code__.co_name == "<lambda>":
         body.fail(Code.RECURSION, "a lambda calls itself", node, f"write `def {name}(...):`")
-    usual = getattr(shape.spec, "recursion_limit", RECURSION_LIMIT)
-    limit = shape.parameters.get("recursion_limit", usual)
-    if "recursion_limit" in shape.variables or type(limit) is not int or not 0 < limit <= DEEPEST:
-        message = f"recursion_limit must be a constant from 1 to {DEEPEST}"
-        advice = "write `recursion_limit = 10` in the class, without a type"
-        body.fail(Code.DECLARATION, message, node, advice)
+    limit = symbols.limit_of(body, node, RECURSION_LIMIT, "recursion_limit", DEEPEST)
     body.unit[InlinedHelpers].recursive += 1
     if body.unit[InlinedHelpers].recursive > MOST_COPIES:
         message = f"{name} calls itself, and {limit} levels take over {MOST_COPIES} copies of it"
