@@ -12,7 +12,6 @@ from ...collections.frozen import UniformMap
 from ...evaluation.traps import place_name
 from ...ir import dicts, nodes, types
 from ...ir.signatures import element_type
-from ...schema.shape import VariableSchema
 from ...schema.tables import SpecFeature
 from ..analysis import aliases, narrowing, ordering
 from ..analysis.narrowing import forget_variable
@@ -176,10 +175,15 @@ def mutate(body: Builder, where: nodes.Path, method: str, node: ast.expr) -> nod
         message = f"{describe(where.type)} has no change {method!r}"
         body.fail(Code.CALL, message, node, f"changes: {allowed}")
     change = known[method]
-    given = node.args if isinstance(node, ast.Call) and _calls(node, method) else [node]
-    if change is nodes.Change.POP_LAST:
-        change = _pop_end(body, given, node)
-        given = []
+    given = [node]
+    if isinstance(node, ast.Call) and getattr(node.func, "attr", "") == method:
+        given = node.args
+    match change, given:
+        case nodes.Change.POP_LAST, [ast.Constant(value=0)]:
+            change = nodes.Change.POP_FIRST
+            given = []
+        case nodes.Change.POP_LAST, [_, *_]:
+            body.fail(Code.CALL, "pop() takes the last element, pop(0) the first", node)
     kind = _argument_type(change, where.type)
     if len(given) != (kind is not None):
         body.fail(Code.CALL, f"{method}() takes {int(kind is not None)} argument(s)", node)
@@ -189,19 +193,6 @@ def mutate(body: Builder, where: nodes.Path, method: str, node: ast.expr) -> nod
     appends = change is nodes.Change.APPEND
     span = sharing.span_of_store(body, args[0], node, doubled) if appends else body.span(node)
     return nodes.Mutate(change, where, tuple(args), span)
-
-
-def _calls(node: ast.Call, method: str) -> bool:
-    return isinstance(node.func, ast.Attribute) and node.func.attr == method
-
-
-def _pop_end(body: Builder, given: list[ast.expr], node: ast.expr) -> nodes.Change:
-    match given:
-        case []:
-            return nodes.Change.POP_LAST
-        case [ast.Constant(value=0)]:
-            return nodes.Change.POP_FIRST
-    body.fail(Code.CALL, "pop() takes the last element, pop(0) the first", node)
 
 
 def _argument_type(change: nodes.Change, kind: types.Type) -> types.Type | None:
@@ -249,29 +240,22 @@ def lose_volatile(body: Builder, node: ast.Call) -> list[nodes.Stmt]:
         if variable.durability is not nodes.Durability.VOLATILE:
             continue
         kind = variable.type
-        sort = _sort_of(variable)
-        if key is None and sort is None:
+        if key is None and not isinstance(getattr(kind, "key", None), types.NodeType):
             path = nodes.Path(variable.name, (), kind, body.span(node))
-            found.append(nodes.Assign(path, body.plain_value(variable.initial, kind, node)))
-        elif key is not None and isinstance(kind, types.MapType) and sort == key.type:
-            whole = body.plain_value(variable.initial, kind, node)
+            value = body.plain_value(variable.initial, kind, node)
+        elif key and isinstance(kind, types.MapType | types.DictType) and kind.key == key.type:
             path = nodes.Path(variable.name, (nodes.Key(key),), kind.value, body.span(node))
-            found.append(nodes.Assign(path, value_at(whole, kind, key)))
-        elif key is not None and isinstance(kind, types.DictType) and sort == key.type:
-            path = nodes.Path(variable.name, (nodes.Key(key),), kind.value, body.span(node))
-            value = dicts.absent(kind.value)  # Only each(...) can give a node an initial value.
-            if isinstance(variable.initial, UniformMap):
+            if isinstance(kind, types.MapType):
+                value = value_at(body.plain_value(variable.initial, kind, node), kind, key)
+            elif isinstance(variable.initial, UniformMap):
                 value = body.plain_value(variable.initial.value, kind.value, node)
-            found.append(nodes.Assign(path, value))
+            else:  # Only each(...) can give a node an initial value.
+                value = dicts.absent(kind.value)
         else:
             continue
+        found.append(nodes.Assign(path, value))
         changed(body, path, node, in_place=True)
     return found
-
-
-def _sort_of(variable: VariableSchema) -> types.NodeType | None:
-    key = getattr(variable.type, "key", None)
-    return key if isinstance(key, types.NodeType) else None
 
 
 def value_at(whole: nodes.Expr, kind: types.MapType, key: nodes.Expr) -> nodes.Expr:
