@@ -357,8 +357,7 @@ def note_change(
 
     A `shallow` change adds, moves or removes elements, but leaves each of them as it is.
     """
-    if unit.routes:
-        note_moved(unit, at, span)
+    note_moved(unit, at, span)
     root = at[0]
     whole = at[:-1] if at[-1] in (GROWS, RESIZES) else at
     table = unit[AliasTable]

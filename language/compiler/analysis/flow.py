@@ -74,14 +74,12 @@ class BranchFlow:
     def join(self) -> None:
         """Keep the facts that hold at the end of every arm that does not return."""
         unit = self._body.unit
-        first = self._ends[0] if self._ends else (self._narrowed, self._defined)
-        narrowed = dict(first[0])
-        defined = set(first[1])
+        narrowed, defined = self._ends[0] if self._ends else (self._narrowed, self._defined)
         for other, names in self._ends[1:]:
             narrowed = {k: t for k, t in narrowed.items() if other.get(k) == t}
-            defined &= names
-        self._body.narrowed = narrowed
-        unit.defined = defined
+            defined = defined & names
+        self._body.narrowed = dict(narrowed)
+        unit.defined = set(defined)
         now = unit[AliasTable]
         now.stale = self._all_stale
         now.facts, now.orders, now.places = self._all_known

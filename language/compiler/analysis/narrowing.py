@@ -165,14 +165,11 @@ def narrow_to(body: Builder, expr: Expr, target: types.Type, node: ast.expr) -> 
     span = body.span(node)
     if isinstance(expr.type, types.OptionType) and not isinstance(target, types.OptionType):
         expr = Apply(expr.type.inner, Op.NARROW, (expr,), span=span)
-    if isinstance(expr.type, types.UnionType) and isinstance(target, types.RecordType):
-        expr = construct.unwrapped(Apply(target, Op.NARROW, (expr,), span=span))
-    if (
-        isinstance(expr.type, types.UnionType)
-        and isinstance(target, types.UnionType)
-        and expr.type != target
-    ):
-        expr = Apply(target, Op.COERCE, (expr,), span=span)
+    match expr.type, target:
+        case types.UnionType(), types.RecordType():
+            return construct.unwrapped(Apply(target, Op.NARROW, (expr,), span=span))
+        case types.UnionType(), types.UnionType() if expr.type != target:
+            return Apply(target, Op.COERCE, (expr,), span=span)
     return expr
 
 

@@ -129,8 +129,7 @@ def _union_field(body: Builder, base: Expr, union: types.UnionType, node: ast.At
     result: Expr | None = None
     for variant in reversed(union.variants):
         record = Apply(variant, Op.NARROW, (base,), span=span)
-        kind = variant.field(node.attr)
-        assert kind is not None
+        kind = dict(variant.fields)[node.attr]
         value: Expr = Apply(kind, Op.FIELD, (record,), name=node.attr, span=span)
         value = body.coerce(value, common, node)
         test = Apply(types.BOOL, Op.IS, (base,), name=variant.name, span=span)

@@ -88,16 +88,14 @@ def _comparison(
         if is_range(body, operand) or isinstance(symbols.constant_named(body, operand), range):
             body.fail(Code.TYPE, "a range does not compare as a set", operand, "write `set(...)`")
     match operator:
-        case ast.Is() | ast.Eq():
-            return _equality(body, left, right, node, identity=identity)
-        case ast.IsNot() | ast.NotEq():
-            same = _equality(body, left, right, node, identity=identity)
-            return construct.negation(same, body.span(node))
-        case ast.In():
-            return _membership(body, left, right, node)
-        case ast.NotIn():
-            return construct.negation(_membership(body, left, right, node), body.span(node))
-    return _order(body, operator, left, right, node)
+        case ast.Is() | ast.IsNot() | ast.Eq() | ast.NotEq():
+            test = _equality(body, left, right, node, identity=identity)
+        case ast.In() | ast.NotIn():
+            test = _membership(body, left, right, node)
+        case _:
+            return _order(body, operator, left, right, node)
+    negated = isinstance(operator, ast.IsNot | ast.NotEq | ast.NotIn)
+    return construct.negation(test, body.span(node)) if negated else test
 
 
 def _equality(
@@ -270,8 +268,7 @@ def _order(
     a, b = enumerations.beside_int(body, a, b)
     if own := hooks.special_comparison(body, operator, a, b, node):
         return own
-    swapped = isinstance(operator, ast.Gt | ast.GtE)
-    if swapped:
+    if isinstance(operator, ast.Gt | ast.GtE):
         a, b = b, a
     if is_counter(a) and is_counter(b):
         return hooks.compare_counters(body, COMPARISONS[type(operator)], a, b, node)

@@ -65,13 +65,12 @@ def coerce(body: Builder, expr: Expr, target: Type, node: ast.expr, label: str =
         return construct.none(target, span)
     if isinstance(expr, Const) and isinstance(target, IntType) and isinstance(expr.type, IntType):
         assert isinstance(expr.value, int)
-        outside = not target.low <= expr.value <= target.high
-        if outside and (body.unit.dead or not _is_literal(node)):
+        if target.low <= expr.value <= target.high:
+            return Const(target, expr.value, span)
+        if body.unit.dead or not _is_literal(node):
             return Apply(target, Op.COERCE, (expr,), label=label, span=span)
-        if outside:
-            message = f"{expr.value} is outside {target.low} .. {target.high}"
-            body.fail(Code.TYPE, message, node, "correct the number, or widen `between(...)`")
-        return Const(target, expr.value, span)
+        message = f"{expr.value} is outside {target.low} .. {target.high}"
+        body.fail(Code.TYPE, message, node, "correct the number, or widen `between(...)`")
     optional = isinstance(expr.type, OptionType) and not isinstance(target, OptionType)
     if optional and isinstance(expr.type, OptionType) and fits(expr.type.inner, target):
         advice = f"test it first: `if {ast.unparse(node)} is not None:`"

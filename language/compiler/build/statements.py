@@ -297,13 +297,11 @@ def _if(
     known = learn(body, node.test, True), learn(body, node.test, False)
     for nodes, outcome, learnt in zip((node.body, node.orelse), (True, False), known, strict=True):
         entry.enter(learnt)
-        reached = not contradictory(learnt)
         dead = isinstance(test, Const) and test.value is not outcome
         if dead:
-            statements = _unreached(body, nodes, result)
-            ended = True
-        else:
-            statements, ended = block(body, [*nodes, *rest], result) if reached else ([], True)
+            _check_unreached(body, nodes, result)
+        reached = not (dead or contradictory(learnt))
+        statements, ended = block(body, [*nodes, *rest], result) if reached else ([], True)
         entry.leave(ended)
         arms.append((tuple(statements), ended))
     entry.join()
@@ -317,25 +315,22 @@ def _if(
     if not then and not orelse:
         return eager_operands.evaluated(body, [test]), ended
     if not then:
-        test = construct.negation(test)
-        then = orelse
-        orelse = ()
+        return [If(construct.negation(test), orelse, (), body.span(node))], ended
     return [If(test, then, orelse, body.span(node))], ended
 
 
-def _unreached(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> list[Stmt]:
+def _check_unreached(body: Builder, nodes: Sequence[ast.stmt], result: Result) -> None:
     """Check dead code for errors, at one call site only, and discard it.
 
     What follows it is reached another way, and translated there.
     """
     match nodes:
         case [ast.Return(ast.expr() as value)] if declines(body, value):
-            return []
+            return
     if nodes and nodes[0] not in body.unit.ruled_out:
         body.unit.ruled_out.add(nodes[0])
         with body.unit.unreached(True):
             block(body, nodes, result)
-    return []
 
 
 def change_statement(body: Builder, node: ast.Call) -> list[Stmt]:

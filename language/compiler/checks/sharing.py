@@ -393,7 +393,8 @@ def note_store(body: Builder, at: Position, kind: Type, value: Expr, node: ast.A
     store = _StateWrite(body, node, () if in_place or ITEM in at else at)
     store.kinds = kind, value.type
     if isinstance(node, ast.expr) and not in_place and unit.translated.get(node) is not None:
-        store.text = body.in_source(ast.unparse(node)) if _is_read(node) else ""
+        is_target = isinstance(getattr(node, "ctx", None), ast.Store)
+        store.text = "" if is_target else body.in_source(ast.unparse(node))
     for token in _tokens(unit, forms_in(kind)) if store.old else ():
         if gone := {one for one in unit[AliasTable].places[token] if _is_within(one, store.old)}:
             unit[AliasTable].places[token] -= gone
@@ -417,10 +418,6 @@ def span_of_store(body: Builder, value: Expr, node: ast.AST, doubled: int) -> So
         return body.span(node)
     stores.single.append(replace(body.span(node)))
     return stores.single[-1]
-
-
-def _is_read(node: ast.expr) -> bool:
-    return not isinstance(getattr(node, "ctx", None), ast.Store)
 
 
 def note_chained(body: Builder, places: list[Position], node: ast.AST) -> None:

@@ -143,7 +143,10 @@ class Builder(abc.ABC):
         """The type an annotation in the source means."""
         key = node, self.owner, unbounded
         if key not in self.shape.resolver.annotated:
-            self.shape.resolver.annotated[key] = self._resolved(node, unbounded)
+            value = self.written(node)
+            resolver = self.shape.resolver.within(self.owner)
+            with self.resolving(node):
+                self.shape.resolver.annotated[key] = resolver.resolve(value, unbounded=unbounded)
         return self.shape.resolver.annotated[key]
 
     def hint(self, node: ast.expr) -> Type | None:
@@ -165,11 +168,6 @@ class Builder(abc.ABC):
             self.sources.effects.clear()  # Effects and exceptions were sought without its methods.
             raise context.Retranslate
         return kind
-
-    def _resolved(self, node: ast.expr, unbounded: bool) -> Type:
-        value = self.written(node)
-        with self.resolving(node):
-            return self.shape.resolver.within(self.owner).resolve(value, unbounded=unbounded)
 
     def written(self, node: ast.expr) -> Any:
         """The Python object that an annotation evaluates to."""
@@ -202,11 +200,8 @@ class Builder(abc.ABC):
                 found = self.member(base.value, node)
                 if found is None and is_record_class(type(base.value)):
                     return None  # It gets its type from the field.
-                return (
-                    None
-                    if callable(found) and is_table(base.value)
-                    else context.LoadTimeConstant(found)
-                )
+                if not (callable(found) and is_table(base.value)):
+                    return context.LoadTimeConstant(found)
         return None
 
     def member(self, owner: object, node: ast.Attribute) -> object:

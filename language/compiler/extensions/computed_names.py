@@ -13,11 +13,13 @@ from ...syntax import dispatch, rewrites
 from ...syntax.dispatch import is_pure
 from ...syntax.forms import keep_text
 from ...syntax.nodes import OneOfNamesExpr
-from ...syntax.templates import cloned
+from ...syntax.templates import cloned, edited
 from ..core import construct
 from ..core.builder import Builder
 from ..dispatch import blocks
 from ..dispatch.tables import EXPRESSIONS
+
+_BLANK = OneOfNamesExpr.__new__(OneOfNamesExpr)
 
 
 @lru_cache(maxsize=256)
@@ -60,9 +62,7 @@ class _GetattrRewriter(ast.NodeTransformer):
         )
         cases: list[tuple[ast.expr, ast.expr]] = []
         for name in names if is_pure(text) else ():
-            key = OneOfNamesExpr.__new__(OneOfNamesExpr)
-            key.value = cloned(text)
-            key.names = names
+            key = edited(_BLANK, value=cloned(text), names=names)
             self.changed = True
             test = ast.Compare(key, [ast.Eq()], [ast.Constant(name)])
             cases.append((test, ast.copy_location(ast.Attribute(spec, name, ctx), node)))
@@ -137,9 +137,7 @@ def by_name(function: ast.FunctionDef, helpers: tuple[str, ...]) -> ast.Function
                     others = (one for one in helpers if one != function.name)
                     names = tuple(one for one in others if one.startswith(start))
                     if names and is_pure(text):
-                        key = OneOfNamesExpr.__new__(OneOfNamesExpr)
-                        key.value = text
-                        key.names = names
+                        key = edited(_BLANK, value=text, names=names)
                         table = ast.Dict(
                             [ast.Constant(one) for one in names],
                             [ast.Attribute(spec, one, ast.Load()) for one in names],

@@ -143,14 +143,12 @@ def _argument(
     if not isinstance(argument, ast.AST):
         # Only the annotation gives an empty default its type.
         blank = annotation is not None and type(argument) in (frozenset, tuple) and not argument
-        if not (rebound or blank):
-            return context.LoadTimeConstant(argument)
-        hint = None if annotation is None else child.hint(annotation)
-        if not (rebound or isinstance(hint, SeqType) or type(argument) is frozenset):
-            return context.LoadTimeConstant(
-                argument
-            )  # `Iterable[Vote]` gives `()` no element type.
-        return child.bind_local(name, body.constant(argument, node, hint), binds, node)
+        hint = child.hint(annotation) if annotation and (rebound or blank) else None
+        # `Iterable[Vote]` gives `()` no element type.
+        typed = isinstance(hint, SeqType) or type(argument) is frozenset
+        if rebound or (blank and typed):
+            return child.bind_local(name, body.constant(argument, node, hint), binds, node)
+        return context.LoadTimeConstant(argument)
     assert isinstance(argument, ast.expr)
     if isinstance(argument, ast.Lambda) and not rebound and not argument.args.defaults:
         return context.LoadTimeConstant(Closure(argument, body))

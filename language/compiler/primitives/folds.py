@@ -9,7 +9,7 @@ from ...base.diagnostics import Code
 from ...ir import dicts, types
 from ...ir.nodes import Expr, Fold, Op
 from ...ir.unions import INFINITY, content, family
-from ...syntax.templates import edited
+from ...syntax.templates import edited, located
 from ..analysis import aliases, callees
 from ..checks import class_uses
 from ..core import construct, symbols
@@ -56,12 +56,8 @@ def _generator(body: Builder, node: ast.Call) -> ast.GeneratorExp:
     (argument,) = node.args
     if isinstance(argument, ast.GeneratorExp):
         return argument
-    name = "element"
-    part = ast.comprehension(ast.Name(name, ast.Store()), argument, [], 0)
-    whole = ast.GeneratorExp(ast.Name(name, ast.Load()), [part])
-    for made in (whole, whole.elt, part.target):
-        ast.copy_location(made, argument)
-    return whole
+    part = ast.comprehension(ast.Name("element", ast.Store()), argument, [], 0)
+    return located(ast.GeneratorExp(ast.Name("element", ast.Load()), [part]), argument)
 
 
 def _plain_int(body: Builder, value: Expr, node: ast.expr) -> Expr:

@@ -30,12 +30,11 @@ def _nothing(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
 @without_keywords(declarations.each)
 def _each(body: Builder, node: ast.Call, expected: Type | None) -> Expr:
     (argument,) = arguments.exactly(body, node, 1)
-    if isinstance(expected, DictType):
-        value = body.expression_hinted(argument, expected.value)
-        return dict_making.each(body, value, expected, node)
-    if not isinstance(expected, MapType):
+    if not isinstance(expected, DictType | MapType):
         body.fail(Code.TYPE, "each(...) is the value of a map", node)
     value = body.expression_hinted(argument, expected.value)
+    if isinstance(expected, DictType):
+        return dict_making.each(body, value, expected, node)
     return Apply(MapType(expected.key, value.type), Op.EACH, (value,), span=body.span(node))
 
 

@@ -9,6 +9,7 @@ from typing import Any
 from ...base.diagnostics import Code
 from ...ir import dicts, types
 from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
+from ...ir.walk import inner_types
 from ...schema.dict_annotations import unbounded_dict
 from ...schema.tables import SpecFeature
 from ...syntax import scopes
@@ -49,12 +50,8 @@ def key_for(body: Builder, kind: types.DictType | types.MapType, node: ast.expr)
     if isinstance(kind, types.DictType):
         class_uses.hashed(body, key, node)
     if hint is not None and join(key.type, hint) is None:
-        if (
-            isinstance(key.type, types.SeqType)
-            and isinstance(hint, types.RecordType)
-            and types.is_tuple(hint)
-        ):
-            items = [item for _, item in hint.fields]
+        if isinstance(key.type, types.SeqType) and types.is_tuple(hint):
+            items = inner_types(hint)
             if all(isinstance(one, types.IntType) for one in (*items, key.type.element)):
                 return _of_length(body, key, len(items), node)
         return body.settled(key, hint, node)

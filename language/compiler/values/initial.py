@@ -56,8 +56,7 @@ def plain_value(body: Builder, value: Any, kind: Type, node: ast.expr) -> Expr:
             and any(isinstance(one, Node) for one in value)
             and len(value) == sort.size
         ):
-            every = Apply(SetType(element), Op.DOMAIN, span=span)
-            return body.coerce(every, kind, node)
+            return body.coerce(construct.domain(element, span), kind, node)
         case DictType():
             return plain(body, value, kind, node)
         case MapType():

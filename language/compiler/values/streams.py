@@ -233,8 +233,7 @@ def items_of(block: blocks.PureBlock, node: ast.expr) -> Expr:
     refuse_listing(body, node)
     # `reversed` evaluates its sequence at once, and only reads indexes that it has.
     # `merged` refuses whatever may fail later.
-    called = body.meaning(node.func) if isinstance(node, ast.Call) else None
-    safe = called in (LoadTimeConstant(reversed), LoadTimeConstant(heapq.merge))
+    safe = body.called(node) in (reversed, heapq.merge)
     if isinstance(node, ast.Call) and body.is_call_of(node, zip) and not node.keywords:
         # Nothing fails between the pairs of collections.
         safe = not any(isinstance(arg, ast.Starred) or is_lazy(body, arg) for arg in node.args)

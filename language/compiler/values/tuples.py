@@ -123,19 +123,15 @@ def unstarred(body: Builder, call: ast.Call, count: int | None = None) -> ast.Ca
         return call
     args: list[ast.expr] = []
     for one in call.args:
-        if isinstance(one, ast.Starred) and is_positional((whole := _starred(body, one)).type):
+        if not isinstance(one, ast.Starred):
+            args.append(one)
+        elif is_positional((whole := _starred(body, one)).type):
             for at in range(len(construct.fields_of(whole))):
                 item = ast.Subscript(one.value, ast.Constant(at), ast.Load())
                 args.append(located(item, one))
-        elif isinstance(one, ast.Starred) and _is_empty(body, one.value, whole):
+        elif _is_empty(body, one.value, whole):
             continue
-        elif (
-            isinstance(one, ast.Starred)
-            and one is call.args[-1]
-            and count
-            and count > len(args)
-            and isinstance(whole.type, SeqType)
-        ):
+        elif one is call.args[-1] and count and count > len(args) and type(whole.type) is SeqType:
             ordering.require_fixed(body, whole, one.value)
             args += _spread_out(body, whole, count - len(args), one)
         else:

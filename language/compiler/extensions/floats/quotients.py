@@ -18,8 +18,8 @@ _EXACT = IntType(-(2**52), 2**52)
 """Ints that a float holds exactly, with a bit to spare."""
 
 
-def _quotient(body: Builder, node: ast.expr) -> tuple[Expr, Expr] | None:
-    """The operands of `a / b`.
+def rounded(body: Builder, function: Any, node: ast.expr) -> Expr | None:
+    """`ceil`, `floor` or `int` of a quotient; None for any other expression.
 
     Within `_EXACT`, rounding moves no quotient onto or across an int.
     """
@@ -28,18 +28,10 @@ def _quotient(body: Builder, node: ast.expr) -> tuple[Expr, Expr] | None:
     above, below = (body.int_expression(one) for one in (node.left, node.right))
     if not is_subtype(above.type, _EXACT):
         above = body.coerce(above, _EXACT, node, NO_NUMBER)
-    return above, below
-
-
-def rounded(body: Builder, function: Any, node: ast.expr) -> Expr | None:
-    """`ceil`, `floor` or `int` of a quotient; None for any other expression."""
-    if (found := _quotient(body, node)) is None:
-        return None
-    above, below = found
     calculated = construct.calculated
     down = calculated(Op.FLOORDIV, above, below)
     up = calculated(Op.NEG, calculated(Op.FLOORDIV, calculated(Op.NEG, above), below))
-    if function is int and min(construct.bounds(one).low for one in found) < 0:
+    if function is int and min(construct.bounds(one).low for one in (above, below)) < 0:
         return calculated(Op.MAX, down, calculated(Op.MIN, up, 0))
     return up if function is math.ceil else down
 
