@@ -378,11 +378,8 @@ def _literal(number: int, at: Term) -> Term:
 def _position(name: Name, term: Term) -> int | None:
     """The place of a name among the arguments of every label within a term, if it has one."""
     places: set[int | None] = set()
-    waiting = [term]
-    for part in waiting:
+    for part in terms.terms_within(term):
         if isinstance(part, Labelled):
             named = (isinstance(x, terms.Reference) and x.name is name for x in part.arguments)
             places.add(next((at for at, is_it in enumerate(named) if is_it), None))
-        else:
-            waiting += terms.subterms(part)
     return places.pop() if len(places) == 1 else None

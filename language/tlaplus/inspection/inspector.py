@@ -159,13 +159,11 @@ class ModuleInspector:
         constraint = self._specification.action_constraint
         if constraint is None:
             return None
-        try:
+        with contextlib.suppress(EvaluationError):
             for arguments, after in self._evaluator.steps(self._actions[action].body)(state):
                 scope = Scope(state, after)
                 if arguments == wanted and not self._parts.is_true(constraint, scope):
                     return replace(self._explained(constraint, scope), beyond="ACTION_CONSTRAINT")
-        except EvaluationError:
-            pass
         return None
 
     @deep_stack()

@@ -19,6 +19,7 @@ from ..core.terms import (
     Term,
     Variable,
     operands,
+    reached,
     subterms,
 )
 from ..core.uses import UseTable
@@ -113,18 +114,14 @@ class Roles:
                         self._guard(body)
 
     def _value(self, root: Term) -> None:
-        waiting = [root]
-        while waiting:
-            term = waiting.pop()
-            if is_statement(term):
-                continue
+        def enters(definition: Definition) -> bool:
+            return self._is_code(definition) and bool(self._once(definition, self._as_value))
+
+        for term in reached([root], skips=is_statement, enters=enters):
             if not (isinstance(term, Builtin | Binding) and self._uses.is_action(term)):
                 self.values.add(term.span)
-            waiting += subterms(term)
             if isinstance(term, Call) and term.definition.library:
                 self.library_calls.add(term.span)
-            elif isinstance(term, Call) and self._is_code(term.definition):
-                waiting += self._once(term.definition, self._as_value)
 
     def _is_code(self, definition: Definition) -> bool:
         """False for the library, and for the values of constants, which define the instance."""

@@ -11,7 +11,6 @@ from ..core import terms
 from ..core.terms import Term
 from ..core.uses import Level, UseTable
 from ..core.values import Value, function_of
-from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..library.index import PRINTS
 from .building.context import Context
@@ -59,10 +58,7 @@ class Constants:
                 return term.value
             case terms.Call(definition, ()) if not definition.is_recursive:
                 return self.of(definition.body)
-        try:
-            return self._evaluator.constant(term, limit=MOST_ELEMENTS)
-        except EvaluationError:
-            return None
+        return self._evaluator.constant_or_none(term, limit=MOST_ELEMENTS)
 
     def result(self, term: terms.Builtin | terms.Call, values: tuple[Value, ...]) -> Value | None:
         """The result of a constant operator for other arguments."""

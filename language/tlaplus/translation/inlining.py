@@ -67,12 +67,12 @@ def resolved(term: Term, environment: Environment) -> Thunk:
     return thunk
 
 
-def components(term: Term, environment: Environment) -> list[Thunk]:
-    """The items of a tuple and of the tuples within it, or else the term itself."""
+def components(term: Term, environment: Environment, operator: str = "tuple") -> list[Thunk]:
+    """The items of nested tuples or the operands of another operator, or else the term itself."""
     whole = resolved(term, environment)
-    if isinstance(whole.term, terms.Builtin) and whole.term.name == "tuple":
+    if isinstance(whole.term, terms.Builtin) and whole.term.name == operator:
         items = whole.term.arguments
-        return [part for item in items for part in components(item, whole.environment)]
+        return [part for item in items for part in components(item, whole.environment, operator)]
     return [whole]
 
 

@@ -5,7 +5,8 @@ A stated shape has every value of TLA+ that the invariant allows for its variabl
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
+from contextlib import suppress
 
 from ...base.kinds import PropertyKind
 from ..core import terms
@@ -25,7 +26,7 @@ from .inference.shapes import (
     partials_of,
     sets_of,
 )
-from .inlining import Thunk, resolved
+from .inlining import Thunk, components, resolved
 
 
 class _Unknown(Exception):
@@ -40,22 +41,11 @@ def stated_shapes(
     found: dict[int, Shape] = {}
     invariants = (claim for claim in claims if claim.kind is PropertyKind.ALWAYS)
     for invariant in invariants:
-        for conjunct in _conjuncts(Thunk(invariant.predicate, {})):
-            try:
+        for conjunct in components(invariant.predicate, {}, "/\\"):
+            with suppress(_Unknown):
                 index, shape = reader.statement(conjunct)
-            except _Unknown:
-                continue
-            found.setdefault(index, shape)
+                found.setdefault(index, shape)
     return found
-
-
-def _conjuncts(formula: Thunk) -> Iterator[Thunk]:
-    whole = resolved(formula.term, formula.environment)
-    if isinstance(whole.term, terms.Builtin) and whole.term.name == "/\\":
-        for part in whole.term.arguments:
-            yield from _conjuncts(Thunk(part, whole.environment))
-    else:
-        yield whole
 
 
 class _SetReader:
