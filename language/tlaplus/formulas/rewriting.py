@@ -83,11 +83,6 @@ class Copier:
                 return terms.Case(arms, term.other and self.term(term.other), term.span)
             case terms.Labelled():
                 return terms.Labelled(self._each(term.arguments), self.term(term.body), term.span)
-            case _:
-                return self._scope(term)
-
-    def _scope(self, term: terms.Lambda | terms.Let | terms.Binding | terms.Except) -> Term:
-        match term:
             case terms.Lambda():
                 return terms.Lambda(self._fresh(term.parameters), self.term(term.body), term.span)
             case terms.Let():

@@ -186,8 +186,6 @@ class ExpressionResolver(ABC):
             )
             advice = "" if arities else f"a function is applied with brackets: `{use.name}[x]`"
             raise error(Code.CALL, message, use.span, advice)
-        if not count:
-            return ()
         pairs = zip(use.arguments, arities, strict=True)
         return tuple([self.term(node, arity) for node, arity in pairs])
 

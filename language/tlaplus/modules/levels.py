@@ -78,8 +78,6 @@ class _LevelChecker:
 
     def _measured(self, term: Term) -> _Height:
         match term:
-            case terms.Literal():
-                return _CONSTANT
             case terms.Variable():
                 return _STATE
             case terms.Reference():

@@ -74,8 +74,7 @@ class Comparison:
                 case tree.Definition():
                     pass
                 case _:
-                    form = self._form(unit)
-                    forms[f"unit {len(forms) + 1}"] = form
+                    forms[f"unit {len(forms) + 1}"] = self._form(unit)
         return forms
 
     def _node(self, tag: Hashable, span: SourceSpan | None, parts: Sequence[_Form]) -> _Form:
@@ -89,7 +88,9 @@ class Comparison:
         if not isinstance(node, tuple):
             return self._node((type(node), node), None, ())
         match node:
-            case Construct("/\\") | Use("UNCHANGED" | "=") if _is_conjunction(node):
+            case Construct("/\\"):
+                return self._conjunction(node)
+            case Use() if _kept_by(node) is not None:
                 return self._conjunction(node)
             case Construct("\\/", (only,)):
                 return self._form(only)
@@ -123,10 +124,6 @@ class Comparison:
         if not parts and not kept:
             return self._form(Use("TRUE", (), node.span))
         return self._node(frozenset(kept), node.span, parts)
-
-
-def _is_conjunction(node: Expression) -> bool:
-    return isinstance(node, Construct) or _kept_by(node) is not None
 
 
 def _items(node: Expression, junction: str) -> Iterator[Expression]:

@@ -57,8 +57,6 @@ def with_distinct_names(algorithm: Algorithm) -> tuple[Algorithm, list[Renaming]
             uses[each.name] -= 1
             new[each] = next(name for name in _alternatives(each) if not uses[name])
             uses[new[each]] += 1
-    if not new:
-        return algorithm, []
     renamed = algorithm.with_each(lambda each: _Scope(each, new).routine())
     return renamed, [Renaming(Declared(each.name, declared[each]), new[each]) for each in new]
 
