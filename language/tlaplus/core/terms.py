@@ -151,6 +151,11 @@ class Binding:
     body: Term
     span: SourceSpan
 
+    @property
+    def names(self) -> tuple[Name, ...]:
+        """The names of all bounds, in order."""
+        return tuple(name for bound in self.bounds for name in bound.names)
+
 
 @dataclass(eq=False, slots=True)
 class Record:

@@ -126,6 +126,5 @@ class UseTable:
             case terms.Binding():
                 if term.binder in (Binder.TEMPORAL_FORALL, Binder.TEMPORAL_EXISTS):
                     uses = uses._replace(level=Level.TEMPORAL)
-                bound = (name for bound in term.bounds for name in bound.names)
-                return uses.without(bound)
+                return uses.without(term.names)
         return uses

@@ -178,8 +178,7 @@ class _Splitter:
         found: dict[tuple[str, ...], Term] = {}
         match term:
             case terms.Binding(Binder.EXISTS):
-                more = tuple(name for bound in term.bounds for name in bound.names)
-                found = _inside(term, self._by_bound_names(term.body, names + more))
+                found = _inside(term, self._by_bound_names(term.body, names + term.names))
             case terms.Let():
                 found = _inside(term, self._by_bound_names(term.body, names))
             case Builtin("\\/") if not names:

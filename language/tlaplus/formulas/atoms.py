@@ -8,7 +8,6 @@ from functools import cache
 from typing import NamedTuple
 
 from ...base.diagnostics import SpecErrors
-from ...base.kinds import SourceSpan
 from ...ltl import formulas as ltl
 from ...ltl.formulas import Formula, Operator
 from ..core import terms
@@ -138,10 +137,9 @@ class FormulaReader:
             raise UnsupportedFormula(_OTHER_OPERATOR)
         if not has_constant_domains(function, self._uses):
             raise UnsupportedFormula("it has a function whose domain is not constant")
-        names = _names_of(function)
-        rows = replace(function, body=_tuple_of(names, function.span))
+        rows = replace(function, body=_tuple_of_names(function))
         row = self._constant(applied("apply", rows, argument), scope)
-        return self._read(function.body, scope.with_values(names, row))
+        return self._read(function.body, scope.with_values(function.names, row))
 
     def _fairness(self, term: Builtin, scope: _Scope) -> Formula:
         step = self._step_of(term)
@@ -194,19 +192,15 @@ class FormulaReader:
         """Yield the scope of a quantifier's body for each value of its names."""
         if not has_constant_domains(binding, self._uses):
             raise UnsupportedFormula("it has a quantifier whose set is not constant")
-        names = _names_of(binding)
-        image = replace(binding, binder=Binder.IMAGE, body=_tuple_of(names, binding.span))
+        image = replace(binding, binder=Binder.IMAGE, body=_tuple_of_names(binding))
         rows = self._constant(image, scope)
         for row in self._module.order.sorted(rows):
-            yield scope.with_values(names, row)
+            yield scope.with_values(binding.names, row)
 
 
-def _names_of(binding: Binding) -> tuple[Name, ...]:
-    return tuple(name for bound in binding.bounds for name in bound.names)
-
-
-def _tuple_of(names: tuple[Name, ...], span: SourceSpan) -> Term:
-    return Builtin("tuple", tuple(terms.Reference(name, (), span) for name in names), span)
+def _tuple_of_names(binding: Binding) -> Term:
+    span = binding.span
+    return Builtin("tuple", tuple(terms.Reference(name, (), span) for name in binding.names), span)
 
 
 def _step_of(term: Builtin) -> Term:

@@ -65,7 +65,7 @@ class Conjunct:
     def names(self) -> tuple[Name, ...]:
         r"""The names that `\A` binds."""
         bindings = (scope for scope in self.scopes if isinstance(scope, Binding))
-        return tuple(name for scope in bindings for bound in scope.bounds for name in bound.names)
+        return tuple(name for scope in bindings for name in scope.names)
 
     def formula(self) -> Term:
         """The `term` with its temporal operators and its `when`, but without its scopes."""

@@ -58,7 +58,7 @@ class _Descent:
         if part.name == ":":
             return term
         if part.name in ("", "@") and isinstance(term, terms.Binding):
-            self.parameters += [name for bound in term.bounds for name in bound.names]
+            self.parameters += term.names
             return term.body
         if part.name.isdigit() or part.name in ("<<", ">>"):
             operands = self._operands(term)
@@ -80,8 +80,8 @@ class _Descent:
                 return left, last
             case terms.Builtin("WF_" | "SF_"):
                 return term.arguments[::-1]
-            case terms.Builtin() | terms.Reference():
-                return term.arguments
+            case terms.Builtin() | terms.Reference() | terms.Record():
+                return list(terms.subterms(term))
             case terms.Call() if "!" not in term.definition.name:
                 return term.arguments
             case terms.Case() if term in self.notation.conditionals:
@@ -89,8 +89,6 @@ class _Descent:
             case terms.Case(arms, other):
                 pairs = [*arms, (terms.Literal(TRUE, term.span), other)] if other else arms
                 return [terms.Builtin("tuple", pair, term.span) for pair in pairs]
-            case terms.Record():
-                return list(terms.subterms(term))
             case terms.Except(function):
                 is_earlier_clause = isinstance(function, terms.Except) and _starts(function, term)
                 return self._operands(function) if is_earlier_clause else (function,)

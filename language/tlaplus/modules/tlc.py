@@ -115,9 +115,7 @@ class TlcUses:
 
     def _salt(self, term: Term, salt: tuple[Term, ...], bound: tuple[Name, ...]) -> None:
         for part in terms.subterms(term):
-            own: tuple[Name, ...] = ()
-            if isinstance(term, terms.Binding) and part is term.body:
-                own = tuple(name for each in term.bounds for name in each.names)
+            own = term.names if isinstance(term, terms.Binding) and part is term.body else ()
             self._salt(part, salt, bound + own)
         if isinstance(term, terms.Let):
             for definition in term.definitions:

@@ -378,7 +378,7 @@ class ExpressionTranslator(ABC):
             domain = self._domain(term, rule.environment)
             self.code.check(sets.is_member(self.code, key, domain))
             environment = self._with_key(term, rule.environment, key)
-            parts = [environment[name] for bound in term.bounds for name in bound.names]
+            parts = [environment[name] for name in term.names]
             with self._recursion(self._key(rule), [self._forced(part) for part in parts]):
                 return self.value(term.body, environment)
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from ...core import terms
-from ...core.terms import Binder, Name, Term
+from ...core.terms import Binder, Term
 from ...core.values import Boolean, ModelValue
 from ...core.warnings import missing_key
 from ...library.index import REFUSED
@@ -304,7 +304,7 @@ class ExpressionWriter(CallWriter):
         is_step_given = mode is Mode.TEST and self.reads_target(term, scope)
         # The facts about a term do not cover the arguments that it gets by name.
         by_name = (symbol for symbol, it in scope.meanings.items() if isinstance(it, Closure))
-        varying = frozenset(by_name).union(*(bound.names for bound in term.bounds))
+        varying = frozenset(by_name).union(term.names)
         return LoopInvariants(self.facts, is_step_given).condition(term.body, varying)
 
     def _for_element(self, term: terms.Binding, scope: Scope, mode: Mode) -> str:
@@ -313,17 +313,15 @@ class ExpressionWriter(CallWriter):
 
     def with_element(self, term: terms.Binding, scope: Scope, element: str) -> Scope:
         """The scope in which to call the body for one element of the domain."""
-        names: list[Name] = []
         codes = []
         for position, bound in enumerate(term.bounds):
             item = element if len(term.bounds) == 1 else f"{element}[{position}]"
-            names.extend(bound.names)
             if bound.is_tuple:
                 count = len(bound.names)
                 codes.extend([f"components({item}, {count})[{index}]" for index in range(count)])
             else:
                 codes.append(item)
-        return scope.extended(dict(zip(names, map(Operand, codes), strict=True)))
+        return scope.extended(dict(zip(term.names, map(Operand, codes), strict=True)))
 
     def _binding(self, term: terms.Binding, scope: Scope, mode: Mode) -> Operand:
         match term.binder:

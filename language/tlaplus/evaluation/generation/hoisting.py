@@ -37,8 +37,8 @@ class LoopInvariants(NamedTuple):
             case terms.Let():
                 body = self.condition(term.body, varying)
                 return body and replace(term, body=body)
-            case terms.Binding(Binder.EXISTS, bounds) if self.is_step_given:
-                return self.condition(term.body, varying.union(*(it.names for it in bounds)))
+            case terms.Binding(Binder.EXISTS) if self.is_step_given:
+                return self.condition(term.body, varying.union(term.names))
             case terms.Call(definition) if not (definition.is_recursive or definition.is_local):
                 return self._of_call(term, varying)
         return None
