@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial, reduce
 from typing import assert_never
 
 from ..ir import types
@@ -69,10 +70,7 @@ def values(words: TlaNotation, kind: types.Type) -> Term:
             sets = [values(words, inner) for _, inner in fields]
             return words.set_named(name, words.records(kind, sets), kind)
         case types.UnionType(variants):
-            first, *others = (values(words, variant) for variant in variants)
-            for other in others:
-                first = InfixOp("\\cup", first, other)
-            return first
+            return reduce(partial(InfixOp, "\\cup"), [values(words, one) for one in variants])
         case types.SetType(element, capacity):
             return _at_most(words, PrefixOp("SUBSET", values(words, element)), capacity)
         case types.MapType(key, value):

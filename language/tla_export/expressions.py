@@ -273,11 +273,10 @@ class TlaExpressionWriter(ABC):
         return bound.source if body == TlaName(bound.name) else SetImage(bound, body)
 
     def _sum(self, expr: Comprehension, depth: int, scope: TlaScope) -> Term:
+        if depth == len(expr.binders):
+            return self.value(expr.body, scope)
         bound, inner = self.bind(expr.binders[depth], scope, places=True, admitted=True)
-        if depth < len(expr.binders) - 1:
-            body = inner.closed(self._sum(expr, depth + 1, inner))
-        else:
-            body = inner.closed(self.value(expr.body, inner))
+        body = inner.closed(self._sum(expr, depth + 1, inner))
         if body == ONE:
             return TlaCall("Cardinality", (bound.source,))
         return self.words.library("Total", bound.source, TlaLambda((bound.name,), body))

@@ -54,22 +54,15 @@ class TlaScope:
 def with_definitions(definitions: Sequence[Definition], term: Term) -> Term:
     """A term that stands by itself."""
     read = occurrences(term)
-    kept: set[str] = set()
     for name, value in reversed(definitions):
-        count = read[name]
-        if count > 1 and not isinstance(value, TlaName):
-            kept.add(name)
-        if count:
+        if read[name]:
             read += occurrences(value)
     written: dict[str, Term] = {}
     given: list[Definition] = []
     for name, value in definitions:
-        if not read[name]:
-            continue
-        value = substituted(value, written)
-        if name in kept:
-            given.append((name, value))
-        else:
-            written[name] = value
+        if read[name] > 1 and not isinstance(value, TlaName):
+            given.append((name, substituted(value, written)))
+        elif read[name]:
+            written[name] = substituted(value, written)
     term = substituted(term, written)
     return TlaLet(tuple(given), term) if given else term

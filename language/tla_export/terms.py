@@ -306,9 +306,7 @@ def _parts(value: object) -> Iterator[Term]:
 
 def children(term: Term) -> Iterator[Term]:
     """The terms directly below a term."""
-    for name in term.__dataclass_fields__:
-        value = getattr(term, name)
-        yield from [value] if isinstance(value, Term) else _parts(value)
+    return _parts(tuple(vars(term).values()))
 
 
 def subterms(term: Term) -> Iterator[Term]:
@@ -363,7 +361,7 @@ def rebuilt(term: Term, change: Callable[[Term], Term]) -> Term:
             return chosen(change(condition), change(then), change(orelse))
         case PrefixOp("~", operand):
             return negation(change(operand))
-    given = {name: inside(getattr(term, name)) for name in term.__dataclass_fields__}
+    given = {name: inside(value) for name, value in vars(term).items()}
     made: Term = type(term)(**given)  # type: ignore[arg-type]
     return made
 

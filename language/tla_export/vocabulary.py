@@ -179,8 +179,6 @@ def _compare(one: Type, other: Type) -> bool:
             return _compare(inner, another)
         case (MapType(key, inner), MapType(same, another)):
             return key == same and _compare(inner, another)
-        case (RecordType(), RecordType()):
-            return one == other
     return one == other or any(
         isinstance(one, family) and isinstance(other, family)
         for family in (BoolType, EnumType, IntType | NodeType, UnionType, BagType)
