@@ -16,6 +16,7 @@ from functools import cached_property
 from itertools import combinations, product
 from typing import Any
 
+from ..base.graphs import depth_first
 from ..collections.collections import Bag, Map, Seq, Set
 from ..collections.frozen import (
     EmptyCollection,
@@ -543,16 +544,5 @@ def variants_of(kinds: Iterable[DeclaredType]) -> Iterator[DeclaredType]:
 
 def holds_library(whole: DeclaredType) -> bool:
     """True if one of Python's own collections or objects has a place for one of the library's."""
-    todo = [(whole, False)]
-    seen = set()
-    while todo:
-        declared, inside = todo.pop()
-        if declared.is_library and inside:
-            return True
-        if not declared.is_library and (declared, inside) not in seen:
-            seen.add((declared, inside))
-            todo += [
-                (part, inside or not isinstance(declared, DeclaredUnion))
-                for part in declared.parts()
-            ]
-    return False
+    plain = (kind for kind in variants_of([whole]) if not kind.is_library)
+    return any(kind.is_library for kind in depth_first(plain, lambda kind: kind.parts()))

@@ -66,7 +66,6 @@ class SpecCodeRunner:
         self.files = self.reach.files
         self._run = ChoiceScript(self.objects)
         self._outside: GlobalStateWatch | None = None
-        self._stack = contextlib.ExitStack()
         self._runs = 0  # odd while the author's code runs
 
     @contextlib.contextmanager
@@ -76,12 +75,11 @@ class SpecCodeRunner:
             with running(self._run):
                 yield
             return
-        with self._stack:
-            self._enter()
+        with contextlib.ExitStack() as stack:
+            self._enter(stack)
             yield
 
-    def _enter(self) -> None:
-        stack = self._stack
+    def _enter(self, stack: contextlib.ExitStack) -> None:
         stack.enter_context(watching(lambda: self._runs if self._runs % 2 else None))
         stack.enter_context(running(self._run))
         stack.enter_context(redirected("stdout", self.output or _NullOutput()))
