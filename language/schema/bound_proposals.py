@@ -12,6 +12,7 @@ from ..declare.declarations import IntBounds, SizeBound
 from ..declare.flaws import with_flaws
 from ..declare.members import AnnotationError
 from ..declare.processes import variables_of
+from ..inference.hints import written
 from ..ir.capacity import is_open
 from ..ir.dicts import has_slots
 from ..ir.types import cardinality
@@ -32,8 +33,8 @@ class ObservedValueRanges:
     def __init__(self, shape: SpecSchema, states: Iterable[State]) -> None:
         self._resolver = shape.resolver
         generated = variables_of(with_flaws(shape.spec))  # The class body cannot annotate these.
-        written = (one for one in variable_attributes(shape.spec) if one.name not in generated)
-        self._written = {one.name: one.annotation for one in written}
+        own = (one for one in variable_attributes(shape.spec) if one.name not in generated)
+        self._written = {one.name: one.annotation for one in own}
         self._fields: dict[type, dict[str, Any]] = {}
         self.ranges: dict[Site, tuple[int, int]] = {}
         for state in states:
@@ -105,7 +106,7 @@ class ObservedValueRanges:
         inner = [self._text(one, (*site, at)) for at, one in enumerate(typing.get_args(base))]
         if origin in _UNIONS:
             return " | ".join(inner)
-        text = f"{origin.__name__}[{', '.join(inner)}]" if origin else _name(base)
+        text = f"{origin.__name__}[{', '.join(inner)}]" if origin else written(base)
         if site in self.ranges:
             low, high = self.ranges[site]
             bounds = [IntBounds(low, high) if base is int else SizeBound(high, 1)]
@@ -123,7 +124,7 @@ def _is_of(member: Any, value: Value) -> bool:
     """True if a value belongs to a member of a union, as far as its class tells."""
     if typing.get_origin(member) is tuple:  # Tuples of several shapes keep no bounds.
         return False
-    return _name(_split(member)[0]) == type(value).__name__
+    return getattr(_split(member)[0], "__name__", "") == type(value).__name__
 
 
 def _contents(collection: Value, arguments: int) -> Iterator[tuple[int, Value]]:
@@ -131,12 +132,6 @@ def _contents(collection: Value, arguments: int) -> Iterator[tuple[int, Value]]:
     yield from ((0, item) for item in collection)
     if isinstance(collection, Mapping) and arguments == 2:
         yield from ((1, item) for item in collection.values())
-
-
-def _name(part: Any) -> str:
-    if part is type(None) or part is ...:
-        return "..." if part is ... else "None"
-    return str(getattr(part, "__name__", repr(part)))
 
 
 def _bound(bound: IntBounds | SizeBound) -> str:

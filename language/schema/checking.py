@@ -83,9 +83,9 @@ def check(value: Any, place: StoreTarget) -> Value:
         case types.OptionType(inner):
             return None if value is None else check(value, place.of(inner))
         case types.DictType():
-            return _check_dict(value, place)
+            return _check_dict(value, place, place.type)
         case types.RecordType(spelled="TypedDict"):
-            return _check_entries(value, place)
+            return _check_entries(value, place, place.type)
         case types.RecordType("tuple", fields):
             if isinstance(value := freeze(value), tuple):
                 if len(value) != len(fields):
@@ -180,19 +180,16 @@ def _check_map(value: Any, place: StoreTarget, kind: types.MapType) -> FrozenMap
     return FrozenMap({key: check(value[key], place.of(kind.value)) for key in keys})
 
 
-def _check_entries(value: Any, place: StoreTarget) -> Value:
-    assert isinstance(place.type, types.RecordType)
-    name = place.type.name
-    kinds = dict(place.type.fields)
+def _check_entries(value: Any, place: StoreTarget, kind: types.RecordType) -> Value:
+    name = kind.name
+    kinds = dict(kind.fields)
     cls = place.universe.records[name]
     if not isinstance(value, Mapping) or set(value) != set(field_names(cls)):
         raise TypeError(f"{place.subject}: {value!r} is not a {name}")
     return cls(*(check(value[n], place.of(kinds[n], f"{name}.{n}")) for n in field_names(cls)))
 
 
-def _check_dict(value: Any, place: StoreTarget) -> Value:
-    kind = place.type
-    assert isinstance(kind, types.DictType)
+def _check_dict(value: Any, place: StoreTarget, kind: types.DictType) -> Value:
     if isinstance(value, UniformMap):
         value = dict.fromkeys(values_of(kind.key, place.universe), value.value)
     elif isinstance(value, EmptyCollection):

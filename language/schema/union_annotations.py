@@ -50,7 +50,6 @@ def _registered(resolver: TypeTables, cls: type, kind: RecordType) -> RecordType
 
 def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
     """The variant for the values of a type; None if they cannot be in a union."""
-    cls: type
     if isinstance(kind, IntType):
         return _registered(resolver, int, INTS)
     if kind == BOOL:
@@ -65,14 +64,12 @@ def variant(resolver: TypeTables, kind: Type) -> RecordType | None:
             return None
         return _registered(resolver, cls, RecordType(f"{kind.name}_", (("real", kind),), "plain"))
     if is_string(kind):
-        cls = Text
-        kind = resolver.resolve(str)
-    elif isinstance(kind, NodeType):
+        fields = (("real", resolver.resolve(str)),)
+        return _registered(resolver, Text, RecordType(Text.__name__, fields, "plain"))
+    if isinstance(kind, NodeType):
         resolver.capacities.mixed_sorts.add(kind.sort.name)
         return _node_variant(resolver, kind)
-    else:
-        return kind if isinstance(kind, RecordType) and kind.name not in STRUCTURAL else None
-    return _registered(resolver, cls, RecordType(cls.__name__, (("real", kind),), "plain"))
+    return kind if isinstance(kind, RecordType) and kind.name not in STRUCTURAL else None
 
 
 def _node_variant(resolver: TypeTables, kind: NodeType) -> RecordType:
