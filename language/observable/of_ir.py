@@ -62,9 +62,8 @@ class ObservableIR(IREvaluator):
         last = self.assigned(states[-1], {key: values[key] for key in read & values.keys()})
         if last is None:
             raise TypeError(f"{name} reads a value that its variable cannot hold")
-        if len(states) == 1:
-            return ClaimValue(self.holds(name, last), read)
-        return ClaimValue(self.holds(name, states[0], last), read)
+        states = [*states[:-1], last]
+        return ClaimValue(self.holds(name, *states), read)
 
     def assigned(self, state: State, values: Mapping[str, Value]) -> State | None:
         """See `ObservableSemantics`."""

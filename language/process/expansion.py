@@ -87,10 +87,6 @@ class _ProcessClassExpander:
                     found += ast.walk(ParsedFunction.read(function, None).node)
         return found
 
-    @cached_property
-    def _mentions(self) -> Mentions:
-        return Mentions(self.syntax)
-
     def _moves_itself(self, name: str, declared: ProcessMethod[Any]) -> bool:
         """True if a step of a process may stop or reset its own instance."""
         names = {n for one in reached([declared], self.spec) for n in names_in(one.__code__)}
@@ -121,6 +117,7 @@ class _ProcessClassExpander:
                 message = f"{lost.__name__} would be ignored: {owner.__name__} is not a Spec"
                 node = ParsedFunction.read(lost.function, owner).node
                 raise Untranslatable(node, message, f"write {owner.__name__}(Spec)")
+        mentions = Mentions(self.syntax)
         made: list[ProcessTranslator] = []
         for name, owner in self.processes.items():
             declared = vars(owner)[name]
@@ -133,7 +130,7 @@ class _ProcessClassExpander:
                 message = f"{owner.__name__}.{name} hides a process"
                 raise Untranslatable(None, message, "use another name")
             main = ParsedFunction.read(declared.function, owner)
-            graph = ControlFlowGraph(self.spec, main, self.is_rebound, self._mentions)
+            graph = ControlFlowGraph(self.spec, main, self.is_rebound, mentions)
             made.append(ProcessTranslator(name, graph, self._watched(name), self._initial(name)))
             made[-1].moves_itself = self._moves_itself(name, declared)
             self.expansion.owners[name] = owner

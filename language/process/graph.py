@@ -478,8 +478,7 @@ class ControlFlowGraph:
                     given = [inner]
         if name_of(call.func) and inspect.isfunction(called):
             home = context.functions[-1].python.__globals__
-            name = name_of(call.func)
-            self._note_inlined(home, name, called, call)
+            self._note_inlined(home, name_of(call.func), called, call)
         elif owner is not None:
             name = call.func.attr  # type: ignore[attr-defined]
             self._note_inlined(vars(owner), name, vars(owner)[name], call)

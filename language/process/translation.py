@@ -70,6 +70,9 @@ class ProcessTranslator:
         self.graph = graph
         self.own = graph.own
         self.main = graph.names.main
+        span = origin(self.main.node)
+        assert span is not None
+        self._span = span
         given = frozenset({graph.own, *graph.parameters})
         self.watched = {one for one in watched if one in graph.names.locals - given}
         live = self._held = live_locals(graph.entry, graph.names, given)
@@ -97,12 +100,6 @@ class ProcessTranslator:
             dict(self._places(initial)),
             tuple(self.locals),
         )
-
-    @property
-    def _span(self) -> SourceSpan:
-        found = origin(self.main.node)
-        assert found is not None
-        return found
 
     def _places(self, initial: str) -> Iterator[tuple[str, ProgramPoint]]:
         unnamed: dict[str, list[SourceSpan]] = {}

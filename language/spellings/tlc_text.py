@@ -86,27 +86,22 @@ class _TlaValueParser:
         if self.tokens[0] == end:
             self.tokens.popleft()
             return items
-        items.append(self.value())
-        while self._expect(",", end) == ",":
+        while not items or self._expect(",", end) == ",":
             items.append(self.value())
         return items
 
     def _record(self) -> dict[str, Any]:
         fields: dict[str, Any] = {}
-        more = ","
-        while more == ",":
+        while not fields or self._expect(",", "]") == ",":
             name = self.tokens.popleft()
             self._expect("|->")
             fields[name] = self.value()
-            more = self._expect(",", "]")
         return fields
 
     def _pairs(self) -> list[Any]:
         pairs: list[Any] = []
-        more = "@@"
-        while more == "@@":
+        while not pairs or self._expect("@@", ")") == "@@":
             key = self.value()
             self._expect(":>")
             pairs.append([key, self.value()])
-            more = self._expect("@@", ")")
         return pairs

@@ -50,17 +50,14 @@ class SourceFile:
 
     def span(self, node: ast.AST) -> SourceSpan:
         """The place of a node. `ast` counts columns in UTF-8 bytes; spans count characters."""
-        found = self.spans.get(node)
-        if found is None:
-            found = self.spans[node] = self._span(node)
-        return found
-
-    def _span(self, node: ast.AST) -> SourceSpan:
-        line = getattr(node, "lineno", 1)
-        end_line = getattr(node, "end_lineno", 1) or 1
-        start = self._characters(line, getattr(node, "col_offset", 0))
-        end = self._characters(end_line, getattr(node, "end_col_offset", 0) or 0)
-        return original_span(SourceSpan(self.path, line, start + 1, end_line, end + 1))
+        if node not in self.spans:
+            line = getattr(node, "lineno", 1)
+            end_line = getattr(node, "end_lineno", 1) or 1
+            start = self._characters(line, getattr(node, "col_offset", 0))
+            end = self._characters(end_line, getattr(node, "end_col_offset", 0) or 0)
+            span = SourceSpan(self.path, line, start + 1, end_line, end + 1)
+            self.spans[node] = original_span(span)
+        return self.spans[node]
 
     def _characters(self, line: int, offset: int) -> int:
         if not 0 < line <= len(self.lines) or self.lines[line - 1].isascii():
