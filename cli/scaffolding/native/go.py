@@ -37,6 +37,8 @@ class Go(NativeLanguage):
     collections: ClassVar = {ShapeKind.LIST: "[]{}", ShapeKind.MAP: "map[string]{}"}
     keywords = frozenset(_KEYWORDS.split())
     taken_types = "Glue", "Test"
+    taken_methods = ("Project",)
+    method_style = staticmethod(pascal)
 
     @cached_property
     def _library_path(self) -> str:
@@ -106,10 +108,6 @@ class Go(NativeLanguage):
             **parts,
         )
         return self._generated(f"{LIBRARY}/{self.name}/actions.go", text)
-
-    def _methods(self, types: SpecTypes) -> list[tuple[TypedAction, str]]:
-        names = identifiers((action.name for action in types.actions), pascal, ["Project"])
-        return [(action, names[action.name]) for action in types.actions]
 
     def _signature(self, action: TypedAction, method: str) -> str:
         parameters = [f"{own} {kind}" for _, own, kind in self._parameters(action, camel)]

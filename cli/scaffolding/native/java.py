@@ -52,6 +52,7 @@ class Java(NativeLanguage):
     collections: ClassVar = {ShapeKind.LIST: "List<{}>", ShapeKind.MAP: "java.util.Map<String, {}>"}
     keywords = frozenset(_KEYWORDS.split())
     taken_types = "JsonObject", "Options", "TypeToken", "SavedRuns"
+    taken_methods = keywords.union(_INHERITED.split())
 
     @property
     def _glue_class(self) -> str:
@@ -135,11 +136,6 @@ class Java(NativeLanguage):
             **parts,
         )
         return self._generated(f"{_TESTS}/quorate/{name}.java", text)
-
-    def _methods(self, types: SpecTypes) -> list[tuple[TypedAction, str]]:
-        reserved = {*self.keywords, *_INHERITED.split()}
-        names = identifiers((action.name for action in types.actions), camel, reserved)
-        return [(action, names[action.name]) for action in types.actions]
 
     def _signature(self, action: TypedAction, method: str) -> str:
         parameters = [f"{kind} {own}" for _, own, kind in self._parameters(action, camel)]

@@ -63,6 +63,8 @@ class NativeLanguage(ABC):
     """The templates of a list and of a map."""
     keywords: ClassVar[Collection[str]]
     taken_types: ClassVar[Collection[str]]
+    taken_methods: ClassVar[Collection[str]]
+    method_style = staticmethod(camel)
 
     def __post_init__(self) -> None:
         """No record has a name yet."""
@@ -138,6 +140,10 @@ class NativeLanguage(ABC):
             self._records[record] = own = identifiers([name], pascal, taken)[name]
             self._declarations.append(self._record(own, record.parts))
         return self._records[record]
+
+    def _methods(self, types: SpecTypes) -> list[tuple[TypedAction, str]]:
+        names = identifiers((x.name for x in types.actions), self.method_style, self.taken_methods)
+        return [(action, names[action.name]) for action in types.actions]
 
     def _parameters(
         self, action: TypedAction, style: Callable[[str], str]

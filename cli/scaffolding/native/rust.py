@@ -40,6 +40,8 @@ class Rust(NativeLanguage):
     }
     keywords = frozenset(_KEYWORDS.split())
     taken_types = "Action", "Answer", "Options", "Outcome", "Run", "Steps", "Value"
+    taken_methods = ("Self",)
+    method_style = staticmethod(pascal)
 
     @property
     def _root(self) -> str:
@@ -62,7 +64,7 @@ class Rust(NativeLanguage):
     def add_glue(self, plan: ProjectScaffold, types: SpecTypes) -> None:
         """See `NativeLanguage`."""
         arms = []
-        for action, variant in self._variants(types):
+        for action, variant in self._methods(types):
             names = self._arguments(action, snake)
             fields = f" {{ {', '.join(names)} }}" if names else ""
             arms.append(f'            Action::{variant}{fields} => todo!("call the code"),')
@@ -98,7 +100,7 @@ class Rust(NativeLanguage):
 
     def actions(self, types: SpecTypes, runs: Sequence[str], **parts: str) -> ScaffoldFile:
         """See `NativeLanguage`."""
-        variants = [self._variant(*pair) for pair in self._variants(types)]
+        variants = [self._variant(*pair) for pair in self._methods(types)]
         has_results = any(action.has_result for action in types.actions)
         text = filled(
             "native/rust/actions.rs.in",
@@ -109,10 +111,6 @@ class Rust(NativeLanguage):
             **parts,
         )
         return self._generated(f"{LIBRARY}/{self.name}/actions.rs", text.rstrip() + "\n")
-
-    def _variants(self, types: SpecTypes) -> list[tuple[TypedAction, str]]:
-        names = identifiers((action.name for action in types.actions), pascal, ["Self"])
-        return [(action, names[action.name]) for action in types.actions]
 
     def _variant(self, action: TypedAction, variant: str) -> str:
         fields = self._parameters(action, snake)

@@ -8,8 +8,8 @@ from typing import ClassVar
 from quorate.api.saved_runs import LIBRARY
 
 from ..project import ProjectScaffold, ScaffoldFile, filled, quoted
-from .language import NativeLanguage, camel, identifiers
-from .shapes import Shape, ShapeKind, SpecTypes, TypedAction
+from .language import NativeLanguage, camel
+from .shapes import Shape, ShapeKind, SpecTypes
 
 _KEYWORDS = """
     arguments await break case catch class const continue debugger default delete do else enum eval
@@ -33,6 +33,7 @@ class TypeScript(NativeLanguage):
     collections: ClassVar = {ShapeKind.LIST: "Array<{}>", ShapeKind.MAP: "Record<string, {}>"}
     keywords = frozenset(_KEYWORDS.split())
     taken_types = ()
+    taken_methods = "project", "then", "new"
 
     def implementation(self) -> dict[str, list[str]]:
         """See `NativeLanguage`."""
@@ -99,11 +100,6 @@ class TypeScript(NativeLanguage):
             **parts,
         )
         return self._generated(f"{LIBRARY}/{self.name}/actions.mts", text)
-
-    def _methods(self, types: SpecTypes) -> list[tuple[TypedAction, str]]:
-        reserved = "project", "then", "new"
-        names = identifiers((action.name for action in types.actions), camel, reserved)
-        return [(action, names[action.name]) for action in types.actions]
 
     def _record(self, name: str, fields: Sequence[tuple[str, Shape]]) -> str:
         lines = [
