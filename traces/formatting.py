@@ -75,8 +75,6 @@ def show(value: Value) -> str:
             return f"({', '.join(map(show, value))}{',' * (len(value) == 1)})"
         case str():
             return value
-        case GenericRecord(tag, fields):
-            return _show_record(tag, fields)
         case frozenset():
             return "{" + ", ".join(show(one) for one in sorted_values(value)) + "}"
         case tuple() if not is_row(value):
@@ -88,7 +86,7 @@ def show(value: Value) -> str:
             inner = (f"{show(one)}: {show(value[one])}" for one in sorted_values(value))
             return "{" + ", ".join(inner) + "}"
     if is_record(value):
-        return _show_record(type(value).__name__, record_fields(value))
+        return _show_record(record_name(value), record_fields(value))
     return repr(value)
 
 

@@ -37,8 +37,8 @@ Pairs = list[tuple[Any, Any]]
 class ForeignValue:
     """A value of the code that is not known to be any one value of TLA+. It equals no other."""
 
-    def __init__(self, item: object) -> None:
-        self._text = repr(item)
+    def __init__(self, item: object, written: Callable[[Any], str] = repr) -> None:
+        self._text = written(item)
 
     def __repr__(self) -> str:
         return self._text

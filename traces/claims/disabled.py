@@ -196,22 +196,20 @@ class _FalseGuardRecorder(IREvaluator):
             pass
 
     def _meet(self, stmt: Stmt, branch: _ChoiceBranch) -> None:
-        if isinstance(stmt, Require):
-            self._take_down(stmt, branch)
-
-    def _take_down(self, require: Require, branch: _ChoiceBranch) -> None:
-        for conjunct in conjuncts(require.condition):
+        if not isinstance(stmt, Require):
+            return
+        for conjunct in conjuncts(stmt.condition):
             try:
                 if self._value(conjunct, branch.frame):
                     continue
             except Trapped:
                 # Guarded by an earlier conjunct, which is False.
                 return
-            span = conjunct.span or require.span
+            span = conjunct.span or stmt.span
             values = tuple(self._values(conjunct, branch.frame))
             text = self._written(conjunct, span, values)
             values = self._as_written(values, text) or self._variables_read(conjunct, branch.frame)
-            guard = FalseGuard(text, span, values, branch.choices, require.beyond)
+            guard = FalseGuard(text, span, values, branch.choices, stmt.beyond)
             if guard not in self.found:
                 self.found.append(guard)
 

@@ -27,7 +27,7 @@ from ..claims.disabled import false_guards
 from ..claims.lassos import refuting
 from ..formatting import readable, show, step_text
 from ..itf.values import Json
-from ..plain_values import is_literal, stands_for
+from ..plain_values import ForeignValue, is_literal, stands_for
 from ..trace import Trace, TraceError, TraceMeta
 from .reading import ForeignTrace, ImportedStep
 from .values import ForeignValueReader, qualified
@@ -225,11 +225,7 @@ class _UntypedMatcher(_TraceMatcher):
         added = instance.ir.added_variables if isinstance(instance.ir, SpecOutline) else ()
         self.declared = tuple(name for name in self.names if name not in added)
         """The variables that another tool knows. Those that Quorate adds come after them."""
-
-    @cached_property
-    def ambiguities(self) -> Ambiguities:
-        """The guesses about the trace's values."""
-        return Ambiguities(TraceError)
+        self.ambiguities = Ambiguities(TraceError)
 
     def _is_value(self, item: Json, kind: Type, value: Value) -> bool:
         return stands_for(item, value)
@@ -269,19 +265,9 @@ class _UntypedMatcher(_TraceMatcher):
         """The values of a state for an error message. Those that are not recognised stay text."""
         for at, item in enumerate(items):
             known = (state[at] for state in options if stands_for(item, state[at]))
-            yield next(known, _Unrecognised(item))
+            yield next(known, ForeignValue(item, json.dumps))
         if options:
             yield from options[0][len(items) :]
-
-
-class _Unrecognised:
-    """An item that equals no value."""
-
-    def __init__(self, item: Json) -> None:
-        self.item = item
-
-    def __repr__(self) -> str:
-        return json.dumps(self.item)
 
 
 def broken_earlier(trace: Trace, instance: Instance) -> dict[str, int]:
