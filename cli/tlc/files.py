@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from itertools import accumulate, pairwise
 from typing import Any
 
@@ -92,11 +92,7 @@ def _step_data(step: ModuleStep) -> dict[str, Any]:
 
 def run_text(run: ModuleRun, module: str) -> str:
     """The file of a random run: a module with a definition for each state."""
-    return "\n".join(_run_lines(run, module))
-
-
-def _run_lines(run: ModuleRun, module: str) -> Iterator[str]:
-    yield f"---------------- MODULE {module} -----------------"
+    lines = [f"---------------- MODULE {module} -----------------"]
     for number, (step, state) in enumerate(zip(run.steps, run.states, strict=True), 1):
-        yield f"\\* {step_text(step)}\nSTATE_{number} == \n{state_text(state)}\n\n"
-    yield "=" * 49 + "\n"
+        lines.append(f"\\* {step_text(step)}\nSTATE_{number} == \n{state_text(state)}\n\n")
+    return "\n".join([*lines, "=" * 49 + "\n"])

@@ -31,10 +31,6 @@ _SIGNALLED = 128  # plus the number of the signal
 _USAGE = "Usage: quorate tlc [JVM options] [TLC's options] Spec.tla; see `quorate tlc --help`"
 
 
-class _BadCommandLine(Exception):
-    """The arguments of TLC are wrong."""
-
-
 def run_tool(words: Sequence[str]) -> int:
     """Serve a command line, and return the exit status. After a signal, it is that of a JVM."""
     with _noting_signals() as signals:
@@ -70,9 +66,6 @@ def _status_of(words: Sequence[str]) -> int:
         release()
         with tempfile.TemporaryDirectory(prefix="quorate-") as scratch, observed_by(Observer()):
             return _served(java_call(words), Path(scratch), console)
-    except _BadCommandLine as error:
-        console.refuse(f"{error}\n{_USAGE}")
-        return _BAD_COMMAND_LINE
     except KeyboardInterrupt:
         return INTERRUPTED
     except (UsageError, LimitReached, OSError) as error:
@@ -88,16 +81,17 @@ def _status_of(words: Sequence[str]) -> int:
 
 def _served(call: JavaCall, scratch: Path, console: Console) -> int:
     tool = SERVED.get(call.main or TLC)
-    if tool is None:
-        raise _BadCommandLine(f"{call.main} is none of {', '.join(SERVED)}")
     if tool == SANY:
         return sany(call.arguments, ClassPath(call, scratch), console)
     if tool == PCAL:
         return pcal(call.arguments, console)
     try:
+        if tool is None:
+            raise UsageError(f"{call.main} is none of {', '.join(SERVED)}")
         options = tlc_options(call.arguments, call.properties)
     except UsageError as error:
-        raise _BadCommandLine(str(error)) from None
+        console.refuse(f"{error}\n{_USAGE}")
+        return _BAD_COMMAND_LINE
     if options.wants_help:
         console.line(f"TLC2 as served by Quorate, a model checker for TLA+\n{_USAGE}")
         return _BAD_COMMAND_LINE
