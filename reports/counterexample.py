@@ -313,13 +313,11 @@ def changes_of(before: Named, after: Named) -> Iterator[FieldDiff]:
 def _changed_cell(name: str, before: Value, after: Value) -> FieldDiff:
     here = _elements(before)
     there = _elements(after)
+    whole = FieldDiff(name, (show(before),), (show(after),))
     if here is None and there is not None:  # The stepper needs the elements for later steps.
-        replaced = FieldDiff(name, (show(before),), (show(after),))
-        return EditedCell(name, replaced.left, there, elements=True, parts=(replaced,))
+        return EditedCell(name, whole.left, there, elements=True, parts=(whole,))
     fields = {name}
-    if here is None or there is None:
-        whole = FieldDiff(name, (show(before),), (show(after),))
-    else:
+    if here is not None and there is not None:
         gone = tuple(item for item in here if item not in there)
         new = tuple(item for item in there if item not in here)
         whole = FieldDiff(name, gone, new, elements=True)

@@ -185,8 +185,6 @@ class JobResult:
     @property
     def omissions(self) -> tuple[Omission, ...]:
         """The omissions of the verdict. An accepted doubt has its reason."""
-        if not self.accepted:
-            return self.reported_omissions
         return tuple(with_reasons(self.reported_omissions, self.accepted))
 
     @property

@@ -321,15 +321,14 @@ def _run_address(protocol: ProtocolReport, judged: JobResult) -> str:
 
 def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> ReportedProblem:
     weight = WRONG if judged.surprises else KNOWN
+    address = _run_address(protocol, judged)
     if isinstance(judged.evidence, NodeSummary) and judged.evidence.failures:
         first = judged.evidence.failures[0]
         told = f"{subject} fails: {first.headline}."
         if first.why:
             told = f"{subject} breaks the claim {promise(protocol, first.name)}."
         values = tuple(first.why.lines()) if first.why else ()
-        return ReportedProblem(
-            weight, told, _run_address(protocol, judged), has_run=True, why=values
-        )
+        return ReportedProblem(weight, told, address, has_run=True, why=values)
     driven = (c.shown for c in protocol.conformed if c.implementation == judged.implementation)
     if not judged.readings and (shown := next(driven, None)):
         told = f"{subject} does not do what the design says{_parting(shown)}."
@@ -340,8 +339,7 @@ def _wrong_code(protocol: ProtocolReport, judged: JobResult, subject: str) -> Re
             told = f"{subject} {test.result.fault_inside_steps}: {race.reason}."
         if any(is_broken(case.judged) for case in protocol.cases):
             told += f" {SPEC_FIRST}"
-        link = f"{protocol.name}/code/{judged.implementation}"
-        return ReportedProblem(weight, told, link, judged.place, has_run=True)
+        return ReportedProblem(weight, told, address, judged.place, has_run=True)
     case = _case_of(protocol, judged)
     link = f"{protocol.name}/{judged.instance}"
     if case and _follows(judged):

@@ -50,12 +50,11 @@ _PREEMPTIONS = "First try every order of the threads with up to N preemptions. D
 
 
 def _on_interrupt(program: str, json: str | None = None, **_: Any) -> None:
-    report = InterleavingReport(program, Interleaving(omissions=(INTERRUPTION,)))
-    JsonOutput(json).write(report.document(), [INTERRUPTION])
+    _unanswered(program, json, "", [INTERRUPTION])
 
 
 def _unanswered(program: str, json: str | None, _: str, doubts: Sequence[Omission]) -> None:
-    """Write the JSON object of a search whose process has hung or died."""
+    """Write the JSON object of a search that was interrupted, or whose process has hung or died."""
     report = InterleavingReport(program, Interleaving(omissions=tuple(doubts)))
     JsonOutput(json).write(report.document(), doubts)
 
