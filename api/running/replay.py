@@ -196,13 +196,14 @@ def _run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
         return _with_time(loaded, against, adapter, flaws)
     if about.overlap is None and about.keys is None:
         return _audited(loaded, against, adapter, flaws)
-    repeat = _with_keys if about.overlap is None else _overlapped
     with (
         _recording(loaded.model, against, adapter) as record,
         running_user_code(),
         outside.recording() as contacts,
     ):
-        result = repeat(loaded, adapter, flaws)
+        result = _run(loaded, None)
+        if result.outcome is Outcome.REPRODUCED:  # The spec still has the trace.
+            result = _repeated(loaded, adapter, flaws, result)
     result = omitting(result, contacts.doubts())
     if flaws or not is_clearing(loaded.trace, result):
         return result
@@ -307,16 +308,6 @@ def correct_design(loaded: LoadedTrace, against: str) -> Instance | None:
     return design if design is not None and lacks(design, trace) else None
 
 
-def _with_keys(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
-    """Take the saved steps of several keys, if the spec still has the trace."""
-    from quorate.checkers.code.conformance.larger.keys.search import replayed
-
-    ended = _run(loaded, None)
-    if ended.outcome is not Outcome.REPRODUCED:
-        return ended
-    return replayed(loaded.trace, loaded.instance, adapter, flaws, strict=loaded.is_strict)
-
-
 def _with_time(
     loaded: LoadedTrace, against: str, adapter: Adapter, flaws: tuple[str, ...]
 ) -> ReplayResult:
@@ -332,17 +323,19 @@ def _with_time(
         return replayed(loaded.trace, loaded.instance, adapter, flaws, result)
 
 
-def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -> ReplayResult:
-    """Run steps that overlapped under their saved schedule, if the spec still has the trace."""
+def _repeated(
+    loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...], ended: ReplayResult
+) -> ReplayResult:
+    """Take the saved steps of several keys, or those that overlapped under their schedule."""
+    from quorate.checkers.code.conformance.larger.keys.search import replayed
     from quorate.checkers.code.conformance.programs.findings import repeated_in
     from quorate.checkers.code.conformance.programs.runs import ProgramSubjects
     from quorate.checkers.code.conformance.saved_cases import tester_of
     from quorate.checkers.code.interleaving.result import SavedSchedule
     from quorate.harness.programs import Program
 
-    ended = _run(loaded, None)
-    if ended.outcome is not Outcome.REPRODUCED:
-        return ended
+    if (overlap := loaded.trace.meta.overlap) is None:
+        return replayed(loaded.trace, loaded.instance, adapter, flaws, strict=loaded.is_strict)
     if adapter.control is Control.SCHEDULED:
         repeated = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated
     elif isinstance(adapter, Program):
@@ -357,8 +350,6 @@ def _overlapped(loaded: LoadedTrace, adapter: Adapter, flaws: tuple[str, ...]) -
     if found.obstacle is not None:
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=found.obstacle.text)
     if group is None:
-        overlap = loaded.trace.meta.overlap
-        assert overlap is not None
         if not SavedSchedule.of(overlap.schedule).has_our_hashes:  # so it may have been another run
             ended = replace(ended, omissions=(*ended.omissions, *found.omissions))
         what = (
