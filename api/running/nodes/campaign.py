@@ -28,7 +28,7 @@ from ..conform import SECONDS, ConformRequest
 from .clusters import ClusterPlan
 from .failures import saved_failures
 from .guides import GuideTraces, add_searched, stored_guides
-from .lines import NodeLines
+from .lines import recorded_lines
 from .verdict import NodeReport, reported, unstarted
 
 _SEARCH_SECONDS = 20
@@ -70,28 +70,26 @@ def run(
 ) -> NodeReport:
     """Run a campaign, and save its failures. Raises UsageError, SpecErrors."""
     asked.validate()
-    lines = NodeLines(plan)
+    folder = trace_dir or DEFAULT_TRACE_DIR
     with asked.meter or progress_meter(quiet=quiet) as progress, running_user_code():
         clusters = _Clusters(plan, asked, progress)
         try:
             with plan.tester() as trial:
                 trial.try_briefly()  # A mistake in the glue is told before the slower work begins.
-            with lines.recording():
-                clusters.run_all(trace_dir or DEFAULT_TRACE_DIR)
+            clusters.total.evidence = recorded_lines(plan, lambda: clusters.run_all(folder))
         except KeyboardInterrupt:
             if not clusters.testers:
                 return unstarted(plan, _command(plan, asked))
             clusters.total.was_interrupted = True
         total = clusters.total
         testers = clusters.testers
-        total.evidence = lines.evidence
         total.switched_off = tuple(node_switches(testers[0].options))
         report = reported(
             clusters.latest,
             testers[-1] if total.failures else testers[0],
             replace(total, seconds=clusters.deadline.elapsed),
             command=_command(plan, asked),
-            folder=trace_dir or DEFAULT_TRACE_DIR,
+            folder=folder,
             sizes=[len(tester.layout.hosts) for tester in testers],
             left_out=_left_out(clusters.guides, total, asked),
             is_quick=asked.quick,

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Callable
+from contextlib import closing
 from types import FunctionType
 
 from quorate.harness.evidence.lines import LineRecorder, functions_of
@@ -16,37 +16,30 @@ from ..instances import CORRECT
 from .clusters import ClusterPlan
 
 
-class NodeLines:
-    """The lines of some nodes and of their glue, which often share a class."""
+def recorded_lines(plan: ClusterPlan, campaign: Callable[[], object]) -> Evidence:
+    """Run a campaign, and record the lines of the modules that are imported by now."""
+    unseen = _obstacle(plan)
+    with closing(LineRecorder()) as recorder:
+        if not unseen and not recorder.watch(_functions(plan)):
+            unseen = "no source of the nodes was found in the project"
+        campaign()
+        return Evidence(recorder.files(), unseen=recorder.gaps() or unseen)
 
-    def __init__(self, plan: ClusterPlan) -> None:
-        self._plan = plan
-        self.evidence = Evidence()
 
-    @contextmanager
-    def recording(self) -> Iterator[None]:
-        """Record the modules that are imported by now, and keep the `evidence` of the block."""
-        unseen = self._obstacle()
-        with closing(LineRecorder()) as recorder:
-            if not unseen and not recorder.watch(self._functions()):
-                unseen = "no source of the nodes was found in the project"
-            yield
-            self.evidence = Evidence(recorder.files(), unseen=recorder.gaps() or unseen)
+def _functions(plan: ClusterPlan) -> list[FunctionType]:
+    """The functions of some nodes and of their glue, which often share a class."""
+    try:
+        module = plan.named.adapter_module(plan.against.removesuffix(CORRECT))
+    except UsageError:  # Its name is only a label.
+        return []
+    code = ImplementationCode(module, next(iter(plan.model.classes), None))
+    own, glue = code.divided(functions_of(code.modules))
+    return [*own, *glue]
 
-    def _functions(self) -> list[FunctionType]:
-        plan = self._plan
-        try:
-            module = plan.named.adapter_module(plan.against.removesuffix(CORRECT))
-        except UsageError:  # Its name is only a label.
-            return []
-        code = ImplementationCode(module, next(iter(plan.model.classes), None))
-        own, glue = code.divided(functions_of(code.modules))
-        return [*own, *glue]
 
-    def _obstacle(self) -> str:
-        system = self._plan.system
-        if isinstance(system, Program):
-            return "the nodes are a separate program"
-        if self._plan.options.updated(system.options()).reimport:
-            return "each node imports them anew, as `reimport` asks"
-        return ""
+def _obstacle(plan: ClusterPlan) -> str:
+    if isinstance(plan.system, Program):
+        return "the nodes are a separate program"
+    if plan.options.updated(plan.system.options()).reimport:
+        return "each node imports them anew, as `reimport` asks"
+    return ""
