@@ -429,14 +429,9 @@ def _saved_doubt(
     """
     assert group.doubt is not None
     parameters = group.trace.meta.parameters
-    for small in chosen:
-        instance = small.explored.graph.instance
-        if stored(instance.parameters) == parameters:
-            settings = small.settings
-            break
-    else:
-        settings = replace(chosen[0].settings, parameters=parameters, entry=None)
-        instance = _family(model, chosen).make(parameters)
+    instance = _family(model, chosen).make(parameters)
+    own = (small.settings for small in chosen if small.explored.graph.instance is instance)
+    settings = next(own, replace(chosen[0].settings, parameters=parameters, entry=None))
     trace = sign(group.trace, model, settings, parameters, command)
     action = group.first.label.action if group.first.label else "start"
     what = f"{action}.{group.doubt.kind.name.lower()}".replace("_", "-")

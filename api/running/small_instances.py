@@ -83,7 +83,7 @@ class InstanceChooser:
         elif len(candidates) > 1:
             found = self._small(candidates) or self._smallest(candidates)
         else:
-            found = self._smallest(candidates)
+            found = [self.given(candidates[0])]
         found.sort(key=lambda chosen: (chosen.explored.graph.edges, chosen.explored.name))
         if single:
             del found[1:]
@@ -125,8 +125,6 @@ class InstanceChooser:
         """The instance with the fewest states; if all have too many to tell, the lowest numbers."""
         ordered = self._by_size(candidates)
         best = ordered[0]
-        if len(ordered) == 1:
-            return [self.given(best)]
         most = _COMPARED
         for settings in ordered:
             omissions = dict(self.omissions)
