@@ -91,14 +91,10 @@ def _entry(diagnostic: Diagnostic) -> SpecErrorEntry:
 
 def distinct_errors(entries: Iterable[SpecErrorEntry]) -> list[SpecErrorEntry]:
     """The first entry for each error."""
-    distinct: list[SpecErrorEntry] = []
+    first: dict[object, SpecErrorEntry] = {}
     for entry in entries:
-        if _identity(entry) not in map(_identity, distinct):
-            distinct.append(entry)
-    return distinct
-
-
-def _identity(entry: SpecErrorEntry) -> SpecErrorEntry:
-    """A failing line is one error, although a check and a campaign word it differently."""
-    is_failing_line = entry["code"] == Code.FAILURE.value and entry["line"] is not None
-    return entry | {"message": ""} if is_failing_line else entry
+        # A failing line is one error, although a check and a campaign word it differently.
+        is_failing_line = entry["code"] == Code.FAILURE.value and entry["line"] is not None
+        identity = entry | {"message": ""} if is_failing_line else entry
+        first.setdefault(frozenset(identity.items()), entry)
+    return list(first.values())

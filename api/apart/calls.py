@@ -11,7 +11,6 @@ import sys
 import traceback
 import weakref
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from types import ModuleType
 from typing import Any, ParamSpec, TypeVar
 
 from quorate.checkers.errors import SpecProblem
@@ -143,11 +142,13 @@ class _CallApart:
             sender.send("error", error)
         sender.send("measurements", take_measurements())
         atexit._run_exitfuncs()
-        sender.send("modules", [name for name in list(sys.modules) if _is_wanted(name, inherited)])
+        new = (name for name in list(sys.modules) if name not in inherited)
+        sender.send("modules", [name for name in new if name.startswith(_ENGINES)])
         flush_streams()
 
     def _work(self, sender: relay.Sender) -> Any:
-        start_afresh(_modules_of(self._given))
+        parts = (part for value in self._given for part in getattr(value, "__mro__", [value]))
+        start_afresh(map(module_of, parts))
         observer = Observer()
         if isinstance(current_observer(), CallbackObserver):
             observer = CallbackObserver(functools.partial(sender.send, "progress"))
@@ -169,21 +170,12 @@ def _specs_in(values: Iterable[object]) -> Iterator[object]:
             yield from _specs_in(value)
 
 
-def _modules_of(given: Iterable[object]) -> Iterator[ModuleType]:
-    for value in given:
-        yield from map(module_of, getattr(value, "__mro__", [value]))
-
-
 def _forget_exit_functions() -> None:
     """Keep the fork from cleaning up what is the caller's, such as a temporary folder."""
     atexit._clear()
     finalizers: Any = weakref.finalize
     finalizers._registry.clear()
     finalizers._registered_with_atexit = False
-
-
-def _is_wanted(name: str, inherited: set[str]) -> bool:
-    return name not in inherited and name.startswith(_ENGINES)
 
 
 def _import_wanted() -> None:

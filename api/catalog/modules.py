@@ -374,15 +374,12 @@ class ModuleModel(Model):
 
     def for_code(self, implementation: str = "") -> ModuleModel:
         """See `Model`."""
-        name = self._instance_for(implementation)
-        return self if self.is_pinned or name is None else self.for_instance(name)
+        name = self.manifest and self.manifest.instance_for(implementation)
+        return self.for_instance(name) if name and not self.is_pinned else self
 
     def unpinned(self) -> ModuleModel:
         """See `Model`."""
         return replace(self, is_pinned=False)
-
-    def _instance_for(self, implementation: str) -> str | None:
-        return (self.manifest.instance_for(implementation) or None) if self.manifest else None
 
     def failing_instance(self, found_in: Instance, claim: str) -> str | None:
         """See `Model`."""
@@ -395,7 +392,7 @@ class ModuleModel(Model):
 
     def correct_designs(self, failing: Instance, implementation: str) -> Iterator[Instance]:
         """The code's instance with the failing one's nodes and bounds, then with all its sizes."""
-        if (name := self._instance_for(implementation)) is None:
+        if not (name := self.manifest and self.manifest.instance_for(implementation)):
             return
         correct = self.unpinned().for_instance(name)
         nodes = {

@@ -319,19 +319,13 @@ def integer_ranges(model: Model) -> dict[str, tuple[int, int]]:
 def _parse_assignments(model: Model, texts: Iterable[str]) -> dict[str, Setting]:
     found: dict[str, Setting] = {}
     for text in texts:
-        name, value = _parse_assignment(model, text)
+        name, equals, written = map(str.strip, text.partition("="))
+        if not equals or not name:
+            raise UsageError(f"--set {brief(text)}: write NAME=VALUE")
+        value = _setting(_parameter(model, name), written)
         if found.setdefault(name, value) != value:
             raise UsageError(f"--set {name} is given twice, as {found[name]} and as {value}")
     return found
-
-
-def _parse_assignment(model: Model, text: str) -> tuple[str, Setting]:
-    name, equals, value = text.partition("=")
-    name = name.strip()
-    if not equals or not name:
-        raise UsageError(f"--set {brief(text)}: write NAME=VALUE")
-    parameter = _parameter(model, name)
-    return name, _setting(parameter, value.strip())
 
 
 def _parameter(model: Model, name: str) -> Parameter:

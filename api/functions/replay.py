@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -62,16 +61,6 @@ class _File:
 
 class _UnusableCode(UsageError):
     """An error of free nodes or a program. Each trace would give it again, maybe after a wait."""
-
-
-@contextmanager
-def _blaming_code() -> Iterator[None]:
-    try:
-        yield
-    except TraceError:
-        raise
-    except UsageError as error:
-        raise _UnusableCode(str(error)) from None
 
 
 _Source = _File | Counterexample
@@ -265,7 +254,7 @@ def _replayed(
         code = model.only_implementation()
         if model.is_program(code) and not (spec or source.model):
             raise UsageError(f"a trace alone starts no program: add --against {code}")
-    with _blaming_code():
+    try:
         if code is not None and (system := free_nodes(model, code)) is not None:
             from ..running.nodes.replays import replayed
 
@@ -273,6 +262,10 @@ def _replayed(
             done = replayed(document, model, against, system, folder=folder or DEFAULT_TRACE_DIR)
             say_unsaved(done.report.unsaved, folder, "traces")
             return done
+    except TraceError:
+        raise
+    except UsageError as error:
+        raise _UnusableCode(str(error)) from None
     if code is not None and document.is_of_nodes:
         implementation(model, code, ())  # A name that is wrong has a better message.
     return judged_replay(load(document, model, for_code=code is not None), code, fixed=fixed)

@@ -164,16 +164,11 @@ class SimulationRunner:
             )
         if run.violated == SETTLES:
             return _unsettled(cluster, run)
-        return self._violation(run, cluster.adapter)
-
-    def _violation(self, run: SimulationResult, adapter: Adapter) -> Violation:
-        """Shrink a failing run; report it unshrunk after an interrupt."""
-        assert run.violated is not None
         if run.violated == LINEARIZABLE:
             return Violation(LINEARIZABLE, "history", None, f"seed {run.seed}: {clients_saw(run)}")
         try:
-            return self._shrunk(run, adapter)
-        except KeyboardInterrupt:
+            return self._shrunk(run, cluster.adapter)
+        except KeyboardInterrupt:  # The run is reported unshrunk.
             events = counted(len(run.steps), "event")
             story = f"seed {run.seed}: violated after {events}; {INTERRUPTED}"
             return Violation(run.violated, self._kind(run.violated), None, story)
