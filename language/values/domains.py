@@ -34,10 +34,7 @@ def values_of(kind: types.Type, universe: Universe) -> Iterator[Value]:
         case types.OptionType(inner):
             return _options(inner, universe)
         case types.RecordType(name, fields):
-            kinds = [field for _, field in fields]
-            few = all(types.cardinality(field) <= LISTED for field in kinds)
-            ranges = (values_of(field, universe) for field in kinds)
-            rows = product(*ranges) if few else _rows(kinds, universe)
+            rows = _rows([field for _, field in fields], universe)
             return (universe.maker(name)(*values) for values in rows)
         case types.UnionType(variants):
             return (value for variant in variants for value in values_of(variant, universe))
@@ -52,13 +49,11 @@ def values_of(kind: types.Type, universe: Universe) -> Iterator[Value]:
 
 
 def _rows(kinds: Sequence[types.Type], universe: Universe) -> Iterator[tuple[Value, ...]]:
-    """`product`, without a list of the values of each type."""
-    if not kinds:
-        yield ()
-        return
-    for first in values_of(kinds[0], universe):
-        for others in _rows(kinds[1:], universe):
-            yield (first, *others)
+    """`product`, without a list of the values of a large type."""
+    if all(types.cardinality(kind) <= LISTED for kind in kinds):
+        return product(*(values_of(kind, universe) for kind in kinds))
+    firsts = values_of(kinds[0], universe)
+    return ((first, *others) for first in firsts for others in _rows(kinds[1:], universe))
 
 
 def is_value(value: object, kind: types.Type, universe: Universe) -> bool:
@@ -76,12 +71,8 @@ def is_value(value: object, kind: types.Type, universe: Universe) -> bool:
             return value in universe.nodes[sort.name]
         case types.OptionType(inner):
             return value is None or is_value(value, inner, universe)
-        case types.DictType(key=key, value=inner):
-            if not (isinstance(value, FrozenMap) and _at_most(value, kind.capacity)):
-                return False
-            items = value.items()
-            fits = (is_value(k, key, universe) and is_value(v, inner, universe) for k, v in items)
-            return all(fits)
+        case types.DictType():
+            return _is_collection(value, kind, universe)
         case types.RecordType("tuple", fields) if isinstance(value, tuple) and len(value) != len(
             fields
         ):
@@ -102,6 +93,8 @@ def _is_collection(value: object, kind: types.Type, universe: Universe) -> bool:
     match kind, value:
         case types.SetType(element, capacity), frozenset():
             return _at_most(value, capacity) and all_are(value, element)
+        case types.DictType(key=key, value=inner, capacity=most), FrozenMap():
+            return _at_most(value, most) and all_are(value, key) and all_are(value.values(), inner)
         case types.MapType(key, inner), FrozenMap():
             total = type(value) is FrozenMap and len(value) == types.cardinality(key)
             return total and all_are(value, key) and all_are(value.values(), inner)
@@ -125,10 +118,7 @@ def _options(inner: types.Type, universe: Universe) -> Iterator[Value]:
 
 def _maps(key: types.Type, value: types.Type, universe: Universe) -> Iterator[Value]:
     keys = list(values_of(key, universe))
-    few = types.cardinality(value) <= LISTED
-    kinds = [value] * len(keys)
-    rows = product(values_of(value, universe), repeat=len(keys)) if few else _rows(kinds, universe)
-    for values in rows:
+    for values in _rows([value] * len(keys), universe):
         yield FrozenMap(zip(keys, values, strict=True))
 
 
