@@ -33,7 +33,6 @@ from ..ir.nodes import (
     Mutate,
     Op,
     Parameter,
-    Property,
     Require,
     SpecIR,
     Stmt,
@@ -168,8 +167,7 @@ class IREvaluator:
     ) -> bool:
         """The predicate of a property; raises `Trapped`."""
         item = self._properties[property_name]
-        later = None if after is None else self._variables(after)
-        frame = EvaluationFrame(self._variables(state), later, _named(item, arguments))
+        frame = self._frame(state, after, _named(item.parameters, arguments))
         return bool(self._value(item.predicate, frame))
 
     def demands(
@@ -177,7 +175,7 @@ class IREvaluator:
     ) -> bool:
         """The `when` of a property; raises `Trapped`."""
         item = self._properties[property_name]
-        return self._is_true(item.when, state, _named(item, arguments))
+        return self._is_true(item.when, state, _named(item.parameters, arguments))
 
     def settled(self, property_name: str, state: State) -> bool:
         """The `once` of a claim of progress; raises `Trapped`."""
@@ -188,13 +186,15 @@ class IREvaluator:
         return self._is_true(self.spec.constraint, state, {})
 
     def _is_true(self, test: Expr | None, state: State, names: dict[str, Value]) -> bool:
-        if test is None:
-            return True
-        return bool(self._value(test, EvaluationFrame(self._variables(state), None, names)))
+        return test is None or bool(self._value(test, self._frame(state, None, names)))
+
+    def _frame(self, state: State, after: State | None, names: dict[str, Value]) -> EvaluationFrame:
+        later = None if after is None else self._variables(after)
+        return EvaluationFrame(self._variables(state), later, names)
 
     def abstract(self, refinement_name: str, state: State) -> State:
         """The abstract state that a refinement maps a state to; raises `Trapped`."""
-        frame = EvaluationFrame(self._variables(state), None, {})
+        frame = self._frame(state, None, {})
         mapping = self._refinements[refinement_name].mapping
         return tuple(self._value(expr, frame) for expr in mapping)
 
@@ -216,10 +216,9 @@ class IREvaluator:
     def fair_targets(self, name: str, state: State) -> dict[tuple[Value, ...], list[State]]:
         """The other states to which the step of a fairness leads, by its arguments."""
         step = self._fair_steps[name]
-        names = [parameter.name for parameter in step.parameters]
         found: dict[tuple[Value, ...], list[State]] = {}
-        for case in product(*(values_of(p.type, self.universe) for p in step.parameters)):
-            binding = dict(zip(names, case, strict=True))
+        for case in self._every_binding(step.parameters):
+            binding = _named(step.parameters, case)
             for transition in self._bound(step, binding, self._variables(state)):
                 if isinstance(transition.target, Trap):
                     raise Trapped(transition.target)
@@ -244,8 +243,7 @@ class IREvaluator:
     def atom_holds(self, atom: ClaimAtom, state: State, after: State | None) -> bool:
         """See `TemporalSemantics`."""
         own = self.atom(atom)
-        later = None if after is None else self._variables(after)
-        frame = EvaluationFrame(self._variables(state), later, self._binding_of(atom))
+        frame = self._frame(state, after, self._binding_of(atom))
         value = bool(self._value(own.predicate, frame))
         if own.steps is None:
             return value
@@ -273,8 +271,7 @@ class IREvaluator:
 
     def _binding_of(self, atom: ClaimAtom) -> dict[str, Value]:
         parameters = self.atom(atom).parameters
-        values = self._every_binding(parameters)[atom.atom.case]
-        return {parameter.name: value for parameter, value in zip(parameters, values, strict=True)}
+        return _named(parameters, self._every_binding(parameters)[atom.atom.case])
 
     def _listed_bindings(self, parameters: tuple[Parameter, ...]) -> list[tuple[Value, ...]]:
         return list(product(*(values_of(one.type, self.universe) for one in parameters)))
@@ -488,8 +485,8 @@ class IREvaluator:
         frame.variables[place.var] = new
 
 
-def _named(item: Property, arguments: tuple[Value, ...]) -> dict[str, Value]:
-    return {one.name: value for one, value in zip(item.parameters, arguments, strict=True)}
+def _named(parameters: Iterable[Parameter], arguments: tuple[Value, ...]) -> dict[str, Value]:
+    return {one.name: value for one, value in zip(parameters, arguments, strict=True)}
 
 
 def _ended(branch: _ChoiceBranch) -> Iterator[ExecutionPathOutcome]:
