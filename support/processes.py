@@ -79,10 +79,6 @@ class PoolInterrupted(KeyboardInterrupt):
         self.unanswered: list[tuple[Any, str]] = []
 
 
-def _nothing() -> None:
-    pass
-
-
 @dataclass(frozen=True)
 class ProcessPool:
     """Settings for running tasks, `workers` at a time. `ray/pool.py` has one for Ray."""
@@ -98,11 +94,11 @@ class ProcessPool:
     """Gives the seconds that a task may take."""
     deadline: Deadline = NO_DEADLINE
     """All tasks that are unfinished by then end with LimitReached."""
-    on_wait: Callable[[], None] = _nothing
+    on_wait: Callable[[], None] = lambda: None
     """Called several times a second while tasks run."""
     on_interrupt: Callable[[], None] | None = None
     """Called on Ctrl-C instead of killing the workers, so that they can return partial results."""
-    prepare: Callable[[], object] = _nothing
+    prepare: Callable[[], object] = lambda: None
     """Called before a worker is forked, to load what all of them inherit."""
     shares_files: bool = True
     """False if workers see only a copy of the user's files, and we do not see what they write."""

@@ -109,7 +109,7 @@ class Automaton:
         self.size = len(self._branches)
         self.width = len(self._conditions) + tableau.count
         self._of_goal = tableau.known_bits(subformulas(goal))
-        self._transitions: dict[tuple[int, int], list[Transition]] = {}
+        self._transitions = cache(self._found)
 
     def has_met_goal(self, state: int) -> bool:
         """True if the goal holds in every run that has led to a state."""
@@ -117,10 +117,7 @@ class Automaton:
 
     def transitions(self, state: int, letter: int) -> list[Transition]:
         """The transitions on a letter, without those that owe more than another."""
-        known = self._transitions.get((state, letter))
-        if known is None:
-            known = self._transitions[state, letter] = self._found(state, letter)
-        return known
+        return self._transitions(state, letter)
 
     def _found(self, state: int, letter: int) -> list[Transition]:
         requests = grants = 0

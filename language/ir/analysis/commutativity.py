@@ -36,19 +36,8 @@ from ..nodes import (
     Stmt,
     Var,
 )
-from ..types import (
-    ANY_INT,
-    INT,
-    BagType,
-    IntType,
-    SeqType,
-    SetType,
-    Type,
-    is_mutable,
-    is_string,
-    strings,
-)
-from ..walk import bare, conjuncts, locals_bound, locals_read, parts_of, state_read, state_written
+from ..types import ANY_INT, INT, BagType, IntType, SeqType, SetType, is_mutable, is_string, strings
+from ..walk import bare, conjuncts, locals_bound, locals_read, state_read, state_written
 from .definedness import KnownFacts, binder_defined, defined, has_value, number
 
 Keys = tuple[Expr, ...]
@@ -221,10 +210,7 @@ class LoopOrderAnalysis:
 
     def _happens(self, write: LoopWrite, name: str) -> bool:
         """True if a change happens regardless of the element."""
-        others = self.inner - {name}
-        return not any(
-            isinstance(part, Local) and part.name in others for part in parts_of(write.guards)
-        )
+        return locals_read(write.guards).isdisjoint(self.inner - {name})
 
     # --- What a round does ---
 
@@ -641,16 +627,13 @@ def _counts(measure: Expr, place: Path, known: KnownFacts) -> bool:
 
 def _fits(stmt: Mutate, below: Expr | None, known: KnownFacts) -> bool:
     """True if an in-place change cannot trap."""
-    limit = _limit(stmt.place.type)
+    kind = stmt.place.type
+    limit = kind.capacity if isinstance(kind, SetType | SeqType | BagType) else None
     match stmt.change:
         case Change.DISCARD | Change.CLEAR:
             return True
-        case Change.ADD | Change.APPEND if not isinstance(stmt.place.type, BagType):
+        case Change.ADD | Change.APPEND if not isinstance(kind, BagType):
             return limit is None or (below is not None and known.at_most(below, number(limit)))
         case Change.UNITE:
             return limit is None
     return False
-
-
-def _limit(kind: Type) -> int | None:
-    return kind.capacity if isinstance(kind, SetType | SeqType | BagType) else None
