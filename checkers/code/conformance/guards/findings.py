@@ -13,17 +13,10 @@ from quorate.support.plurals import counted
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.spec_run import SpecRun
-from quorate.traces.trace import Outcome, Trace
+from quorate.traces.trace import Outcome
 
 from ...roles.guards import GuardRule
-from ..result import (
-    Divergence,
-    DivergenceGroup,
-    MissingGuard,
-    campaign_meta,
-    campaign_trace,
-    divergence_of,
-)
+from ..result import Divergence, DivergenceGroup, MissingGuard, campaign_trace, divergence_of
 from ..tested_guards import GuardVerdict, TestedGuard
 from .graph import Edge, UnguardedGraph, guards_of
 
@@ -36,13 +29,12 @@ def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
     assert last.seen is not None
     claim = last.violation
     reason = f"{claim} is false in the code's own state after {counted(len(run), 'step')}"
-    variables = tuple(graph.semantics.variables)
     sources = (graph.states[step.source] for step in run)
     states = tuple(map(graph.forms.state, (*sources, last.seen.values)))
     labels = tuple(graph.forms.label(step.label) for step in run)
     at, edge = next((at, x) for at, x in enumerate(run) if x.is_surprising)
     right = edge.source if edge.dropped or edge.target is None else edge.target
-    after = dict(zip(variables, states[at + 1], strict=True))
+    after = dict(zip(graph.semantics.variables, states[at + 1], strict=True))
     first = Divergence(
         state=states[at],
         label=labels[at],
@@ -51,16 +43,18 @@ def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
         differences=state_differences(graph.named(right), after),
         beyond=bool(edge.dropped),
     )
-    meta = campaign_meta(graph.rule.instance, reason)
+    instance = graph.rule.instance
     if not edge.dropped:  # The code differs in a run of the spec.
         states = *states[: at + 1], graph.forms.state(graph.states[right])
-        return DivergenceGroup(first, 1, Trace(variables, states, labels[: at + 1], meta))
+        expected = SpecRun(states, labels[: at + 1])
+        return DivergenceGroup(first, 1, campaign_trace(instance, expected, reason))
     guards = sorted(set(guards_of(run)), key=lambda guard: guard.text)
     names = ", ".join(f"`{guard.name}`" for guard in guards)
-    meta = replace(meta, note=f"the code lacks {names}")
-    attempt = Trace(variables, states[: at + 1], labels[:at], replace(meta, forbidden=labels[at]))
+    note = f"the code lacks {names}"
+    whole = SpecRun(states, labels)
+    attempt = campaign_trace(instance, whole.until(at), note, forbidden=labels[at])
     kind = graph.semantics.safety[claim].value
-    trace = Trace(variables, states, labels, replace(meta, property=claim, property_kind=kind))
+    trace = campaign_trace(instance, whole, note, property=claim, property_kind=kind)
     if (edge is last and not last.seen.can_go_on) or not all(map(graph.forms.can_save, states)):
         trace = attempt
     doubt = OmissionKind.MISSING_GUARD.of(names, reason, next(guards_of(run)).place)
