@@ -267,9 +267,6 @@ class LostAnswerTester(CaseRunner):
                 return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, str(omission))), None
         return Interleaving(schedules=1, different=1, omissions=(*struck.omissions,)), None
 
-    def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
-        return ending.text
-
     # -- in the workers ----------------------------------------------------------------------------
 
     async def _test(self, case: OverlapCase, driver: CaseDriver) -> None:

@@ -509,10 +509,7 @@ class ForcedCrash(FaultTrial):
     Its judge lets the crash follow the whole step too, since atomic code can leave that.
     """
 
-    @property
-    def is_judged(self) -> bool:
-        """See `FaultTrial`."""
-        return False
+    is_judged = False
 
     async def _follow(self) -> None:
         await self._recover(self._lane(*self.case.then))

@@ -185,9 +185,9 @@ class CaseRunner(ABC):
     async def _test(self, case: OverlapCase, driver: CaseDriver) -> object:
         """Run a case in a session that has come to its state. End the run if it fails."""
 
-    @abstractmethod
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         """The words for the end of a failed run."""
+        return ending.text
 
     async def overlap(self) -> None:
         """The program of the search: the seed of a run picks its case."""
