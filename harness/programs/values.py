@@ -171,9 +171,13 @@ class UntypedJsonValues(JsonValues):
         return _with_hidden_parts(item)
 
 
-@lru_cache(maxsize=8)
 def json_values(semantics: Any, *, plain: bool) -> JsonValues:
     """The values of a class or of a module."""
+    return _json_values(semantics, plain=plain)
+
+
+@lru_cache(maxsize=8)
+def _json_values(semantics: Any, *, plain: bool) -> JsonValues:
     if is_untyped(semantics):
         return UntypedJsonValues(semantics, plain=plain)
     return JsonValues(getattr(semantics, "machine", None), plain=plain)

@@ -39,10 +39,10 @@ class PaxosStepLogger:
             self._led = leading.ballot
             quorum = sorted(leading.promised_by)
             yield {"event": "Lead", "ballot": _ballot(leading.ballot), "quorum": quorum}
-        sent = (one.message for one in effects if type(one) is Send and type(one.message) is Accept)
+        sent = (one.message for one in effects if type(one) is Send)
         votes = [one for one in records if type(one) is VoteRecord]
         own = [one for one in votes if one.ballot.proposer == core.name]
-        for proposal in {one.slot: one for one in (*own, *sent)}.values():
+        for proposal in {one.slot: one for one in (*own, *sent) if _proposes(one)}.values():
             yield _line("Propose", proposal)
         yield from (_line("Vote", one) for one in votes)
         self._executed = max([self._executed, *(x.slot for x in effects if type(x) is Restore)])
@@ -51,6 +51,10 @@ class PaxosStepLogger:
                 value = _checksum(ledger.chosen[slot])
                 yield {"event": "Execute", "slot": slot, "value": value, "after": self._executed}
                 self._executed = slot
+
+
+def _proposes(one: object) -> bool:
+    return isinstance(one, Accept | VoteRecord)
 
 
 def _line(event: str, one: Accept | VoteRecord) -> Line:

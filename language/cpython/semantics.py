@@ -6,7 +6,6 @@ import contextlib
 import io
 from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
 from typing import Any
 
 from ..base.kinds import TrapKind
@@ -20,18 +19,23 @@ from .machine import AliasedState, SpecMachine
 from .snapshots import Snapshot
 
 
-@dataclass(eq=False)
 class CPythonSemantics:
     """See `Semantics`. A state that no run has reached has no steps: `restored` finds the run.
 
     Each call runs inside `guard`. In the `lifted` actions, `within` does nothing.
     """
 
-    machine: SpecMachine
-    guard: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext
-    lifted: Container[str] = ()
-
     inspector = None
+
+    def __init__(
+        self,
+        machine: SpecMachine,
+        guard: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext,
+        lifted: Container[str] = (),
+    ) -> None:
+        self.machine = machine
+        self.guard = guard
+        self._lifted = lifted
 
     def unbounded(self) -> CPythonSemantics:
         """See `OutlineSemantics`."""
@@ -65,14 +69,14 @@ class CPythonSemantics:
         if not isinstance(state, AliasedState):
             return []
         with self._entered():
-            return self._transitions(self.machine.steps(self._snapshot(state), lifted=self.lifted))
+            return self._transitions(self.machine.steps(self._snapshot(state), lifted=self._lifted))
 
     def steps_of(self, action_name: str, state: State) -> tuple[list[Transition], bool]:
         """The transitions of one action, and True if some step of it ends at a bound."""
         rules = [self.machine.rules.actions[action_name]]
         cuts = list[PrunedStep]()
         with self._entered():
-            steps = self.machine.steps(self._snapshot(state), rules, cuts, self.lifted)
+            steps = self.machine.steps(self._snapshot(state), rules, cuts, self._lifted)
             return self._transitions(steps), bool(cuts)
 
     def taken(self, state: State, label: Label) -> list[Transition]:

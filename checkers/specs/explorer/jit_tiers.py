@@ -139,8 +139,10 @@ class JitTierUpgrade:
 
     def close(self) -> None:
         """Give up what is not done, and note the time that the search has spent on slow code."""
-        for build in filter(None, (self._under_way, self._kernels)):
-            build.give_up()
+        if self._under_way is not None:
+            self._under_way.give_up()
+        if self._kernels is not None:
+            self._kernels.give_up()
         if self._used and self._used >= _BRIEF * PATIENCE:
             for spec in self._todo:
                 spec.source.note_searched(self._earlier + self._used)
