@@ -96,11 +96,15 @@ class LineRecorder:
         by_file = defaultdict(list)
         for function in functions:
             by_file[function.__code__.co_filename].append(function)
-        sources = dict(_sources(by_file, is_adapters=topic != CODE_LINES))
+        is_adapters = topic != CODE_LINES
+        sources = {}
+        for file in by_file:
+            with suppress(OSError, SyntaxError, ValueError, RecursionError):
+                sources[file] = probed_source(file, read_source(file), is_adapters=is_adapters)
         for file, source in sources.items():
             if source.imports & _BYTECODE_READERS:
                 self.note_gap(Gap.BYTECODE, file)
-            if source.imports & _PROCESS_STARTERS and topic == CODE_LINES:
+            if source.imports & _PROCESS_STARTERS and not is_adapters:
                 self.note_gap(Gap.PROCESS, file)
         if self.table.notes(Gap.BYTECODE):  # It may be given the functions of any file.
             return []
@@ -188,12 +192,6 @@ def _is_unwound(error: BaseException | None) -> bool:
     if isinstance(error, GeneratorExit) and error.__traceback__ is not None:
         return bool(error.__traceback__.tb_frame.f_code.co_flags & inspect.CO_COROUTINE)
     return not isinstance(error, Exception) and type(error).__module__.startswith(OURS)
-
-
-def _sources(files: Iterable[str], *, is_adapters: bool) -> Iterator[tuple[str, ProbedSource]]:
-    for file in files:
-        with suppress(OSError, SyntaxError, ValueError, RecursionError):
-            yield file, probed_source(file, read_source(file), is_adapters=is_adapters)
 
 
 def _replaced(code: CodeType, copies: dict[CodeType, CodeType]) -> CodeType:

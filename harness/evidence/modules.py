@@ -7,11 +7,12 @@ import importlib
 import importlib.util
 import sys
 import sysconfig
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from types import MethodType, ModuleType
 
 from quorate.language.base.diagnostics import syntax_nodes
+from quorate.language.base.graphs import depth_first
 from quorate.language.base.sources import NOTEBOOK, module_file, module_syntax, own_names
 
 from ..user_errors import is_installed
@@ -30,15 +31,13 @@ def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
 
     Installed packages, code shared by all adapters and known flaws (`flaws.py`) are excluded.
     """
-    found: dict[str, None] = {}
-    todo = [adapter.__name__]
-    while todo:
-        name = todo.pop()
-        if name in found or not is_code(name) or has_flaws(name):
-            continue
-        found[name] = None
-        todo += imported_by(name)
+    found = depth_first(_of_code([adapter.__name__]), lambda name: _of_code(imported_by(name)))
     return tuple(sorted(found))
+
+
+def _of_code(names: Iterable[str]) -> list[str]:
+    """Those of some modules that are code, and hold no known flaws."""
+    return [name for name in names if is_code(name) and not has_flaws(name)]
 
 
 def has_flaws(name: str) -> bool:

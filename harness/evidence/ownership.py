@@ -31,17 +31,13 @@ class ImplementationCode:
         for module in self.modules:
             if uses_harness(vars(module)):
                 self._adapter_files.update(source_files(module))
-        mixed = self._adapter_files | {file for file, _ in self._harness}
-        self._mixed = mixed
+        self._mixed = self._adapter_files | {file for file, _ in self._harness}
         self.adapter_modules = [x for x in self.modules if self._adapter_files & {*source_files(x)}]
-        self._excluded = mixed if self._files - mixed else set()
+        self._excluded = self._mixed if self._files - self._mixed else set()
 
     def owns(self, code: CodeType) -> bool:
         """True for code of the implementation itself."""
-        file = code.co_filename
-        outermost = code.co_qualname.partition(".")[0]
-        is_harness = file in self._excluded or (file, outermost) in self._harness
-        return self.is_in_session(code) and not is_harness
+        return self.is_in_session(code) and not self.is_known_not_to_own(code)
 
     def is_in_session(self, code: CodeType) -> bool:
         """True for code of the implementation or its adapter, but for `project` and the spec."""

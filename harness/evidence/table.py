@@ -15,15 +15,6 @@ _SLOTS = 4096
 _KEY = 2048  # bytes
 _PAGE = 4096  # bytes of data for each key
 _COLUMNS = _PAGE // 8
-_column = 0
-
-
-def _choose_column() -> None:
-    global _column
-    _column = os.getpid() % _COLUMNS
-
-
-os.register_at_fork(after_in_child=_choose_column)
 
 
 class SharedTable:
@@ -69,7 +60,7 @@ class SharedTable:
 
     def count(self, *key: str) -> None:
         """Add one to a counter. Each process has a column, so that none undoes another's work."""
-        self._counters[self._slot(key) * _COLUMNS + _column] += 1
+        self._counters[self._slot(key) * _COLUMNS + os.getpid() % _COLUMNS] += 1
 
     def total(self, *key: str) -> int:
         """The value of a counter."""
