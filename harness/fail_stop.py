@@ -8,14 +8,13 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NoReturn
 
-_ENDINGS = "_exit", "abort"
+from .event_loop.scheduler import replaced
 
 
 @contextmanager
 def surviving_exits() -> Iterator[None]:
     """Within it, `os._exit` and `os.abort` raise SystemExit for the code in this process."""
     process = os.getpid()
-    originals = {name: getattr(os, name) for name in _ENDINGS}
 
     def stand_in(original: Callable[..., NoReturn]) -> Callable[..., NoReturn]:
         def end(*status: int) -> NoReturn:
@@ -26,10 +25,5 @@ def surviving_exits() -> Iterator[None]:
 
         return end
 
-    for name, original in originals.items():
-        setattr(os, name, stand_in(original))
-    try:
+    with replaced(os, "_exit", stand_in(os._exit)), replaced(os, "abort", stand_in(os.abort)):
         yield
-    finally:
-        for name, original in originals.items():
-            setattr(os, name, original)

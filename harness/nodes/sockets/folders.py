@@ -6,8 +6,10 @@ import os
 import sys
 import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import chdir, contextmanager
 from pathlib import Path
+
+from ...event_loop.scheduler import replaced
 
 
 class NodeFolders:
@@ -23,20 +25,16 @@ class NodeFolders:
     @contextmanager
     def entered(self) -> Iterator[None]:
         """Make them the process's working and temporary folder. Imports find what they did."""
-        working = os.getcwd()
-        temporary = tempfile.tempdir
         search_path = sys.path
         if any(str(entry)[:1] != "/" for entry in search_path):
-            sys.path = [_anchored(entry) for entry in search_path]
-        tempfile.tempdir = self._temporary
-        try:
-            os.chdir(self._working)
+            search_path = [_anchored(entry) for entry in search_path]
+        with (
+            replaced(sys, "path", search_path),
+            replaced(tempfile, "tempdir", self._temporary),
+            chdir(self._working),
+        ):
             yield
             self._working = os.getcwd()
-        finally:
-            os.chdir(working)
-            tempfile.tempdir = temporary
-            sys.path = search_path
 
     def may_write(self, path: str) -> bool:
         """True for a path in these folders, and for a device such as /dev/null."""
