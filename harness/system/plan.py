@@ -180,10 +180,8 @@ class SystemPlan:
         arguments = {}
         for parameter in list(signature_of(function).parameters.values())[1:]:
             alike = [x for x in offered if folded(x) == folded(parameter.name)]
-            if parameter.name in offered or alike:
-                arguments[parameter.name] = (
-                    parameter.name if parameter.name in offered else alike[0]
-                )
+            if alike:
+                arguments[parameter.name] = parameter.name if parameter.name in alike else alike[0]
             elif parameter.kind not in _VARIADIC:
                 self._problems.append(
                     f"`{name}` has the parameter `{parameter.name}`, but can get only "

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.language.base.kinds import Kind
+from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
 from quorate.support.system import memory_folder
 from quorate.traces.partial_states import IGNORE, Named
@@ -89,14 +90,17 @@ class SystemSession(LayeredSession):
         if self._plan.has(INTERCEPT):
             HeldTraffic(loop.network, glue.intercept)
         with self._timers.calling():
-            await self._start_all()
+            await _awaited(glue.setup())
+            self._is_set_up = True
+            for host in self._hosts():
+                await host.start()
         await self._wait_for_work()
 
     def _declare(self, name: str) -> None:
         each = self._plan.hosts[name].each
         members = self.glue.parameters.get(each, self.glue.initial.get(each)) if each else [name]
         hosts = self._groups[name] = {}
-        taken = {host.name for group in self._groups.values() for host in group.values()}
+        taken = {host.name for host in self._hosts()}
         for member in members:
             is_free = isinstance(member, str) and member not in taken
             host_name = member if is_free else f"{name} {member}"
@@ -118,12 +122,8 @@ class SystemSession(LayeredSession):
         folder.mkdir(parents=True)
         return folder
 
-    async def _start_all(self) -> None:
-        await _awaited(self.glue.setup())
-        self._is_set_up = True
-        for hosts in self._groups.values():
-            for host in hosts.values():
-                await host.start()
+    def _hosts(self) -> list[RunningHost]:
+        return [host for group in self._groups.values() for host in group.values()]
 
     async def close(self) -> None:
         """Call `teardown`, and stop all hosts as a crash does."""
@@ -132,9 +132,8 @@ class SystemSession(LayeredSession):
                 await _awaited(self.glue.teardown())
         finally:
             self._driver.loop.find_unretrieved()  # That of a dead host would be excused.
-            for hosts in self._groups.values():
-                for host in hosts.values():
-                    host.crash()
+            for host in self._hosts():
+                host.crash()
             if self._folder is not None:
                 with unscheduled():
                     shutil.rmtree(self._folder, ignore_errors=True)
@@ -188,8 +187,10 @@ class SystemSession(LayeredSession):
 
     async def _attempt(self, label: Label, before: Named, after: Named) -> object:
         step = self._plan.step(label)
-        taken = self._take_messages(label, before, after)
+        taken: list[Taken] = []
         try:
+            for name, network in self._networks.items():
+                taken += _taken_by(label, network, before[name], after[name])
             with self._timers.calling():
                 result = await self._perform(step, label, taken)
             if self.glue._spawned:
@@ -213,21 +214,6 @@ class SystemSession(LayeredSession):
         for task in tasks:
             if task.done() and not task.cancelled():
                 task.result()
-
-    def _take_messages(self, label: Label, before: Named, after: Named) -> list[Taken]:
-        arguments = [*(value for _, value in label.parameters), *label.choices]
-        is_fault = label.kind in BY_ENVIRONMENT
-        taken: list[Taken] = []
-        for name, network in self._networks.items():
-            if label.kind is Kind.DUPLICATE:
-                network.duplicate(before[name], after[name])
-                continue
-            try:
-                taken += network.take(before[name], after[name], arguments, is_fault=is_fault)
-            except StepRefused:
-                put_back(taken)
-                raise
-        return taken
 
     async def _perform(self, step: StepPlan, label: Label, taken: list[Taken]) -> object:
         if crashing := self._hosts_in(step.crashes, label):
@@ -332,6 +318,15 @@ class SystemSession(LayeredSession):
             name: hosts[name].is_up if name in hosts else IGNORE for name in self.glue.initial["up"]
         }
         return {"up": up, "crashes": self.glue.crashes}
+
+
+def _taken_by(label: Label, network: Network, before: Value, after: Value) -> list[Taken]:
+    """Let a network follow a step, and return the messages that the step concerns."""
+    if label.kind is Kind.DUPLICATE:
+        network.duplicate(before, after)
+        return []
+    arguments = [*(value for _, value in label.parameters), *label.choices]
+    return network.take(before, after, arguments, is_fault=label.kind in BY_ENVIRONMENT)
 
 
 async def _awaited(result: Any) -> None:
