@@ -17,7 +17,6 @@ from typing import TypeVar
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.retries import with_capacity
-from quorate.language.roles.table import SpecRoles
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
@@ -438,11 +437,14 @@ class _DesignPair:
             looks_alike = all(_look_alike(shown, flawed, state) for state in states)
             if looks_alike and result.outcome is Outcome.STATE_MISMATCH:
                 return _left_earlier(result)
-        if shown is not None and refuses and self._discards(steps, step, shown):
+        if shown is not None and refuses:
             label = steps.labels[step - 1]
-            doubts = discard_doubts(label, steps.named(step - 1), shown, self._roles)
-            result = omitting(result, doubts)
-            return _not_shown(result, found.hidden) if found.refused else _cleared(result)
+            before = steps.named(step - 1)
+            claimed = variables_read(self.trace.meta.property, self.correct.ir)
+            roles = Assumptions.of(self.tester.adapter).roles_in(self.correct)
+            if only_discards(label, before, shown, claimed, roles):
+                result = omitting(result, discard_doubts(label, before, shown, roles))
+                return _not_shown(result, found.hidden) if found.refused else _cleared(result)
         possible = found.alternatives
         if shown is not None and result.outcome is Outcome.STATE_MISMATCH and not has_run_on:
             possible = _fitting(possible, shown, result.seen)
@@ -450,23 +452,10 @@ class _DesignPair:
         if done is not None:
             # Code that has taken a refused step may be flawed, and refuse this one by accident.
             is_doubtful = found.refused and (refuses or result.outcome is Outcome.STEP_REFUSED)
-            if is_doubtful:
-                return _not_shown(result, found.hidden)
-            return _cleared(result)
+            return _not_shown(result, found.hidden) if is_doubtful else _cleared(result)
         if result.outcome is Outcome.STEP_REFUSED and not refuses:
             return _left_earlier(result)
         return _with(result, FlawEvidence.NEITHER, _NEITHER)
-
-    def _discards(self, steps: Trace, step: int, shown: Named) -> bool:
-        claimed = variables_read(self.trace.meta.property, self.correct.ir)
-        label = steps.labels[step - 1] if step else None
-        if label is None:
-            return False
-        return only_discards(label, steps.named(step - 1), shown, claimed, self._roles)
-
-    @property
-    def _roles(self) -> SpecRoles:
-        return Assumptions.of(self.tester.adapter).roles_in(self.correct)
 
     def _has_done(
         self, steps: Trace, step: int, alternative: Alternative, result: ReplayResult

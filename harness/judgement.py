@@ -65,12 +65,10 @@ def judge_replay(
         return of_correct(about, result)
     if correct is None or result.outcome is correct.outcome is Outcome.REPRODUCED:
         return of_correct(about, correct or result)
-    if has_mistake(correct):
+    if has_mistake(correct) or same_end(result, correct):
         return of_correct(about, correct)
     if result.outcome is Outcome.REPRODUCED:
         return _good(_AS_IT_SHOULD, "the code has the flaw switched on")
-    if same_end(result, correct):
-        return of_correct(about, correct)
     if result.outcome in _UNTOLD:
         return _untold(result)
     told = "not reproduced, though the flaw is switched on in the code"

@@ -295,7 +295,7 @@ class _SpecReplay:
 
     def _not_initial(self, initial: list[State | Trap]) -> ReplayResult:
         several = "an initial state" if len(initial) != 1 else "the initial state"
-        found = self._nearest(0, [state for state in initial if not isinstance(state, Trap)])
+        found = self._nearest(0, initial)
         reason = f"the trace's first state is not {several} of {self.ir.name}"
         return changed(self._ended(Outcome.DIVERGED_ON_SPEC, 0, reason), differences=found)
 
@@ -308,9 +308,7 @@ class _SpecReplay:
             reason = f"the step fails: {traps[0].message}"
         elif same:
             reason = "the step now has a different effect"
-            found = self._nearest(
-                index, [target for target in same if not isinstance(target, Trap)]
-            )
+            found = self._nearest(index, same)
         else:
             reason = "the step is not possible here"
             reasons = why_not(
@@ -324,13 +322,14 @@ class _SpecReplay:
         ended = self._ended(Outcome.DIVERGED_ON_SPEC, index, reason)
         return changed(ended, steps=index - 1, differences=found, why_not=reasons)
 
-    def _nearest(self, index: int, candidates: list[State]) -> tuple[FieldDiff, ...]:
+    def _nearest(self, index: int, candidates: Sequence[State | Trap]) -> tuple[FieldDiff, ...]:
         """The differences from the candidate that has the fewest."""
         ours = self.trace.named(index)
         names = self.trace.variables
         every = [
             state_differences(ours, dict(zip(names, candidate, strict=True)))
             for candidate in candidates
+            if not isinstance(candidate, Trap)
         ]
         return min(every, key=len, default=())
 

@@ -223,17 +223,12 @@ def place(file: str, line: int | None) -> str:
     return f"{Path(file).name}:{line}"
 
 
+@cache
 def place_in_package(file: str, line: int | None) -> str:
     """Like `place`, but a file of an installed library has its package, as `pool/base.py:7`."""
-    if not is_installed(file):
-        return place(file, line)
     folder = Path(file).parent
-    return f"{folder.name}/{place(file, line)}" if _is_package(folder) else place(file, line)
-
-
-@cache
-def _is_package(folder: Path) -> bool:
-    return (folder / "__init__.py").exists()
+    is_in_package = is_installed(file) and (folder / "__init__.py").exists()
+    return f"{folder.name}/{place(file, line)}" if is_in_package else place(file, line)
 
 
 @cache
