@@ -6,8 +6,8 @@ import codecs
 import linecache
 import os
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
-from functools import cache
+from dataclasses import dataclass, field, replace
+from functools import cache, lru_cache
 from pathlib import Path
 
 from quorate.support.suggestions import brief, suggestion
@@ -87,21 +87,28 @@ def definitions_of(module: tree.Module) -> dict[str, tree.Declared]:
     return {head.name: head for head in heads}
 
 
-def _loaded(
-    path: Path, text: str, start: int = 0, is_library: bool = False, translates: bool = True
-) -> ModuleFile:
+@lru_cache(maxsize=32)  # Each instance of a module reads it again.
+def _parsed(path: Path, text: str, start: int, translates: bool) -> ModuleFile:
     parsed = parse_module(text, str(path), start)
     status = TranslationStatus()
     if algorithm := ALGORITHM.search(text, start):
         from ..pluscal.reading import reconciled
 
         parsed, status = reconciled(parsed, text, str(path), algorithm.start(), translates)
+    return ModuleFile(parsed.module, parsed.tokens, parsed.warnings, text, path, translation=status)
+
+
+def _loaded(
+    path: Path, text: str, start: int = 0, is_library: bool = False, translates: bool = True
+) -> ModuleFile:
+    file = _parsed(path, text, start, translates)
+    warnings = list(file.warnings)
     overrides = (f"{path.stem}.class", f"{path.stem}.java", "tlc2/overrides")
     found = [name for name in overrides if not is_library and os.path.exists(path.parent / name)]
     if found:
         message = f"{found[0]} is not run: the definitions of this module are used instead"
-        parsed.warnings.append(Diagnostic(Code.IMPORT, message, parsed.module.head.span))
-    return ModuleFile(parsed.module, parsed.tokens, parsed.warnings, text, path, is_library, status)
+        warnings.append(Diagnostic(Code.IMPORT, message, file.module.head.span))
+    return replace(file, warnings=warnings, is_library=is_library)
 
 
 class ModuleFinder:
