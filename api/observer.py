@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from quorate.checkers.specs.explorer.bfs.search import SearchProgress
     from quorate.language.machine import SearchFigures
 
-    Adviser = Callable[[SearchProgress], Iterable[str]]
+    Adviser = Callable[[SearchProgress | None], Iterable[str]]
 
 
 class ProgressMeter:
@@ -76,6 +76,8 @@ class Observer:
         """The doubts about the call itself, which no engine knows of."""
         self.tested: dict[object, TestedCode] = {}
         """The code that the call has loaded in order to test it."""
+        self.adviser: Adviser = lambda _: ()
+        """That of the check which is running."""
 
     def seconds_before_call(self) -> float:
         """The time that a command has taken to start, when it calls its function."""
@@ -139,6 +141,12 @@ def doing(stage: str) -> AbstractContextManager[None]:
 def progress_meter(*, quiet: bool = False) -> ProgressMeter:
     """A meter for one engine. See `Observer.meter`."""
     return current_observer().meter(quiet=quiet)
+
+
+def show_with_advice(meter: ProgressMeter, figures: SearchProgress) -> None:
+    """Report the figures of a search. Its adviser hears of them even if the meter is silent."""
+    advice = list(current_observer().adviser(figures))
+    meter.show(figures, lambda _: advice)
 
 
 def running_user_code() -> AbstractContextManager[None]:

@@ -8,9 +8,11 @@ from functools import partial
 
 from .instance import Instance
 from .ir import nodes
+from .ir.analysis.unread_fields import Field, asserts, unread_fields
 from .ir.nodes import Stmt
-from .ir.walk import find, locals_read, state_read
+from .ir.walk import locals_read, state_read
 from .symmetry.order_dependence import dependences, needs_graph, symmetric_sorts
+from .values.tuples import is_record_class
 
 
 @dataclass(frozen=True)
@@ -22,6 +24,10 @@ class SoundReduction:
     """The variables and fields in which states may differ, and still count as one."""
     symmetric: tuple[tuple[str, ...], ...] = ()
     """The sets whose members are permuted, beyond those that the spec declares."""
+    obstacles: tuple[str, ...] = ()
+    """The places that keep values from being permuted, in words."""
+    blanked: tuple[Field, ...] = ()
+    """The fields of a class's records that the explorer keeps constant."""
 
     @property
     def strength(self) -> tuple[int, int]:
@@ -45,14 +51,21 @@ def class_reductions(
     refinements = tuple(refinement for refinement in ir.refinements if refinement.name in claims)
     if not instance.compiled:
         return [SoundReduction(lambda: instance)]
-    breaks = dependences(replace(ir, properties=asked, refinements=refinements))
+    checked = replace(ir, properties=asked, refinements=refinements)
+    breaks = dependences(checked)
     sorts = frozenset().union(*(symmetric_sorts(variable.type) for variable in ir.variables))
     sorts = sorts.difference(*(place.sorts for place in breaks if place.claim is None))
     members = (map(str, instance.universe.nodes[sort]) for sort in sorted(sorts) if symmetry)
     may_share_objects = instance.shape and instance.shape.unsafe
     needs_all = may_share_objects or refinements or any(map(needs_graph, asked))
     hidden = () if needs_all else _unneeded(ir, asked)
-    return [SoundReduction(partial(instance.hiding, hidden), hidden, tuple(map(tuple, members)))]
+    records = [name for name, made in instance.universe.records.items() if is_record_class(made)]
+    fields: tuple[Field, ...] = ()
+    # A step that changes only such a field would change nothing, which a step property can see.
+    if not (needs_all or instance.processes or any(claim.kind.of_steps for claim in asked)):
+        fields = tuple(unread_fields(replace(checked, hidden=hidden), records))
+    plain = SoundReduction(partial(instance.hiding, hidden), hidden, tuple(map(tuple, members)))
+    return [replace(plain, left_out=(*hidden, *map(".".join, fields)), blanked=fields), plain]
 
 
 def _unneeded(ir: nodes.SpecIR, asked: Iterable[nodes.Property]) -> tuple[str, ...]:
@@ -85,18 +98,14 @@ def _deciding(body: Iterable[Stmt], variables: set[str], names: frozenset[str]) 
             case nodes.For(head, inner):
                 pass
             case nodes.Assign(place) | nodes.Mutate(_, place) if place.var not in variables:
-                yield from filter(_asserts, [statement])
+                yield from filter(asserts, [statement])
                 continue
             case nodes.Bind(name) if name not in names:
-                yield from filter(_asserts, [statement])
+                yield from filter(asserts, [statement])
                 continue
             case _:
                 yield statement
                 continue
         parts = list(_deciding(inner, variables, names))
-        if parts or _asserts(head):
+        if parts or asserts(head):
             yield from (head, *parts)
-
-
-def _asserts(node: object) -> bool:
-    return any(use.op is nodes.Op.CHECK for use in find(node, nodes.Apply))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 from math import ceil
@@ -16,6 +15,7 @@ from quorate.language.base.diagnostics import CompilerObstacle
 from quorate.language.instance import Instance
 from quorate.language.ir.capacity import Key
 from quorate.language.ir.nodes import PropertyKind, TrapKind
+from quorate.language.machine import SearchFigures
 from quorate.language.obstacles import obstacle_lines
 from quorate.language.outline import SLOWER, SpecOutline
 from quorate.language.translated import TranslatableInstance
@@ -31,8 +31,15 @@ from quorate.support.suggestions import unknown
 from ..catalog.manifest import DEADLOCK
 from ..catalog.model import Model
 from ..catalog.settings import CheckSettings
-from ..observer import ProgressMeter, doing, notify, progress_meter, running_user_code
-from .advice import SpeedupAdvisor
+from ..observer import (
+    ProgressMeter,
+    current_observer,
+    doing,
+    notify,
+    progress_meter,
+    running_user_code,
+    show_with_advice,
+)
 from .instances import build, implementation, prepared, under_python
 
 if TYPE_CHECKING:
@@ -85,6 +92,8 @@ class CheckLimits:
     operator: bool = False
     at_random: bool = False
     """If CPython has to take over, it takes random runs too."""
+    blanked: tuple[tuple[str, str], ...] = ()
+    """Unread fields, with their records, that the explorer keeps constant."""
 
     def within(self, deadline: Deadline) -> CheckLimits:
         """The limits of a further search, which gets the time that is left."""
@@ -226,11 +235,12 @@ _Engine = Callable[[_EngineInputs], CheckResult]
 def _explore(job: _EngineInputs) -> CheckResult:
     from quorate.checkers.specs.explorer import explore_compiled
 
-    advice = SpeedupAdvisor(job.model, job.instance, job.settings)
+    if job.limits.blanked:
+        return _explore_blanked(job)
     stage = "compiling the spec"
     if job.limits.cluster:
         stage = f"joining the cluster and {stage}"
-    with doing(stage), closing(advice):
+    with doing(stage):
         return explore_compiled(
             job.instance,
             properties=job.settings.properties,
@@ -249,8 +259,20 @@ def _explore(job: _EngineInputs) -> CheckResult:
             actors=job.limits.actors,
             shortest_runs=job.limits.shortest_runs,
             proposals_up_to=job.limits.proposals_up_to,
-            progress=lambda figures: job.progress.show(figures, advice),
+            progress=partial(show_with_advice, job.progress),
         )
+
+
+def _explore_blanked(job: _EngineInputs) -> CheckResult:
+    from quorate.checkers.specs.explorer.blanked import with_real_fields
+    from quorate.language.ir.analysis.unread_fields import blanked
+
+    edited = job.instance.edited(partial(blanked, job.limits.blanked))
+    limits = replace(job.limits, blanked=(), shortest_runs=0)  # CPython would not know those runs.
+    result = _explore(replace(job, instance=edited, limits=limits))
+    job.instance.grow_like(edited)
+    plain = under_python(job.model, job.settings.parameters, job.settings.flaws)
+    return with_real_fields(result, plain)
 
 
 def _python(job: _EngineInputs) -> CheckResult:
@@ -269,7 +291,7 @@ def _python(job: _EngineInputs) -> CheckResult:
         symmetry=bool(settings.symmetry),
         progress=job.progress.say,
         announce=job.progress.tell,
-        count=job.progress.count,
+        count=partial(_count_with_advice, job.progress),
         watch=job.watch,
         ends_early=True,
     )
@@ -286,6 +308,12 @@ def _python(job: _EngineInputs) -> CheckResult:
             partial_order_obstacle=why if settings.partial_order else "",
         ),
     )
+
+
+def _count_with_advice(meter: ProgressMeter, figures: SearchFigures) -> None:
+    meter.count(figures)
+    for line in current_observer().adviser(None):
+        meter.tell(line)
 
 
 def _swarm(job: _EngineInputs) -> CheckResult:

@@ -13,9 +13,10 @@ from quorate.checkers.result import (
     PropertyVerdict,
     SymmetryObstacle,
 )
+from quorate.checkers.specs.explorer.blanked import FieldFails
 from quorate.checkers.specs.translated.results import left_open
 from quorate.language.instance import Instance
-from quorate.language.reduction import SoundReduction, class_reductions
+from quorate.language.reduction import Reducer, SoundReduction, class_reductions
 from quorate.language.translated import TranslatableInstance
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
@@ -44,11 +45,7 @@ class ReducedCheck:
     limits: CheckLimits
 
     def __post_init__(self) -> None:
-        symmetry = self.settings.symmetry is not False
-        if isinstance(self.instance, TranslatableInstance):
-            self._reductions = cache(self.instance.reducer(symmetry=symmetry))
-        else:
-            self._reductions = cache(partial(class_reductions, self.instance, symmetry=symmetry))
+        self._reductions = cache(reducer_of(self.instance, self.settings))
         self._deadline = Deadline(self.limits.time_limit)
         asked = self.settings.properties
         spans = {claim.name: claim.span for claim in self.instance.ir.properties}
@@ -78,7 +75,7 @@ class ReducedCheck:
         search = partial(self._searched, claims, tuple(self._obstacles(fewer, others)))
         most = TRIAL_STATES
         while fewer:
-            turn = replace(limits, max_states=min(most, limits.max_states or most))
+            turn = _at_most(limits, most)
             instance, result = search(turn)
             if not _has_filled(result, turn):
                 return instance, result
@@ -112,10 +109,13 @@ class ReducedCheck:
             settings = replace(settings, properties=claims)
         failures: list[SymmetryObstacle] = []
         for reduction in self._reductions(claims):
-            instance, result = self._with(reduction, settings, limits.within(self._deadline))
+            try:
+                instance, result = self._with(reduction, settings, limits.within(self._deadline))
+            except FieldFails:
+                continue
             own = list(_failures(result))
             failures += own
-            if not own:
+            if not own or self.instance.compiled:  # Only a module has guards.
                 break
         if self.instance.is_translatable:  # Its traces are those of the spec as it is written.
             instance = self.instance
@@ -127,7 +127,9 @@ class ReducedCheck:
         why_not = result.search.partial_order_obstacle if settings.partial_order else ""
         search = replace(
             result.search,
-            reduction=AppliedReduction(reduction.left_out, symmetric, obstacles),
+            reduction=AppliedReduction(
+                reduction.left_out, symmetric, obstacles + reduction.obstacles
+            ),
             symmetry_obstacles=(*declined, *unsound),
             partial_order_obstacle=why_not,
         )
@@ -142,12 +144,31 @@ class ReducedCheck:
         if settings.symmetry is None and (reduction.symmetric or is_compiled):
             settings = replace(settings, symmetry=True)
         if reduction.left_out:  # The states that stand for others do not show all values.
-            limits = replace(limits, proposals_up_to=0)
-        elif is_compiled and settings.given.partial_order is None:
-            instance, result = self.decide(self.instance, settings.with_partial_order(True), limits)
-            if not (result.search.skipped_steps and result.never_taken()):  # It may hide an action.
+            limits = replace(limits, proposals_up_to=0, blanked=reduction.blanked)
+        search = partial(self.decide, reduction.applied())
+        if reduction.left_out or settings.given.partial_order is not None:
+            return search(settings, limits)
+        if not is_compiled:  # Only compiled code skips steps, and a small search does without it.
+            turn = _at_most(limits, TRIAL_STATES)
+            instance, result = search(settings, turn)
+            if turn == limits or not _has_filled(result, turn):
                 return instance, result
-        return self.decide(reduction.applied(), settings, limits)
+        instance, result = search(settings.with_partial_order(True), limits.within(self._deadline))
+        if result.search.skipped_steps and result.never_taken():  # It may hide an action.
+            return search(settings, limits.within(self._deadline))
+        return instance, result
+
+
+def reducer_of(instance: Instance, settings: CheckSettings) -> Reducer:
+    """The analysis of an instance in its language."""
+    symmetry = settings.symmetry is not False
+    if isinstance(instance, TranslatableInstance):
+        return instance.reducer(symmetry=symmetry)
+    return partial(class_reductions, instance, symmetry=symmetry)
+
+
+def _at_most(limits: CheckLimits, states: int) -> CheckLimits:
+    return replace(limits, max_states=min(states, limits.max_states or states))
 
 
 def _has_filled(result: CheckResult, limits: CheckLimits) -> bool:

@@ -26,6 +26,7 @@ from ..core.terms import (
 )
 from ..core.uses import UseTable
 from ..core.values import Function, Value
+from ..evaluation.generation.facts import lists_variables
 
 _DEEPEST = 6  # steps of a path; all below them is needed
 
@@ -81,7 +82,7 @@ class Influence:
             ):
                 yield _Assigned(variable.index), WHOLE
                 yield from self._along(value, self._needed[variable.index])
-            case Builtin("UNCHANGED", (subscript,)) if _has_only_variables(subscript):
+            case Builtin("UNCHANGED", (subscript,)) if lists_variables(subscript):
                 yield from ((_Assigned(index), WHOLE) for index in listed_variables(subscript))
             case Builtin("/\\", parts):
                 yield from self._in_a_row(parts)
@@ -217,13 +218,6 @@ def _into_any(*paths: Path) -> Paths:
 
 def _is_plain(definition: terms.Definition) -> bool:
     return not (definition.is_recursive or any(name.arity for name in definition.parameters))
-
-
-def _has_only_variables(subscript: Term) -> bool:
-    match behind_names(subscript):
-        case Builtin("tuple", items):
-            return all(map(_has_only_variables, items))
-    return isinstance(behind_names(subscript), Variable)
 
 
 def _step(key: Term) -> Value:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
+from pathlib import Path
 
 from ..core import terms
 from ..core.terms import Binder, Binding, Builtin, Call, Literal, Term, behind_names, reached
@@ -38,6 +39,21 @@ def constants_in(roots: Iterable[Term], value_of: ValueOf) -> set[Value] | None:
         if isinstance(term, terms.Record):
             found.update(name for name, _ in term.fields)
     return found - {None}
+
+
+def obstacles_in(roots: Collection[Term], value_of: ValueOf) -> Iterator[str]:
+    """The operators that are not symmetric, and each constant `CHOOSE` that singles out a name."""
+    for term in reached(roots, skips=lambda term: value_of(term) is not None):
+        if isinstance(term, Builtin) and term.name not in SYMMETRIC:
+            yield f"{term.name} ({_place_of(term)}) rules out symmetry"
+    for term in reached(roots):
+        is_choice = isinstance(term, Binding) and term.binder is Binder.CHOOSE
+        if is_choice and type(chosen := value_of(term)) in (str, ModelValue):
+            yield f"CHOOSE ({_place_of(term)}) keeps {chosen} out of every symmetry"
+
+
+def _place_of(term: Term) -> str:
+    return f"{Path(term.span.file).name}:{term.span.line}"
 
 
 def interchangeable(candidates: Iterable[Value], constants: set[Value]) -> Iterator[list[Value]]:

@@ -26,7 +26,7 @@ from ..formulas.tlc import draws_in
 from ..library.index import PROJECTED
 from ..syntax.errors import deep_stack
 from .influence import Influence
-from .interchangeable import Guarding, constants_in, interchangeable
+from .interchangeable import Guarding, constants_in, interchangeable, obstacles_in
 
 _LARGEST_CONSTANT = 500  # elements; a larger set is judged by the terms that it is made of
 _SECONDS = 0.5  # for a constant, after which it is judged by its terms too
@@ -67,11 +67,13 @@ class ModuleReducer:
         singles = [[members] for members in sets] if len(sets) > 1 else []
         choices = [sets, *singles, []] if sets else [sets]
         order = whole.module.order
+        roots = [whole.init, *self._actions, *predicates] if self._symmetry else []
         return [
             SoundReduction(
                 partial(self._applied, claims, view, choice),
                 left_out,
                 tuple(tuple(shown(member, order) for member in members) for members in choice),
+                tuple(dict.fromkeys(obstacles_in(roots, self._value_of))),
             )
             for choice in choices
         ]

@@ -94,12 +94,13 @@ def is_recursive_function(definition: Definition) -> bool:
     return is_function and definition.is_recursive
 
 
-def _lists_variables(term: Term) -> bool:
+def lists_variables(term: Term) -> bool:
+    """True for a variable, or for nested tuples of variables."""
     match term:
         case terms.Builtin("tuple", parts):
-            return all(map(_lists_variables, parts))
+            return all(map(lists_variables, parts))
         case terms.Call(definition, ()) if not definition.is_recursive:
-            return _lists_variables(definition.body)
+            return lists_variables(definition.body)
     return isinstance(term, terms.Variable)
 
 
@@ -186,7 +187,7 @@ class FactTable:
             return facts._replace(strict=self._strict(term.arguments[:1]))
         if term.name in LOOPS:
             facts = facts._replace(has_loop=True)
-        if term.name in _SUBSCRIPTED and _lists_variables(term.arguments[-1]):
+        if term.name in _SUBSCRIPTED and lists_variables(term.arguments[-1]):
             action = _LEAF if term.name == "UNCHANGED" else self._of(term.arguments[0])
             facts = facts._replace(relevant=action.relevant)
         if term.name in _PRIMING or term.name == "ENABLED":

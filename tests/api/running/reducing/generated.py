@@ -45,6 +45,10 @@ RARE_GUARDS = [
     (r"Total(log) < 1", None),
     (r"ENABLED (count = 1 /\ count' = 0)", None),
     (r"Assert(count < 2 \/ x[n] < 2, 1)", None),
+    (None, "self.last != Note(n, 1)"),
+    (None, "Note(n, 0) not in self.log"),
+    (None, "sum(1 for m in self.msgs if m.to == n) < 2"),
+    (None, "len(self.log) < 2 or self.log[0] == self.log[1]"),
 ]
 UPDATES = {
     "x": [

@@ -148,3 +148,133 @@ def test_a_reduced_result_says_that_quantifiers_ran_in_one_order(reduced):
     claim = r"Some == \E n \in Node : n \in up \/ up = {}"
     result = reduced(*HISTORY, claim, cfg="INVARIANT Some")
     assert any("only in another order" in text for text in result.not_checked)
+
+
+def test_a_constant_choice_is_named(reduced):
+    first = r"First == CHOOSE n \in Node : TRUE"
+    start = "Init == up = {First} /\\ history = <<>>"
+    result = reduced(HISTORY[0], first, start, *HISTORY[2:], cfg="INVARIANT Small")
+    assert result.search.reduction.symmetric == (("b", "c"),)
+    assert "CHOOSE (M.tla:5) keeps a out of every symmetry" in result.search.reduction.obstacles
+
+
+def test_an_operator_that_reads_names_is_named(reduced):
+    named = r'Named == \A n \in up : ToString(n) # "d"'
+    result = reduced("INSTANCE TLC", *HISTORY, named, cfg="INVARIANT Named")
+    assert "ToString (M.tla:11) rules out symmetry" in result.search.reduction.obstacles
+
+
+INDEPENDENT = (
+    "VARIABLES x, y, z",
+    "Init == x = 0 /\\ y = 0 /\\ z = 0",
+    "X == x < 9 /\\ x' = x + 1 /\\ UNCHANGED <<y, z>>",
+    "Y == y < 9 /\\ y' = y + 1 /\\ UNCHANGED <<x, z>>",
+    "Z == z < 9 /\\ z' = z + 1 /\\ UNCHANGED <<x, y>>",
+    "Next == X \\/ Y \\/ Z",
+    "Small == x <= 9",
+)
+
+
+def test_a_large_module_skips_the_orders_of_independent_steps(reduced, monkeypatch):
+    assert reduced(*INDEPENDENT, cfg="INVARIANT Small").distinct_states == 1000
+    monkeypatch.setattr(reducing, "TRIAL_STATES", 100)
+    result = reduced(*INDEPENDENT, cfg="INVARIANT Small")
+    assert (result.verdict.name, result.never_taken()) == ("HOLDS", [])
+    assert result.distinct_states < 100
+
+
+STAMPED = """
+from dataclasses import dataclass
+from typing import Annotated
+from quorate.language import *
+
+@dataclass
+class Server:
+    term: int
+    stamp: int
+    seen: list[int]
+
+@record
+class Vote:
+    term: int
+    sent_at: int
+
+class Stamped(Spec):
+    nodes: Nodes = parameter(2)
+    servers: dict[Node, Server]
+    votes: {votes}
+
+    def init(self) -> None:
+        self.servers = {{n: Server(0, 0, []) for n in self.nodes}}
+        self.votes = set()
+
+    @action
+    def tick(self, n: Node) -> None:
+        later = self.servers[n].stamp + 1
+        self.servers[n].stamp = later
+        self.servers[n].term = (self.servers[n].term + 1) % 4
+
+    @action
+    def vote(self, n: Node) -> None:
+        require({guard})
+        self.servers[n].seen.append(self.servers[n].stamp)
+        self.votes.add(Vote(self.servers[n].term, {time}))
+
+    @witness
+    def voted(self) -> bool:
+        return any(vote.term == 1 for vote in self.votes)
+
+    @invariant
+    def low(self) -> bool:
+        return all(vote.term < {most} for vote in self.votes)
+"""
+
+
+@pytest.fixture
+def stamped(tmp_path):
+    def search(guard="True", most=4, time="self.servers[n].stamp", votes="set[Vote]"):
+        path = tmp_path / f"stamped_{tmp_path.name}.py"
+        path.write_text(STAMPED.format(guard=guard, most=most, time=time, votes=votes))
+        options = {"reduce": True, "symmetry": False, "confirm": 0.2, "max_states": 1000}
+        return check(str(path), trace_dir=tmp_path, **options).evidence
+
+    return search
+
+
+def test_the_unread_fields_of_a_class_make_no_search_endless(stamped):
+    result = stamped().result
+    assert result.search.reduction.left_out == ("Server.seen", "Server.stamp", "Vote.sent_at")
+    assert (result.verdict.name, result.distinct_states) == ("HOLDS", 4 * 4 * 2**4)
+    assert result.properties["voted"].name == "REACHED"
+
+
+def test_a_counterexample_has_the_unread_fields(stamped):
+    report = stamped(most=3)
+    (violation,) = report.result.violations
+    servers, votes = violation.trace.states[-1]
+    assert [(vote.term, vote.sent_at) for vote in votes] == [(3, 3)]
+    assert sorted(list(server.seen) for server in servers.values()) == [[], [3]]
+    assert '"sent_at"' in report.saved["low"].read_text()
+
+
+@pytest.mark.parametrize(
+    ("guard", "left_out"),
+    [
+        ("len(self.votes) < 3", ("Server.seen",)),
+        ("self.servers[n].stamp != 7", ("Server.seen", "Vote.sent_at")),
+        ("all(self.servers[k] == self.servers[n] for k in self.nodes)", ("Vote.sent_at",)),
+    ],
+)
+def test_a_field_stays_if_it_is_read_or_tells_records_apart(stamped, guard, left_out):
+    assert stamped(guard).result.search.reduction.left_out == left_out
+
+
+def test_a_run_that_fails_in_an_unread_field_is_no_counterexample(stamped):
+    result = stamped(most=3, time="6 // (3 - self.servers[n].stamp)").result
+    assert [violation.kind for violation in result.violations] == ["bounds"]
+    assert result.search.reduction.left_out == ()
+
+
+def test_a_bound_on_a_set_tells_its_records_apart(stamped):
+    result = stamped(votes="Annotated[set[Vote], at_most(4)]").result
+    assert [violation.kind for violation in result.violations] == ["bounds"]
