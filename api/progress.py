@@ -85,6 +85,8 @@ class _CallbackMeter(ProgressMeter):
         counts = figures.distinct, figures.depth, figures.generated, figures.frontier
         initial = figures.levels[0] if figures.levels else None
         self._send(Progress("status", figures_line(figures), *counts, initial))
+        for text in advice(figures):
+            self.tell(text)
 
     def count(self, figures: SearchFigures) -> None:
         counts = figures.distinct, figures.depth, figures.generated, figures.waiting

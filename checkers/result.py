@@ -20,6 +20,7 @@ from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.trace import Trace
 
+from .explanation import SearchExplanation
 from .growing_parts import GrowingPart
 
 if TYPE_CHECKING:
@@ -360,6 +361,8 @@ class SearchDetails:
     """The reason why partial order reduction was requested but not applied."""
     reduction: AppliedReduction | None = None
     """None without `--reduce`."""
+    explanation: SearchExplanation | None = field(default=None, compare=False)
+    """The reasons why the search has not ended, if it has not."""
     recounted: str = ""
     """A note on the other reductions with which a second search found the manifest's counts."""
     checkpoint: str = ""

@@ -25,7 +25,7 @@ from quorate.api.running.engines import CheckLimits
 from quorate.api.running.results import CheckReport
 from quorate.checkers.code.conformance import Conformance
 from quorate.checkers.result import CheckResult, Verdict, Violation
-from quorate.checkers.specs.growth import growth_note
+from quorate.checkers.specs.growth import explanation_lines
 from quorate.language.spec import Spec
 from quorate.reports.findings import findings
 from quorate.reports.judged import JobResult
@@ -187,8 +187,7 @@ def _told(report: CheckReport, violates: str | None) -> Iterator[str]:
     wanted = "to hold" if violates is None else f"to violate {violates}"
     reason = f" ({result.reason})" if result.reason else ""
     yield f"{report.model.name} is expected {wanted}: {result.verdict.value}{reason}"
-    if result.bounds.growing:
-        yield growth_note(result.bounds.growing, result.bounds.growth_limits)
+    yield from explanation_lines(result)
     for violation in result.violations:
         yield from _violation(report, violation)
     yield f"check again: {report.command}"

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.checkers.result import Verdict
-from quorate.checkers.specs.growth import growth_note
+from quorate.checkers.specs.growth import explanation_lines
 from quorate.support.omissions import SourceLine
 from quorate.support.plurals import counted
 from quorate.traces.itf.document import ItfDocument, read_document
@@ -80,11 +80,9 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
             case CiVerdict.INCONCLUSIVE if case.stopping_doubts:
                 yield ReportedFinding(case, about, _unaccepted(case, judged), open=True)
             case CiVerdict.INCONCLUSIVE:
-                reason = f"inconclusive: {case.reason}"
-                if names := case.result.bounds.growing:
-                    reason += f"\n{growth_note(names, case.result.bounds.growth_limits)}"
+                lines = [f"inconclusive: {case.reason}", *explanation_lines(case.result)]
                 place = case.place if case.implementation else _place(case, case.violates)
-                yield ReportedFinding(case, about, reason, place, open=True)
+                yield ReportedFinding(case, about, "\n".join(lines), place, open=True)
             case CiVerdict.SURPRISING if case.implementation:
                 lines = [*case.surprises, *_cause(case), *case.details]
                 if case.model in broken:

@@ -74,6 +74,7 @@ def check_json(check: CheckSummary) -> Json:
         **_attributes(result.claims, "fair_runs", "witnesses"),
         "unrefuted": as_json(result.claims.passed_by_tlc),
         **_attributes(result.search, "levels", "coverage", "skipped_steps", "reduction"),
+        "explanation": as_json(result.search.explanation),
         "unskipped": as_json(result.search.partial_order_obstacle),
         **_attributes(result.bounds, "growing", "growth_limits"),
         "left_out": as_json(result.bounds.cut_steps),

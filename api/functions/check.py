@@ -156,7 +156,15 @@ def check(
     folder = arguments.optional_path("trace_dir", trace_dir)
     require_trace_dir(folder)
     with limited_overall(time_limit, clock.elapsed):
-        report = run(model, settings, engine=engine, limits=limits, trace_dir=folder, quiet=False)
+        report = run(
+            model,
+            settings,
+            engine=engine,
+            limits=limits,
+            trace_dir=folder,
+            quiet=False,
+            explains=True,
+        )
     report = replace(report, result=replace(report.result, total_seconds=clock.elapsed))
     say_unsaved(report.unsaved, folder)
     result = CheckedSpec.of(check_result(report))

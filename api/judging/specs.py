@@ -138,6 +138,7 @@ def judge(
             trace_dir=trace_dir,
             quiet=True,
             instance=instance,
+            explains=case.entry.expected != Verdict.INCONCLUSIVE.value,
         )
     except SpecErrors as error:
         span = error.diagnostics[0].span

@@ -1,135 +1,191 @@
-"""Finds what would shorten a long search: symmetry, and parameters that are worth lowering.
+"""Explains a search that does not end, and finds smaller checks that do.
 
-Each parameter is tried one lower, in a short search. That runs in a new process, so that it cannot
-disturb the check, and the trials together get a small share of the time that the check has taken.
+The work runs in other processes, one at a time, so that it cannot disturb the check. They get a
+small share of its time, until it is clear that the search will not end within its limit.
 """
 
 from __future__ import annotations
 
 import contextlib
-import json
-import sys
+import math
+import pickle
 import time
-from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Generator, Iterator, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
 
+from quorate.checkers.explanation import SearchExplanation, SmallerCheck
+from quorate.checkers.result import INTERRUPTED, CheckResult
 from quorate.language.instance import Instance
+from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.memory import free_memory
-from quorate.traces.trace import stored
+from quorate.support.system import usable_cores
 
 from ..catalog.model import Model
-from ..catalog.registry import find
 from ..catalog.settings import CheckSettings
-from .instances import build
+from ..observer import current_observer, doing
 
 if TYPE_CHECKING:
     from quorate.checkers.specs.explorer.bfs.search import SearchProgress
     from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 
-_SHARE = 0.04  # of the seconds of the search, for all trials
-_USUAL = 0.8  # seconds that a trial is expected to take
-_SEARCH = 0.5  # seconds of its search
-_MEMORY = 128 << 20  # bytes of its search
-_SPARE = 1 << 30  # bytes that must be free before it starts
+Question = tuple[Any, ...]
+"""A method of `UnfinishedCheck`, and its arguments."""
+
+_SHARE = 0.04  # of the seconds of the search, for all other processes
+_LONG = 5.0  # seconds of a search before the first advice
+_USUAL = 2.0  # seconds that one is expected to take
+_PATIENCE = 1.0  # of the seconds of a search, for the wait after it
+_AFTERWARDS = 60.0  # seconds of that wait, at most
+_SPARE = 1 << 30  # bytes that must be free before a process starts
 _WORTH = 1.2  # times fewer states, from which on a parameter is named
 
 
 class SpeedupAdvisor:
     """Call it now and then during a long search, and `close` it in the end."""
 
-    def __init__(self, model: Model, instance: Instance, settings: CheckSettings) -> None:
+    def __init__(
+        self,
+        model: Model,
+        instance: Instance,
+        settings: CheckSettings,
+        deadline: Deadline = NO_DEADLINE,
+    ) -> None:
         self._model = model
-        self._instance = instance
+        self._unhinted = None if settings.symmetry or settings.reduce else instance
         self._settings = settings
-        self._untried: list[tuple[str, int]] | None = None
-        self._trial: SubprocessCall | None = None
-        self._lowered = ""
+        self._deadline = deadline
+        self._known = SearchExplanation()
+        self._untold: list[str] = []
+        self._questions = self._asked()
+        self._next: Question | None = next(self._questions)
+        self._call: SubprocessCall | None = None
         self._began = 0.0
         self._spent = 0.0
 
-    def __call__(self, figures: SearchProgress) -> Iterator[str]:
+    def __call__(self, figures: SearchProgress | None) -> Iterator[str]:
         """Yield the advice that has become known since the last call. It never waits."""
-        if self._instance.is_translation:  # Trials and the analysis of symmetry need a class.
-            return
-        if self._untried is None:
-            self._untried = list(self._lower())
-            yield from self._symmetry()
-        if self._trial is not None and self._trial.done():
-            answer = self._trial.answer()
-            self._trial = None
-            self._spent += time.perf_counter() - self._began
-            if answer is not None:  # Otherwise the spec refuses the value, for example.
-                smaller, whole = json.loads(answer)
-                yield from compared(self._lowered, figures.levels, smaller, whole)
-        due = self._spent + _USUAL <= _SHARE * figures.seconds
-        if due and self._trial is None and self._untried and free_memory() > _SPARE:
-            self._start(*self._untried.pop(0))
+        is_earned = self._spent + _USUAL <= _SHARE * self._deadline.elapsed
+        self._attend(may_start=is_earned or self._is_hopeless(figures))
+        if self._unhinted and self._unhinted.compiled and figures and figures.seconds >= _LONG:
+            from quorate.checkers.specs.explorer.forecast import symmetry_gain
+
+            times = symmetry_gain(self._unhinted, self._settings.properties)
+            self._unhinted = None
+            if times > 1:
+                yield f"would help: --symmetry, which gives up to {times:,} times fewer states"
+        while self._untold:
+            yield self._untold.pop(0)
+
+    @contextlib.contextmanager
+    def attending(self) -> Iterator[None]:
+        """Hear of the searches in a block."""
+        current_observer().adviser = self
+        try:
+            yield
+        finally:
+            self.close()
+            current_observer().adviser = lambda _: ()
+
+    def explained(self, result: CheckResult) -> CheckResult:
+        """An unfinished result with its explanation, which may take as long as the search did."""
+        from quorate.checkers.specs.explorer.forecast import total_states
+
+        wait = self._deadline.within(min(_PATIENCE * result.seconds, _AFTERWARDS))
+        may_wait = result.seconds >= _USUAL and not (result.interrupted or wait.is_over)
+        try:
+            with doing("looking for a smaller check"):
+                while self._attend(may_start=may_wait) and may_wait and not wait.is_over:
+                    time.sleep(0.02)
+        except KeyboardInterrupt:
+            result = result.stopped(INTERRUPTED)
+        known = self._known
+        levels = result.search.levels[:-1]  # The last one is not complete.
+        if len(levels) > 1:
+            known = replace(known, widening=levels[-1] / levels[-2])
+        low, high = total_states(levels)
+        is_endless = known.unbounded or result.bounds.growing
+        if (result.distinct_states or 0) <= high < math.inf and not is_endless:
+            likely = round(max(low, result.distinct_states or 0)), round(high)
+            known = replace(known, likely_states=likely)
+        return replace(result, search=replace(result.search, explanation=known))
 
     def close(self) -> None:
-        """Give up the trial that is under way."""
-        if self._trial is not None:
-            self._trial.give_up()
+        """Give up the process that is under way."""
+        if self._call is not None:
+            self._call.give_up()
 
-    def _symmetry(self) -> Iterator[str]:
-        from quorate.checkers.specs.explorer.forecast import symmetry_gain
+    def _is_hopeless(self, figures: SearchProgress | None) -> bool:
+        """True if the search will be late. One with no end in sight has two thirds to go."""
+        if 2 * self._deadline.elapsed < self._deadline.remaining:
+            return False
+        if figures is None or figures.stage:  # These take one core.
+            return usable_cores() > 1
+        from quorate.checkers.specs.explorer.forecast import forecast
 
-        if not self._settings.symmetry:
-            gain = symmetry_gain(self._instance, self._settings.properties)
-            if gain > 1:
-                yield f"--symmetry is sound here, and gives up to {gain:,} times fewer states"
+        low, high = forecast(figures).seconds
+        return min(high, max(low, 3 * figures.seconds)) - figures.seconds > self._deadline.remaining
 
-    def _lower(self) -> Iterator[tuple[str, int]]:
-        """The numbers and sizes of node sets that may be one lower, each with that value."""
-        for name, value in self._instance.parameters.items():
-            least = 0
-            if declared := self._model.parameters.get(name):
-                least = declared.at_least or (1 if declared.kind == "nodes" else 0)
-            if type(value) is int and value > least:
-                yield name, value - 1
+    def _attend(self, *, may_start: bool) -> bool:
+        """Take the answer of a process that has ended, and start the next. True while one runs."""
+        if self._call is not None and self._call.done():
+            answer = self._call.answer()
+            self._call = None
+            self._spent += time.perf_counter() - self._began
+            self._next = self._questions.send(answer and pickle.loads(answer))
+        if may_start and self._next and self._call is None and free_memory() > _SPARE:
+            from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 
-    def _start(self, name: str, value: int) -> None:
-        from quorate.checkers.specs.explorer.jit.background import SubprocessCall
+            self._began = time.perf_counter()
+            question = pickle.dumps((self._model, self._settings, *self._next))
+            self._call = SubprocessCall(f"{__package__}.smaller.checks:trial", question)
+        return self._call is not None
 
-        settings = self._settings
-        reduced = settings.symmetry or settings.partial_order
-        options = {
-            # Properties take time to compile, and change the levels only through a reduction.
-            "properties": settings.properties if reduced else (),
-            "symmetry": settings.symmetry,
-            "partial_order": settings.partial_order,
-        }
-        parameters = stored(self._instance.parameters) | {name: value}
-        question = json.dumps([self._model.name, parameters, settings.flaws, options])
-        self._lowered = f"--set {name}={value}"
-        self._began = time.perf_counter()
-        self._trial = SubprocessCall(f"{__name__}:trial", question.encode())
+    def _asked(self) -> Generator[Question | None, Any, None]:
+        """Yield each question for its answer, which is None if it has failed. Ends with None."""
+        self._known = (yield ("surveyed",)) or self._known
+        self._untold += self._known.lines()
+        costs, taken, candidates = (yield "candidates", self._known) or ({}, set(), [])
+        checks = [check for _, check in candidates]
+        if not self._known.reductions:
+            del checks[-1:]  # It is the check itself.
+        self._known = replace(self._known, costs=costs)
+        self._untold += SearchExplanation(costs=costs).lines()
+        low = -1  # the largest check that has ended
+        high = len(checks)  # the smallest that has not
+        while True:
+            self._known = replace(self._known, advice=_advice(checks, low, taken))
+            if high - low == 1:
+                yield None
+            # A trial that does not end costs most, so the smallest come first.
+            at = next((at for at in (0, 2, len(checks) - 1) if low < at < high), (low + high) // 2)
+            checks[at] = (yield "tried", *candidates[at]) or checks[at]
+            if checks[at].states is None:
+                high = at
+            else:
+                low = at
+                self._untold += checks[at].lines()
 
 
-def trial(question: bytes) -> bytes:
-    """The other process: a short search. Answers with its finished levels, and if they are all."""
-    from quorate.checkers.specs.explorer import explore_compiled
+def _advice(checks: list[SmallerCheck], ended: int, taken: set[str]) -> tuple[SmallerCheck, ...]:
+    """The largest check that has ended, and the next if it fails or loses one of some actions."""
+    if ended < 0:
+        return tuple(checks[:1])
+    is_lacking = checks[ended].violated or taken.intersection(checks[ended].never_taken)
+    return tuple(checks[ended : ended + 2]) if is_lacking else (checks[ended],)
 
-    name, parameters, flaws, options = json.loads(question)
-    with contextlib.redirect_stdout(sys.stderr):  # a spec's module may print
-        instance = build(find(name), parameters, tuple(flaws))
-        options |= {"time_limit": _SEARCH, "max_memory": _MEMORY, "workers": 1}
-        result = explore_compiled(instance, once=True, **options)
-    only_witnesses = all(violation.kind == "sometimes" for violation in result.violations)
-    whole = only_witnesses and not result.cut_short
-    levels = result.search.levels if whole else result.search.levels[:-1]
-    return json.dumps([levels, whole]).encode()
+
+def gain(levels: Sequence[int], smaller: Sequence[int]) -> float:
+    """The times fewer states that one search has than another, up to the depth that both know."""
+    return sum(levels[: len(smaller)]) / (sum(smaller[: len(levels)]) or 1)
 
 
 def compared(
     lowered: str, levels: Sequence[int], smaller: Sequence[int], whole: bool
 ) -> Iterator[str]:
     """Yield what a trial has shown, if it is a gain. `smaller` are its levels."""
-    depth = len(levels) if whole else min(len(levels), len(smaller))
-    ours = sum(levels[:depth])
-    theirs = sum(smaller if whole else smaller[:depth])
-    if not theirs or ours < _WORTH * theirs:
-        return
-    if whole:
-        yield f"{lowered} has only {theirs:,} states in all"
-    else:
-        yield f"{lowered} has {ours / theirs:,.1f} times fewer states up to depth {depth}"
+    depth = min(len(levels), len(smaller))
+    if whole and sum(levels) >= _WORTH * sum(smaller) > 0:
+        yield f"{lowered} has only {sum(smaller):,} states in all"
+    elif not whole and (times := gain(levels, smaller)) >= _WORTH:
+        yield f"{lowered} has {times:,.1f} times fewer states up to depth {depth}"

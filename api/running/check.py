@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -22,6 +23,7 @@ from ..catalog.model import Model
 from ..catalog.settings import CheckSettings, stored
 from ..folders import DEFAULT_TRACE_DIR
 from ..observer import notify
+from .advice import SpeedupAdvisor
 from .coroutines import decided_with_coroutines
 from .engines import EXPLORE, CheckLimits
 from .instances import build, runnable, under_python
@@ -37,12 +39,15 @@ def run(
     trace_dir: Path | None,
     quiet: bool,
     instance: Instance | None = None,
+    explains: bool = False,
 ) -> CheckReport:
     """Build the instance, run the engine and finish the result. Raises UsageError, SpecErrors.
 
-    Pass `instance` if it has already been built from these settings.
+    Pass `instance` if it has already been built from these settings. A check that `explains`
+    says why its search has not ended.
     """
     engine = _engine_for(model, engine, limits)
+    explains = explains and engine in (EXPLORE, PYTHON)
     limits = replace(limits, at_random=engine == SWARM)
     make = runnable if engine in (model.engines or (EXPLORE, SWARM)) else build
     if engine == PYTHON:
@@ -51,17 +56,14 @@ def run(
     try:
         instance = instance or make(model, settings.parameters, settings.flaws)
         deadline = Deadline(limits.time_limit)
-        decide = partial(decided_with_coroutines, engine, model, quiet=quiet)
-        try:
-            if settings.reduce and engine == EXPLORE:
-                from .follow_ups.reducing import ReducedCheck  # Most checks do without it.
-
-                instance, result = ReducedCheck(decide, instance, settings, limits).decided()
-            else:
-                instance, result = decide(instance, settings, limits)
-        except CheckpointOfOtherRelease as refusal:
-            instance, result = decide(instance, settings, _from_the_start(limits, refusal))
-        lift_overall_limit()
+        advisor = SpeedupAdvisor(
+            model, instance, settings, overall.deadline if overall else deadline
+        )
+        with advisor.attending() if explains else nullcontext():
+            instance, result = _decided(engine, model, instance, settings, limits, quiet=quiet)
+            lift_overall_limit()
+            if explains and result.cut_short and not result.violations:
+                result = advisor.explained(result)
     except KeyboardInterrupt:
         if not (overall and overall.has_interrupted):
             raise
@@ -101,6 +103,26 @@ def run(
         command=command,
         trace_dir=trace_dir,
     )
+
+
+def _decided(
+    engine: str,
+    model: Model,
+    instance: Instance,
+    settings: CheckSettings,
+    limits: CheckLimits,
+    *,
+    quiet: bool,
+) -> tuple[Instance, CheckResult]:
+    decide = partial(decided_with_coroutines, engine, model, quiet=quiet)
+    if settings.reduce and engine == EXPLORE:
+        from .follow_ups.reducing import ReducedCheck  # Most checks do without it.
+
+        return ReducedCheck(decide, instance, settings, limits).decided()
+    try:
+        return decide(instance, settings, limits)
+    except CheckpointOfOtherRelease as refusal:
+        return decide(instance, settings, _from_the_start(limits, refusal))
 
 
 def _from_the_start(limits: CheckLimits, reason: CheckpointOfOtherRelease) -> CheckLimits:

@@ -229,7 +229,8 @@ def _after_limit(
     words = ["quorate", "check", model.name]
     words += instance_options(settings, stored(instance.parameters))
     command = SuggestedCommand(shlex.join([*words, *option_words(property=claims, engine=SWARM)]))
-    return [command] if engine != EXPLORE or settings.reduce else [command, _REDUCE]
+    is_surveyed = result.search.explanation and result.search.explanation.sampled
+    return [command] if engine != EXPLORE or settings.reduce or is_surveyed else [command, _REDUCE]
 
 
 def sign(

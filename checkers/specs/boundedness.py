@@ -11,9 +11,8 @@ import ast
 import contextlib
 import inspect
 import math
-import random
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from types import SimpleNamespace
 
 from quorate.language.base.diagnostics import SpecErrors
@@ -24,19 +23,13 @@ from quorate.language.declare.strings import syntax_of
 from quorate.language.instance import Instance
 from quorate.language.machine import Machine
 from quorate.language.reference import ReferenceSemantics
-from quorate.language.values.core import State
-from quorate.language.values.labels import Trap, Trapped
+from quorate.language.values.labels import Trapped
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 
 from ..growing_parts import GrowingPart
-from .growth import sizes_of
-
-_STEPS = 25  # of one run
-_COMPARED = 3  # random successors, of which a run takes the one with the largest part
-_PATIENCE = 8  # runs in a row in which a bounded part gets no larger
-_ENDLESS = 70  # increases of a part that grows for ever: more than there can be nodes
-_MOST_RUNS = 160
+from .growth import Place
+from .survey import PATIENCE, RandomSurvey, SizeRecord
 
 
 def plain_engine_of(instance: Instance) -> SpecMachine | None:
@@ -54,101 +47,25 @@ def unbounded(
     if not isinstance(machine, SpecMachine) or not parts:
         return tuple(parts)
     ceilings = list(_ceilings(machine))
-    records = [_Record(part, _is_guarded(part, ceilings)) for part in parts]
+    places = {(part.variable, part.path): part for part in parts}
+    # A guarded part stays as small as in the search, so that those which follow it stop too,
+    # however high its bound is.
+    caps = {place: part.largest for place, part in places.items() if _is_guarded(part, ceilings)}
+    records: dict[Place, SizeRecord] = defaultdict(SizeRecord)
     # The search reports what goes wrong in a step, if it ever gets there.
     errors = UsageError, SpecErrors, DeclarationError, DeclarationErrors, Trapped, LimitReached
     with contextlib.suppress(*errors), machine.entered(), machine.until(deadline):
-        _GrowingRuns(machine, records, deadline).take()
-    return tuple(record.part for record in records if not (record.is_bounded or record.has_stalled))
+        survey = RandomSurvey(machine, caps)
+        records = survey.records
+        survey.raise_parts(deadline, places.keys() - caps)
+    free = ((part, records[place]) for place, part in places.items() if place not in caps)
+    return tuple(part for part, record in free if not _has_stalled(part, record))
 
 
-@dataclass
-class _Record:
-    """The greatest size of a part in the runs so far, and the state that had it first."""
-
-    part: GrowingPart
-    is_guarded: bool
-    size: float = 0
-    state: State | None = None
-    increases: int = 0
-    idle_runs: int = 0
-
-    @property
-    def is_bounded(self) -> bool:
-        # Runs that fall short of the search itself go on, for as long as there is time.
-        return self.is_guarded or (self.idle_runs >= _PATIENCE and self.size >= self.part.largest)
-
-    @property
-    def has_stalled(self) -> bool:
-        """True if the runs have met the part, and several have got no further than the search."""
-        return self.idle_runs > _PATIENCE // 2 and 0 < self.size <= self.part.largest
-
-    @property
-    def is_open(self) -> bool:
-        return not self.is_bounded and self.increases < _ENDLESS
-
-
-class _GrowingRuns:
-    """Random runs that go on from the state in which a part is largest."""
-
-    def __init__(self, machine: SpecMachine, records: list[_Record], deadline: Deadline) -> None:
-        self._semantics = CPythonSemantics(machine)
-        self._names = machine.program.names
-        self._records = records
-        self._parts = [record.part for record in records]
-        self._deadline = deadline
-        self._chance = random.Random(0)
-
-    def take(self) -> None:
-        """Take runs for each part in turn, until all are decided. Raises LimitReached."""
-        initial = self._semantics.initial_states()
-        starts = [state for state in initial if not isinstance(state, Trap)]
-        for number in range(_MOST_RUNS):
-            undecided = [record for record in self._records if record.is_open]
-            if not undecided or not starts:
-                return
-            record = undecided[number % len(undecided)]
-            record.idle_runs += 1
-            if record.state is None or record.idle_runs > _PATIENCE // 2:  # It may be a dead end.
-                self._run(record.part, self._chance.choice(starts), 2 * _STEPS)
-            else:
-                self._run(record.part, record.state, _STEPS)
-
-    def _run(self, part: GrowingPart, state: State, steps: int) -> None:
-        for _ in range(steps):
-            self._deadline.check()
-            ends = (step.target for step in self._semantics.successors(state))
-            following = [end for end in ends if not isinstance(end, Trap) and end != state]
-            self._chance.shuffle(following)
-            few = following[:_COMPARED]
-            few.sort(key=lambda end: sizes_of([part], [self._named(end)]), reverse=True)
-            chosen = next(filter(self._enter, few + following[_COMPARED:]), None)
-            if chosen is None:
-                return
-            state = chosen
-
-    def _named(self, state: State) -> dict[str, object]:
-        return dict(zip(self._names, state, strict=True))
-
-    def _enter(self, state: State) -> bool:
-        """Note the sizes in a state, if a run may go there.
-
-        A guarded part stays as small as in the search, so that those which follow it stop too,
-        however high its bound is.
-        """
-        sizes = sizes_of(self._parts, [self._named(state)])
-        pairs = list(zip(self._records, sizes, strict=True))
-        if any(record.is_guarded and size > record.part.largest for record, size in pairs):
-            return False
-        if not self._semantics.allowed(state):
-            return False
-        for record, size in pairs:
-            if size > record.size:
-                record.size = size
-                record.state = state
-                record.increases += 1
-                record.idle_runs = 0
-        return True
+def _has_stalled(part: GrowingPart, record: SizeRecord) -> bool:
+    """True if the runs have met a part, and get no further. Beyond the search, that takes more."""
+    patience = PATIENCE if record.size <= part.largest else 2 * PATIENCE
+    return record.size > 0 and record.idle_runs >= patience
 
 
 def _is_guarded(part: GrowingPart, ceilings: Iterable[tuple[str, float]]) -> bool:

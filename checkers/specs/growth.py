@@ -8,17 +8,19 @@ from __future__ import annotations
 import dataclasses
 import math
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
 
 from quorate.language.values.core import FrozenBag
+from quorate.language.values.tla import TlaRecord
 from quorate.language.values.tuples import Row
 
 from ..growing_parts import LENGTH, GrowingPart, ValuePath, ValueStep
+from ..result import CheckResult
 
 _Sample = Iterable[Mapping[str, object]]
-_Place = tuple[str, ValuePath]
+Place = tuple[str, ValuePath]
 """A variable and a path into it."""
 
 NONE = "NoneType"
@@ -51,6 +53,14 @@ def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -
     )
 
 
+def explanation_lines(result: CheckResult) -> Iterator[str]:
+    """The reasons why a search has not ended, and the advice."""
+    if result.search.explanation:
+        yield from result.search.explanation.lines()
+    if result.bounds.growing:
+        yield growth_note(result.bounds.growing, result.bounds.growth_limits)
+
+
 def limits_of(parts: Iterable[GrowingPart]) -> dict[str, str]:
     """A condition such as `len(self.log) < 3` for each variable, and for each `Record.field`."""
     found: dict[str, list[str]] = defaultdict(list)
@@ -66,7 +76,7 @@ def sizes_of(parts: Sequence[GrowingPart], states: _Sample) -> list[float]:
     """The greatest size of each part in some states."""
     names = {part.variable for part in parts}
     values = [{name: state[name] for name in names & state.keys()} for state in states]
-    sizes = _ValueSurvey(lambda *_: ()).sizes(values)
+    sizes = ValueSurvey(lambda *_: ()).sizes(values)
     return [max(sizes[part.variable, part.path], default=0) for part in parts]
 
 
@@ -87,7 +97,7 @@ def growing_parts(
     by variable. Each limit admits the states at the `start` and some growth. `declared` names
     classes that a part may have in other states.
     """
-    survey = _ValueSurvey(declared)
+    survey = ValueSurvey(declared)
     samples = [survey.sizes(states) for states in (start, *thirds)]
     found = []
     for place in sorted(samples[-1], key=lambda place: (len(place[1]), place)):
@@ -100,32 +110,38 @@ def growing_parts(
     return tuple(found)
 
 
-class _ValueSurvey:
-    """Measures states, and remembers the classes and lengths of their parts."""
+class ValueSurvey:
+    """Measures states, and remembers the values, classes and lengths of their parts."""
 
     def __init__(self, declared: Callable[[str, ValuePath], Iterable[str]]) -> None:
         self._declared = declared
-        self._classes: dict[_Place, set[str]] = defaultdict(set)
-        self._lengths: dict[_Place, set[float]] = defaultdict(set)
+        self.values: dict[Place, set[object]] = defaultdict(set)
+        self.classes: dict[Place, set[str]] = defaultdict(set)
+        self.lengths: dict[Place, set[float]] = defaultdict(set)
 
-    def sizes(self, states: _Sample) -> dict[_Place, set[float]]:
+    def sizes(self, states: _Sample) -> dict[Place, set[float]]:
         """Each state's greatest length or magnitude, at paths that end with that measure."""
-        sizes: dict[_Place, set[float]] = defaultdict(set)
+        sizes: dict[Place, set[float]] = defaultdict(set)
         # States often have one object for equal values.
         values = {(name, id(one)): one for state in states for name, one in state.items()}
         for (variable, _), value in values.items():
-            greatest: dict[_Place, float] = {}
-            for place, size in self._measures(variable, value, ()):
-                greatest[place] = max(size, greatest.get(place, 0))
-            for place, size in greatest.items():
+            for place, size in self.greatest(variable, value).items():
                 sizes[place].add(size)
         return sizes
 
+    def greatest(self, variable: str, value: object) -> dict[Place, float]:
+        """The same for the value of one variable."""
+        greatest: dict[Place, float] = {}
+        for place, size in self._measures(variable, value, ()):
+            greatest[place] = max(size, greatest.get(place, 0))
+        return greatest
+
     def _measures(
         self, variable: str, value: object, path: ValuePath
-    ) -> Iterator[tuple[_Place, float]]:
+    ) -> Iterator[tuple[Place, float]]:
         owner = _class_of(value)
-        self._classes[variable, path].add(owner)
+        self.classes[variable, path].add(owner)
+        self.values[variable, path].add(value if isinstance(value, Hashable) else repr(value))
         if isinstance(value, bool | Enum) or len(path) > _DEEPEST:
             return
         if type(value) is int or (type(value) is float and math.isfinite(value)):
@@ -135,12 +151,12 @@ class _ValueSurvey:
             )
         elif isinstance(value, Mapping | Sequence | AbstractSet):
             size = sum(value.values()) if isinstance(value, FrozenBag) else len(value)
-            self._lengths[variable, path].add(size)
+            self.lengths[variable, path].add(size)
             yield (variable, (*path, ValueStep(LENGTH, owner))), size
         for step, part in _parts(value, owner):
             yield from self._measures(variable, part, (*path, step))
 
-    def limit(self, place: _Place) -> str:
+    def limit(self, place: Place) -> str:
         """The condition that all sizes at a place are small. It raises in no state."""
         variable, path = place
         value = f"self.{variable}"
@@ -161,19 +177,21 @@ class _ValueSurvey:
         condition = f"all({value} < {_NUMBER}{clauses})" if clauses else f"{value} < {_NUMBER}"
         return f"({excuses}{condition})" if excuses else condition
 
-    def _tests(self, place: _Place, step: ValueStep, value: str) -> Iterator[tuple[str, str]]:
+    def _tests(self, place: Place, step: ValueStep, value: str) -> Iterator[tuple[str, str]]:
         """The tests that the value at a place allows a step, each with its negation."""
-        others = {*self._classes[place], *self._declared(*place)} - {step.owner}
+        others = {*self.classes[place], *self._declared(*place)} - {step.owner}
         if others == {NONE}:
             yield f"{value} is not None", f"{value} is None"
         elif others:
             yield f"isinstance({value}, {step.owner})", f"not isinstance({value}, {step.owner})"
-        if step.field.isdigit() and len(self._lengths[place]) > 1:
+        if step.field.isdigit() and len(self.lengths[place]) > 1:
             yield f"len({value}) > {step.field}", f"len({value}) <= {step.field}"
 
 
 def _class_of(value: object) -> str:
     """The class of a value in the words of `isinstance`. States have frozen containers."""
+    if isinstance(value, TlaRecord):
+        return " ".join(sorted(value))
     if isinstance(value, Mapping):
         return "Bag" if isinstance(value, FrozenBag) else "dict"
     if isinstance(value, AbstractSet):
@@ -187,7 +205,9 @@ def _parts(value: object, owner: str) -> Iterator[tuple[ValueStep, object]]:
     fields = getattr(value, "_fields", None)
     if dataclasses.is_dataclass(value):
         fields = [field.name for field in dataclasses.fields(value)]
-    if isinstance(value, Row):
+    if isinstance(value, TlaRecord):
+        yield from ((ValueStep(f"{{}}.{n}", owner, n), one) for n, one in value.items())
+    elif isinstance(value, Row):
         yield from ((ValueStep(f"{{}}[{at}]", owner, str(at)), one) for at, one in enumerate(value))
     elif fields is not None:
         template = "{{}}[{!r}]" if isinstance(value, Mapping) else "{{}}.{}"  # a TypedDict

@@ -24,7 +24,7 @@ from quorate.checkers.result import (
     Violation,
     premises,
 )
-from quorate.checkers.specs.growth import growth_note
+from quorate.checkers.specs.growth import explanation_lines
 from quorate.language.base.diagnostics import render
 from quorate.language.obstacles import obstacle_lines
 from quorate.support.installation import ROOT
@@ -121,10 +121,10 @@ def _warnings(report: CheckReport) -> Iterator[Line]:
     warnings += map(not_reduced, result.search.symmetry_obstacles)
     if result.search.partial_order_obstacle:
         warnings.append(f"partial order reduction not used: {result.search.partial_order_obstacle}")
-    if result.bounds.growing:
-        warnings.append(growth_note(result.bounds.growing, result.bounds.growth_limits))
     for warning in warnings:
         yield Text(warning, style="yellow")
+    for line in explanation_lines(result):  # Commands and constraints are there to be copied.
+        yield Text(line, style="yellow", no_wrap=line.startswith(("would help:", "    ")))
     for advice in result.would_help:
         if isinstance(advice, SuggestedCommand):
             yield to_copy("would help:", advice)

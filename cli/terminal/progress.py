@@ -115,8 +115,8 @@ class ProgressDisplay(ProgressMeter):
             self._before = figures
         elif figures.seconds >= _LONG and not figures.stage:
             self._forecast(figures)
-            for text in advice(figures):
-                self.tell(f"would help: {text}")
+        for text in advice(figures):
+            self.tell(text)
         self._write(figures_line(figures))
 
     def _forecast(self, figures: Figures) -> None:

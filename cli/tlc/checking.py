@@ -178,7 +178,7 @@ class TlcRun:
     def _follow(self, progress: api.Progress) -> None:
         if progress.initial is not None:
             self._tell_initial(progress.initial)
-        if progress.kind == "note" and progress.text.startswith("note: "):
+        if progress.kind == "note" and not progress.text.startswith("warning: "):
             self._console.say(Message.GENERAL, progress.text)  # A warning comes again as a doubt.
         elif progress.generated is not None and self._next_progress.is_over:
             self._next_progress = Deadline(

@@ -26,16 +26,17 @@ from quorate.checkers.specs.second_opinion.plain_search import search_under_cpyt
 from quorate.checkers.specs.translated.simulation import CompiledSimulation
 from quorate.checkers.specs.unchecked import about_search, verdict_at_end, with_hidden_witnesses
 from quorate.language.machine import SearchFigures
-from quorate.language.tlaplus.instance import ModuleInstance
+from quorate.language.tlaplus.instance import ModuleInstance, ModuleSource
 from quorate.language.tlaplus.semantics import ModuleSemantics
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.system import usable_cores
 from quorate.traces.trace import OF_RUNS
 
-from ...catalog.modules import ModuleModel
+from ...catalog.modules import ModuleModel, module_model
 from ...catalog.settings import resolve_settings, stored
 from ...observer import notify, progress_meter
+from ..advice import SpeedupAdvisor
 from ..coroutines import decided_with_coroutines
 from ..engines import EXPLORE, CheckLimits
 from ..results import omissions_of
@@ -121,9 +122,15 @@ class ModuleRunner:
             proposals_up_to=0,
         )
         instance = self._model.runnable({}, ())
-        _, result = decided_with_coroutines(
-            EXPLORE, self._model, instance, self._settings, limits, quiet=False
+        source = instance.source  # Another process cannot get the caller's amendments.
+        files = ModuleSource(source.path, source.cfg, source.search_path)
+        written = replace(
+            module_model(source.path, str(source.cfg_file.absolute()), None), source=files
         )
+        with SpeedupAdvisor(written, instance, self._settings, self._deadline).attending():
+            _, result = decided_with_coroutines(
+                EXPLORE, self._model, instance, self._settings, limits, quiet=False
+            )
         return result
 
     def _own_search(self) -> CPythonStateSearch:

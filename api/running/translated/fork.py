@@ -26,7 +26,7 @@ from quorate.support.limits import Deadline
 from quorate.support.processes import ending_of, leave_interrupts
 from quorate.support.system import be_killed_first
 
-from ...observer import Observer, ProgressMeter, notify, observed_by
+from ...observer import Observer, ProgressMeter, notify, observed_by, show_with_advice
 
 if TYPE_CHECKING:
     from quorate.checkers.specs.explorer.bfs.search import SearchProgress
@@ -106,7 +106,7 @@ class CompilerFork(Generic[R]):
                 if self.figures is None or value.distinct >= self.figures.distinct:
                     self.figures = value
                 if value.distinct >= shown_from:
-                    self._meter.show(value)
+                    show_with_advice(self._meter, value)
             case "cores":
                 self.wants_cores = True
             case "finding":

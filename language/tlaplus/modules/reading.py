@@ -100,7 +100,7 @@ def _read(
         raise _no_configuration(cfg)
     if cfg.suffix == ".launch":
         finder.extend_root(cfg)
-    configuration = parse_configuration(text_of(cfg), str(cfg))
+    configuration = parse_configuration(amendments.texts.get(cfg) or text_of(cfg), str(cfg))
     settings = [_setting(name, text) for name, text in overrides.items()]
     assignments = configuration.assignments = _overridden(configuration.assignments, settings)
     targets = dict.fromkeys(entry.name.rpartition("!")[2] for entry in assignments)

@@ -7,33 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from quorate.api.catalog.registry import find
-from quorate.api.catalog.settings import resolve_settings
 from quorate.api.running import advice
-from quorate.api.running.instances import build
-from quorate.checkers.specs.explorer import SearchProgress, explore
+from quorate.checkers.specs.explorer import SearchProgress
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.explorer.forecast import SearchForecast, SearchForecastRange
-from quorate.checkers.specs.explorer.jit.background import SubprocessCall
 from quorate.cli.terminal import progress
 from quorate.tests.cli.conftest import Quorate
 
-SPEC = """
-from quorate.language import *
-
-print("loaded")
-
-class Lamps(Spec):
-    lamps: Nodes = parameter(4)
-    idle: int = parameter(5)
-    least: int = parameter(1, at_least=1)
-    bright: bool = parameter(True)
-    on: Map[Node, bool] = each(False)
-
-    @action
-    def light(self, lamp: Node) -> None:
-        self.on[lamp] = True
-"""
 COMMIT = ("check", "two-phase-commit", "--set", "rms=4", "--no-symmetry")
 
 
@@ -43,38 +23,16 @@ def long(quorate: Quorate, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search, "_EVERY", -1.0)
     monkeypatch.setattr(progress, "_LONG", 0.0)
     monkeypatch.setattr(progress, "_FEWEST", 0)
+    monkeypatch.setattr(advice, "_LONG", 0.0)
     monkeypatch.setattr(advice, "_SHARE", 0.0)
-
-
-def advised(seconds: float, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str], int]:
-    """The advice for the lamps after some seconds, and the number of its trials."""
-    Path("lamps.py").write_text(SPEC, encoding="utf-8")
-    model = find("lamps.py")
-    settings = resolve_settings(model)
-    instance = build(model, settings.parameters, ())
-    figures = SearchProgress(16, 0, 5, 0, 0.0, 0, seconds, levels=explore(instance).levels)
-    trials: list[SubprocessCall] = []
-    monkeypatch.setattr(
-        SubprocessCall, "done", lambda one: not trials.append(one)
-    )  # `answer` waits
-    monkeypatch.setattr(advice, "free_memory", lambda: 1 << 40)
-    adviser = advice.SpeedupAdvisor(model, instance, settings)
-    return [text for _ in range(6) for text in adviser(figures)], len(trials)
-
-
-def test_a_parameter_is_named_if_a_trial_shows_a_gain(
-    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    symmetry = "--symmetry is sound here, and gives up to 24 times fewer states"
-    assert advised(1e9, monkeypatch) == ([symmetry, "--set lamps=3 has only 8 states in all"], 2)
-    assert "8 distinct states" in quorate("check", "lamps.py", "--set", "lamps=3").out
-    assert advised(5.0, monkeypatch) == ([symmetry], 0)
 
 
 def test_unfinished_searches_are_compared_at_one_depth() -> None:
     told = advice.compared("--set n=2", [1, 9, 90], [1, 4, 20, 70], whole=False)
     assert list(told) == ["--set n=2 has 4.0 times fewer states up to depth 3"]
     assert not list(advice.compared("--set n=2", [1, 9, 90], [1, 9], whole=False))
+    told = advice.compared("--set n=2", [1, 9, 90], [1, 7], whole=True)
+    assert list(told) == ["--set n=2 has only 8 states in all"]
 
 
 @pytest.mark.usefixtures("long")

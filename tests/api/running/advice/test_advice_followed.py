@@ -13,7 +13,6 @@ from quorate.api.running import advice
 from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.symbolic.infer import strengthening
 from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
-from quorate.cli.terminal import progress
 from quorate.tests.cli.conftest import Quorate, Ran
 from quorate.tests.depth import when_deep
 
@@ -166,7 +165,7 @@ def test_symmetry_is_advised_only_if_it_is_then_used(
     quorate: Quorate, monkeypatch: pytest.MonkeyPatch, body: str, advised: bool
 ) -> None:
     monkeypatch.setattr(search, "_EVERY", -1.0)
-    monkeypatch.setattr(progress, "_LONG", 0.0)
+    monkeypatch.setattr(advice, "_LONG", 0.0)
     monkeypatch.setattr(advice, "_SHARE", 0.0)
     model = write(body)
     assert ("would help: --symmetry" in quorate("check", model).err) is advised
