@@ -14,7 +14,7 @@ from quorate.support.errors import UsageError
 
 from .models import Model
 
-Group = Literal["long", "short", "named", "simulated", "named-simulated"]
+Group = Literal["long", "short", "named", "simulated", "named-simulated", "endless"]
 GROUPS = get_args(Group)
 LIST = Path(__file__).with_name("inputs.toml")
 
