@@ -19,10 +19,12 @@ from ..growing_parts import LENGTH
 from .growth import Place, ValueSurvey
 
 Sizes = Mapping[Place, float]
+_Step = tuple[str, MachineState]  # an action and the next state
 
 _STARTS = 200
 _STEPS = 40  # of one run
 _WEIGHTS = 1, 5, 50  # Each run has favourite actions, since even odds would keep all queues short.
+_COMPARED = 3  # successors
 _FEWEST_RUNS = 20
 _MOST_RUNS = 300
 _ENDLESS = 70  # increases of a part that grows for ever: more than there can be nodes
@@ -73,20 +75,25 @@ class RandomSurvey(ValueSurvey):
             if all(self._sizes(state).get(place, 0) <= cap for place, cap in caps):
                 yield state
 
-    def _run(self, state: MachineState, deadline: Deadline) -> Iterator[tuple[str, MachineState]]:
-        """Yield the action and the next state of each step."""
+    def _run(
+        self, state: MachineState, limit: Deadline, aim: Place | None = None
+    ) -> Iterator[_Step]:
+        """Yield the steps of a run. Of a few possible ones, it takes that with most at `aim`."""
         weights = {action: self._chance.choice(_WEIGHTS) for action in self._machine.rules.actions}
         for _ in range(_STEPS):
             order = sorted(weights, key=lambda action: self._chance.expovariate(weights[action]))
             order.sort(key=self.taken.__contains__)  # No chance for a new action is missed.
-            step = next(self._steps(state, order), None)
-            if step is None or deadline.is_over:
+            few = islice(self._steps(state, order), _COMPARED if aim else 1)
+            step = max(
+                few, key=lambda it: self._sizes(it[1]).get(aim, 0) if aim else 0, default=None
+            )
+            if step is None or limit.is_over:
                 return
             yield step
             action, state = step
             self._after[action] = state
 
-    def _steps(self, state: MachineState, order: list[str]) -> Iterator[tuple[str, MachineState]]:
+    def _steps(self, state: MachineState, order: list[str]) -> Iterator[_Step]:
         machine = self._machine
         for action in order:
             ends = [end for _, end in machine.steps(state, [machine.rules.actions[action]])]
@@ -123,17 +130,19 @@ class RandomSurvey(ValueSurvey):
         """Go on from the state in which a part is largest, until all `records` are decided."""
         records = self.records
         for number in range(_MOST_RUNS):
-            asked = (records[place] for place in records if aims is None or place in aims)
-            undecided = [record for record in asked if record.is_open]
+            undecided = [
+                it for it in records if records[it].is_open and (aims is None or it in aims)
+            ]
             if deadline.is_over or not self._starts or (number > _FEWEST_RUNS and not undecided):
                 return
-            aim = self._chance.choice([SizeRecord(), *undecided])
-            aim.idle_runs += 1
-            start = aim.state
-            if start is None or aim.idle_runs > PATIENCE:  # It may be a dead end.
+            aim = self._chance.choice([None, *undecided])
+            record = records[aim] if aim else SizeRecord()
+            record.idle_runs += 1
+            start = record.state
+            if start is None or record.idle_runs > PATIENCE:  # It may be a dead end.
                 start = self._chance.choice(self._starts)
             before = self._sizes(start)
-            for action, state in self._run(start, deadline):
+            for action, state in self._run(start, deadline, aim):
                 sizes = self._sizes(state)
                 for place, size in sizes.items():
                     if size > max(before.get(place, 0), records[place].size):
