@@ -96,7 +96,7 @@ def only_discards(
     network = before[changed[0]]
     arguments = [value for _, value in label.parameters]
     messages = [value for value in arguments if holds_message(network, value)]
-    is_network = roles.origin(Role.NETWORK, changed[0]) is not None
+    is_network = roles.plays(Role.NETWORK, changed[0])
     if not messages and is_network:
         messages = [part for part in parts_of(network) if _names_any(part, arguments)]
     is_delivery = label.kind is Kind.DELIVER or is_network

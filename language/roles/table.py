@@ -51,14 +51,6 @@ _ABOUT: dict[Role, tuple[str, Callable[[str], object]]] = {
 }
 
 
-class Origin(Enum):
-    """The way in which a role is known. Only a guess can change when the name does."""
-
-    DECLARED = "declared"
-    DERIVED = "derived"
-    GUESSED = "guessed"
-
-
 class Guess(NamedTuple):
     """A name that is taken to play a role only because of its spelling."""
 
@@ -98,21 +90,20 @@ class SpecRoles:
         """The `senders` and the `receivers`."""
         return *self.senders, *self.receivers
 
-    def origin(self, role: Role, name: str) -> Origin | None:
-        """The reason why a name plays a role; None if it does not."""
+    def plays(self, role: Role, name: str) -> bool:
+        """True if a name plays a role, for whatever reason."""
         if role in self.declared:
-            return Origin.DECLARED if name in self.declared[role] else None
-        if name in self.derived.get(role, ()):
-            return Origin.DERIVED
-        return Origin.GUESSED if role.is_suggested_by(name) else None
+            return name in self.declared[role]
+        return name in self.derived.get(role, ()) or role.is_suggested_by(name)
 
     def names(self, role: Role, among: Iterable[str]) -> list[str]:
         """Those of some names that play a role, for whatever reason."""
-        return [name for name in among if self.origin(role, name)]
+        return [name for name in among if self.plays(role, name)]
 
     def guesses(self, role: Role, among: Iterable[str]) -> list[str]:
         """Those of some names that are only guessed to play a role."""
-        return [name for name in among if self.origin(role, name) is Origin.GUESSED]
+        known = self.declared.get(role, self.derived.get(role, ()))
+        return [name for name in self.names(role, among) if name not in known]
 
     def with_declared(self, role: Role, names: Iterable[str]) -> SpecRoles:
         """The roles with a declaration from elsewhere, such as an adapter, which takes priority."""

@@ -30,7 +30,7 @@ def node_of(label: Label, roles: SpecRoles = UNDECLARED) -> str:
 @lru_cache(1 << 12)
 def _inferred_node(label: Label, roles: SpecRoles) -> str:
     parameters = dict(label.parameters)
-    if PROCESS in parameters and roles.origin(Role.NODES, PROCESS):
+    if PROCESS in parameters and roles.plays(Role.NODES, PROCESS):
         return show(parameters[PROCESS])
     return infer_event(label, roles=roles).target
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.language.base.kinds import Kind
-from quorate.language.roles.table import Guess, Origin, Role, SpecRoles
+from quorate.language.roles.table import Guess, Role, SpecRoles
 from quorate.language.roles.words import WEAK_SENDERS
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
@@ -50,7 +50,7 @@ def routing_guesses(own: Value, other: Value, label: Label, roles: SpecRoles) ->
         return None
     routing = (role for role in _ROUTING if role is not Role.SENDERS or own in arguments)
     found = [Guess(role, str(name)) for role in routing for name in roles.names(role, different)]
-    return found if all(roles.origin(*guess) is Origin.GUESSED for guess in found) else None
+    return found if all(roles.guesses(role, [name]) for role, name in found) else None
 
 
 def _is_among(value: Value, values: list[Value]) -> bool:
