@@ -82,7 +82,8 @@ class UnfinishedCheck:
         with self._survey({}) as survey:
             survey.takes({it.name for it in self._instance({}).ir.actions}, (), _look(1))
         ladder = [{}, *self._lowered({}, _COUNTS, survey.taken, _look(20))]
-        least = [ladder[-1], *self._lowered(ladder[-1], [2, 1], set(), _look(5))][-1]
+        below = list(self._lowered(ladder[-1], [2, 1], set(), _look(5)))
+        least = below[-1] if below else ladder[-1]
         tight, loose = self._constraints(ladder[-1], known.left_out)
         if all(part.is_left_out for part in known.unbounded):
             loose = {}
@@ -144,7 +145,8 @@ class UnfinishedCheck:
                 # An assumption may rule it out, and yet allow a lower count.
                 with suppress(SpecErrors, UsageError, Trapped), self._survey(tried) as survey:
                     if survey.takes(actions, self.settings.properties, _look(2)):
-                        yield (lowered := tried)
+                        lowered = tried
+                        yield lowered
                     elif len(move) == 1 and not survey.has_failed:
                         del sizes[min(move)]
 

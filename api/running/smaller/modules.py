@@ -76,8 +76,8 @@ def _upper_bounds(formulas: Iterable[Term]) -> set[str]:
     return ends | (_called(high for _, high in pairs) - quorums)
 
 
-def _is_builtin(term: Term, *names: str) -> bool:
-    return isinstance(term, Builtin) and term.name in names
+def _is_builtin(term: Term, name: str) -> bool:
+    return isinstance(term, Builtin) and term.name == name
 
 
 def _called(terms: Iterable[Term]) -> set[str]:
@@ -85,17 +85,18 @@ def _called(terms: Iterable[Term]) -> set[str]:
 
 
 def constraint_for(instance: ModuleInstance, survey: RandomSurvey, sizes: Sizes) -> dict[str, str]:
-    """The lines that keep all parts within some sizes, by file. None if no run has left them."""
+    """The lines that keep all parts within some sizes, by file. Empty if no run has left them."""
     left = (place for place, size in sizes.items() if survey.largest.get(place, 0) > size)
     bounds = [f"  /\\ {text} <= {sizes[it]}" for it in left if (text := _measure(survey, it))]
     if not bounds:
         return {}
-    lines = [f"{_NAME} ==", *bounds]
+    name = f"{_NAME}{len(instance.specification.module.constraints) or ''}"  # It may be the second.
+    lines = [f"{name} ==", *bounds]
     if "Cardinality" in "".join(bounds) and "FiniteSets" not in text_of(instance.source.path):
         lines.insert(0, "INSTANCE FiniteSets")
     return {
         from_here(str(instance.source.path)): "\n".join(lines),
-        from_here(str(instance.source.cfg_file)): f"CONSTRAINT {_NAME}",
+        from_here(str(instance.source.cfg_file)): f"CONSTRAINT {name}",
     }
 
 

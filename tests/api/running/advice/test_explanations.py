@@ -186,6 +186,18 @@ def test_a_history_does_not_excuse_a_variable_with_a_longer_name(explained):
     )
 
 
+def test_a_second_constraint_gets_a_name_of_its_own(explained):
+    module = write_module(
+        "VARIABLE now",
+        "Init == now = 0",
+        "Next == now' = now + 1",
+        "SmallSearch == now <= 100000",
+        cfg="CONSTRAINT SmallSearch",
+    )
+    (check,) = explained(module)[0]["advice"]
+    assert (check["constraint"]["M.cfg"], check["states"]) == ("CONSTRAINT SmallSearch1", 3)
+
+
 def test_a_violation_that_reducing_reaches_is_preferred_to_a_constraint(explained):
     module = write_module(
         "VARIABLES now, log",
