@@ -89,6 +89,6 @@ class SearchExplanation:
             option = "--reduce (in a manifest, reduce = true)"
             yield f"{option} keeps the verdict, and tries a search {', '.join(self.reductions)}"
         for name, gain in list(self.costs.items())[:1]:
-            yield f"{name} costs most in the first levels: {gain}"
+            yield f"{name} costs most of the constants tried: {gain}"
         for check in self.advice:
             yield from check.lines()

@@ -57,6 +57,9 @@ class SpeedupAdvisor:
         self._deadline = deadline
         self._known = SearchExplanation()
         self._untold: list[str] = []
+        self._checks: list[SmallerCheck] = []
+        self._ended = -1  # the largest of those that has ended
+        self._taken: set[str] = set()
         self._questions = self._asked()
         self._next: Question | None = next(self._questions)
         self._call: SubprocessCall | None = None
@@ -99,7 +102,8 @@ class SpeedupAdvisor:
                     time.sleep(0.02)
         except KeyboardInterrupt:
             result = result.stopped(INTERRUPTED)
-        known = self._known
+        self._taken.update(name for name, steps in result.search.coverage.items() if steps)
+        known = replace(self._known, advice=_advice(self._checks, self._ended, self._taken))
         levels = result.search.levels[:-1]  # The last one is not complete.
         if len(levels) > 1:
             known = replace(known, widening=levels[-1] / levels[-2])
@@ -145,26 +149,24 @@ class SpeedupAdvisor:
         """Yield each question for its answer, which is None if it has failed. Ends with None."""
         self._known = (yield ("surveyed",)) or self._known
         self._untold += self._known.lines()
-        costs, taken, candidates = (yield "candidates", self._known) or ({}, set(), [])
-        checks = [check for _, check in candidates]
-        if not self._known.reductions:
-            del checks[-1:]  # It is the check itself.
+        costs, self._taken, candidates = (yield "candidates", self._known) or ({}, set(), [])
         self._known = replace(self._known, costs=costs)
         self._untold += SearchExplanation(costs=costs).lines()
-        low = -1  # the largest check that has ended
-        high = len(checks)  # the smallest that has not
-        while True:
-            self._known = replace(self._known, advice=_advice(checks, low, taken))
-            if high - low == 1:
-                yield None
+        checks = self._checks = [check for _, check in candidates]
+        if not self._known.reductions:
+            del checks[-1:]  # It is the check itself.
+        unended = len(checks)  # the smallest that has not ended
+        while left := range(self._ended + 1, unended):
             # A trial that does not end costs most, so the smallest come first.
-            at = next((at for at in (0, 2, len(checks) - 1) if low < at < high), (low + high) // 2)
+            order = 0, 1, len(checks) - 1, left[(len(left) - 1) // 2]
+            at = next(at for at in order if at in left)
             checks[at] = (yield "tried", *candidates[at]) or checks[at]
             if checks[at].states is None:
-                high = at
+                unended = at
             else:
-                low = at
+                self._ended = at
                 self._untold += checks[at].lines()
+        yield None
 
 
 def _advice(checks: list[SmallerCheck], ended: int, taken: set[str]) -> tuple[SmallerCheck, ...]:

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import math
 import random
 from collections import Counter, defaultdict
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import islice
+from operator import methodcaller
+from typing import NamedTuple
 
 from quorate.language.base.kinds import PropertyKind
 from quorate.language.machine import Machine, MachineState
@@ -49,6 +50,17 @@ class SizeRecord:
         return self.idle_runs < 2 * PATIENCE and self.increases.total() < _ENDLESS
 
 
+class _Prefix(NamedTuple):
+    """The last state of a run, and the greatest size of each part on the way."""
+
+    end: MachineState
+    peaks: Sizes
+
+    def thrift(self, *further: Sizes) -> float:
+        """A score that falls as the run, and any further states, make parts larger."""
+        return -sum(size * size for size in _peaks(self.peaks, *further).values())
+
+
 class RandomSurvey(ValueSurvey):
     """Runs that keep some parts within `caps`. Use it in `Machine.entered`. Raises Trapped."""
 
@@ -76,17 +88,15 @@ class RandomSurvey(ValueSurvey):
                 yield state
 
     def _run(
-        self, state: MachineState, limit: Deadline, aim: Place | None = None
+        self, state: MachineState, limit: Deadline, score: Callable[[Sizes], float] | None = None
     ) -> Iterator[_Step]:
-        """Yield the steps of a run. Of a few possible ones, it takes that with most at `aim`."""
+        """Yield the steps of a run. Of a few possible ones, it takes that with the best score."""
         weights = {action: self._chance.choice(_WEIGHTS) for action in self._machine.rules.actions}
         for _ in range(_STEPS):
             order = sorted(weights, key=lambda action: self._chance.expovariate(weights[action]))
             order.sort(key=self.taken.__contains__)  # No chance for a new action is missed.
-            few = islice(self._steps(state, order), _COMPARED if aim else 1)
-            step = max(
-                few, key=lambda it: self._sizes(it[1]).get(aim, 0) if aim else 0, default=None
-            )
+            few = islice(self._steps(state, order), _COMPARED if score else 1)
+            step = max(few, key=lambda it: score(self._sizes(it[1])) if score else 0, default=None)
             if step is None or limit.is_over:
                 return
             yield step
@@ -142,7 +152,7 @@ class RandomSurvey(ValueSurvey):
             if start is None or record.idle_runs > PATIENCE:  # It may be a dead end.
                 start = self._chance.choice(self._starts)
             before = self._sizes(start)
-            for action, state in self._run(start, deadline, aim):
+            for action, state in self._run(start, deadline, aim and methodcaller("get", aim, 0)):
                 sizes = self._sizes(state)
                 for place, size in sizes.items():
                     if size > max(before.get(place, 0), records[place].size):
@@ -158,19 +168,23 @@ class RandomSurvey(ValueSurvey):
                 yield UnboundedPart(name_of(place), record.size, actions, is_in(place, left_out))
 
     def needed(self, deadline: Deadline) -> dict[Place, float]:
-        """Small sizes of all parts, within which some run has taken each action."""
-        least: dict[str, tuple[float, MachineState, Sizes]] = {}
+        """Small sizes of all parts, within which some run has taken each action.
+
+        Half of the runs go far, to find the actions. The others keep the parts small.
+        """
+        least: dict[str, _Prefix] = {}
         initial = _peaks(*map(self._sizes, self._starts))
         while self._starts and not deadline.is_over:
-            fresh = 0.0, self._chance.choice(self._starts), initial
-            _, start, peaks = self._chance.choice([fresh, *least.values()])
-            for action, state in self._run(start, deadline):
-                peaks = _peaks(peaks, self._sizes(state))
-                cost = sum(size * size for size in peaks.values())
-                if cost < least.get(action, (math.inf,))[0]:
-                    least[action] = cost, state, peaks
+            fresh = _Prefix(self._chance.choice(self._starts), initial)
+            run = self._chance.choice([fresh, *least.values()])
+            is_frugal = self._chance.random() < 0.5
+            for action, state in self._run(run.end, deadline, run.thrift if is_frugal else None):
+                run = _Prefix(state, _peaks(run.peaks, self._sizes(state)))
+                least[action] = max(least.get(action, run), run, key=_Prefix.thrift)
+                if is_frugal and run.thrift() < min(map(_Prefix.thrift, least.values())):
+                    break
         self.largest = _peaks(*(sizes for _, sizes in self._known.values()))
-        return _peaks(initial, *(peaks for _, _, peaks in least.values()))
+        return _peaks(initial, *(run.peaks for run in least.values()))
 
     def widest(self, left_out: Container[str]) -> dict[str, int]:
         """The variables, and then the fields, that have had the most different values."""

@@ -85,9 +85,9 @@ class UnfinishedCheck:
         below = list(self._lowered(ladder[-1], [2, 1], set(), _look(5)))
         least = below[-1] if below else ladder[-1]
         tight, loose = self._constraints(ladder[-1], known.left_out)
-        if all(part.is_left_out for part in known.unbounded):
-            loose = {}
-        rungs = [(least, tight), (ladder[-1], tight), *((it, loose) for it in reversed(ladder))]
+        rungs = [(least, tight), (ladder[-1], tight), (ladder[-1], loose)]
+        is_endless = not all(part.is_left_out for part in known.unbounded)
+        rungs += [(it, loose if is_endless else {}) for it in reversed(ladder)]
         rungs.append(({}, {}))  # Even an endless search may end at a violation.
         checks = [self._candidate(*rung, known) for rung, _ in groupby(rungs)]
         return self._costs(least), survey.taken, checks
@@ -177,7 +177,7 @@ class UnfinishedCheck:
         if not isinstance(instance, ModuleInstance):  # The search of a class proposes its own.
             return {}, {}
         with self._survey(lowered) as survey:
-            sizes = survey.needed(_look(4))
+            sizes = survey.needed(_look(6))
         needed = {place: size for place, size in sizes.items() if not is_in(place, left_out)}
         wider = {place: size + 1 for place, size in needed.items()}
         return (
