@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from .nodes import Change, Fold, Op
+from .nodes import Apply, Change, Expr, Fold, Op
 from .type_text import shown
 from .types import (
     BOOL,
@@ -189,6 +189,13 @@ _ARITY = {
 }
 
 _NAMED = (Op.FIELD, Op.IS, Op.CHECK)
+
+
+def applied(op: Op, *args: Expr, name: str = "") -> Apply:
+    """An operator whose type follows from its arguments, applied to them."""
+    kind = natural_type(op, [arg.type for arg in args], name)
+    assert kind is not None
+    return Apply(kind, op, args, name)
 
 
 def natural_type(op: Op, args: Sequence[Type], name: str = "") -> Type | None:

@@ -16,7 +16,6 @@ from quorate.language.ir.nodes import (
     Assign,
     Comprehension,
     Const,
-    Expr,
     Fold,
     If,
     Mutate,
@@ -25,7 +24,7 @@ from quorate.language.ir.nodes import (
     SourceSpan,
     SpecIR,
 )
-from quorate.language.ir.signatures import natural_type
+from quorate.language.ir.signatures import applied
 from quorate.language.ir.types import BOOL, IntType
 from quorate.language.ir.verifier import verify
 from quorate.language.ir.walk import conjuncts, find, mapped, parts_of
@@ -160,15 +159,9 @@ def _half(node: Apply) -> Apply | None:
     """At least half of the whole, not more than half."""
     if node.op is not Op.QUORUM:
         return None
-    part, whole = (_applied(Op.SIZE, arg) for arg in node.args)
+    part, whole = (applied(Op.SIZE, arg) for arg in node.args)
     two = Const(IntType(2, 2), 2)
-    return Apply(BOOL, Op.LE, (whole, _applied(Op.MUL, two, part)), span=node.span)
-
-
-def _applied(op: Op, *args: Expr) -> Apply:
-    kind = natural_type(op, [arg.type for arg in args])
-    assert kind is not None
-    return Apply(kind, op, args)
+    return Apply(BOOL, Op.LE, (whole, applied(Op.MUL, two, part)), span=node.span)
 
 
 def _other_fold(node: Comprehension) -> Comprehension:

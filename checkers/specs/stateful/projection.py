@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from quorate.language.ir import nodes, types
-from quorate.language.ir.signatures import natural_fold_type, natural_type
+from quorate.language.ir.signatures import applied, natural_fold_type
 
 NAME = "_abstract_state"  # names of a spec's own begin with a letter
 MOST_NUMBERS = 16
@@ -38,13 +38,13 @@ def _parts(value: nodes.Expr) -> Iterator[nodes.Expr]:
         case types.IntType() if types.cardinality(kind) <= MOST_NUMBERS:
             yield value
         case types.OptionType():
-            yield _applied(nodes.Op.IS_NONE, value)
+            yield applied(nodes.Op.IS_NONE, value)
         case types.SetType() | types.SeqType() | types.BagType():
-            yield _applied(nodes.Op.SIZE, value)
+            yield applied(nodes.Op.SIZE, value)
         case types.DictType(fields=((name, held),)):
             yield from _parts(nodes.Apply(held, nodes.Op.FIELD, (value,), name))
         case types.MapType(key):
-            for part in _of_one(_applied(nodes.Op.GET, value, nodes.Local(key, "key"))):
+            for part in _of_one(applied(nodes.Op.GET, value, nodes.Local(key, "key"))):
                 yield _total(key, part)
 
 
@@ -56,30 +56,24 @@ def _of_one(value: nodes.Expr) -> Iterator[nodes.Expr]:
             yield _one_if(value)
         case types.EnumType(_, members):
             for member in members[1:]:
-                yield _one_if(_applied(nodes.Op.EQ, value, nodes.Const(kind, member)))
+                yield _one_if(applied(nodes.Op.EQ, value, nodes.Const(kind, member)))
         case types.IntType() if types.cardinality(kind) <= MOST_NUMBERS:
             yield value
         case types.OptionType():
-            yield _one_if(_applied(nodes.Op.IS_NONE, value))
+            yield _one_if(applied(nodes.Op.IS_NONE, value))
         case types.SetType() | types.SeqType() | types.BagType():
-            yield _applied(nodes.Op.SIZE, value)
+            yield applied(nodes.Op.SIZE, value)
 
 
 def _one_if(condition: nodes.Expr) -> nodes.Expr:
     one, zero = (nodes.Const(types.IntType(number, number), number) for number in (1, 0))
-    return _applied(nodes.Op.IF, condition, one, zero)
+    return applied(nodes.Op.IF, condition, one, zero)
 
 
 def _total(key: types.Type, number: nodes.Expr) -> nodes.Expr:
     keys = nodes.Apply(types.SetType(key), nodes.Op.DOMAIN)
     kind = natural_fold_type(nodes.Fold.SUM, (keys.type,), number.type, None)
     return nodes.Comprehension(kind, nodes.Fold.SUM, (nodes.Binder("key", key, keys),), number)
-
-
-def _applied(op: nodes.Op, *args: nodes.Expr) -> nodes.Expr:
-    kind = natural_type(op, [arg.type for arg in args])
-    assert kind is not None, "the type of these operators follows from their arguments"
-    return nodes.Apply(kind, op, args)
 
 
 def _any_value(kind: types.Type) -> nodes.Const:

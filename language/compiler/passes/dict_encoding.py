@@ -38,7 +38,7 @@ from ...ir.nodes import (
     Stmt,
     Var,
 )
-from ...ir.signatures import coercible, element_type, natural_type
+from ...ir.signatures import applied, coercible, element_type
 from ...ir.types import (
     BOOL,
     DictType,
@@ -131,9 +131,7 @@ class DictEncoder:
     # --- Building blocks ---
 
     def apply(self, op: Op, *args: Expr, name: str = "", label: str = "") -> Expr:
-        kind = natural_type(op, [arg.type for arg in args], name)
-        assert kind is not None
-        return Apply(kind, op, args, name, label, self.span)
+        return replace(applied(op, *args, name=name), label=label, span=self.span)
 
     def local(self, name: str, value: Expr, out: list[Stmt]) -> Expr:
         """Evaluate a value once."""

@@ -8,7 +8,7 @@ from dataclasses import replace
 from ...base.diagnostics import Code
 from ...ir.capacity import RANGE, capacity_of, is_wide, parts
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Expr, Fold, Local, Op
-from ...ir.signatures import natural_type
+from ...ir.signatures import applied
 from ...ir.types import INT_MAX, IntType, SetType, Type, per_object
 from ..core import construct
 from ..core.builder import Builder
@@ -51,9 +51,7 @@ def _range(steps: IntExprBuilder, first: Expr, last: Expr) -> Expr:
         construct.integer(ends(end)[0]) if isinstance(end, Const) and is_wide(end.type) else end
         for end in (first, last)
     )
-    kind = natural_type(Op.RANGE, (first.type, last.type))
-    assert kind is not None
-    return Apply(kind, Op.RANGE, (first, last), span=steps.span)
+    return replace(applied(Op.RANGE, first, last), span=steps.span)
 
 
 def _length(steps: IntExprBuilder, first: Expr, last: Expr) -> Expr:
