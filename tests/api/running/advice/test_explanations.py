@@ -4,6 +4,7 @@ import json
 import math
 import shlex
 import shutil
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -126,6 +127,27 @@ def test_a_part_that_grows_is_named_with_its_action_and_gets_a_constraint(quorat
     again = followed(quorate, check)
     assert (again["verdict"], again["distinct_states"]) == ("holds", check["states"])
     assert all(again["coverage"].values())
+
+
+def test_needless_steps_on_the_way_to_an_action_do_not_widen_the_constraint(explained):
+    copying = [f"Copy{number}" for number in range(9)]
+    phases = " @@ ".join(f'"{one}" :> "{two}"' for one, two in pairwise("abcdefghijklmnop"))
+    module = write_module(
+        "INSTANCE TLC",
+        "VARIABLES phase, copies",
+        'Init == phase = "a" /\\ copies = 0',
+        *(f"{name} == copies' = copies + 1 /\\ UNCHANGED phase" for name in copying),
+        f'Go == phase # "p" /\\ phase\' = ({phases})[phase] /\\ UNCHANGED copies',
+        'Finish == phase = "p" /\\ phase\' = "a" /\\ UNCHANGED copies',
+        " \\/ ".join(["Next == Go", "Finish", *copying]),
+        "Fine == copies >= 0",
+        cfg="INVARIANT Fine",
+    )
+    model = find(module)
+    check = smaller.UnfinishedCheck(model, resolve_settings(model))
+    _, taken, ((_, tightest), *_) = check.candidates(check.surveyed())
+    assert "Finish" in taken
+    assert tightest.constraint[module].endswith("copies <= 1")
 
 
 COUNTERS = (
@@ -309,6 +331,7 @@ def test_a_short_search_gets_only_what_costs_nothing(quorate, monkeypatch):
     module = write_module(*COUNTERS, cfg="CONSTANTS Size = 2 Top = 9 INVARIANT Fine")
     assert "the levels no longer widen" in quorate("check", module, "--max-depth", 14).out
     assert "the levels still widen" in quorate("check", module, "--max-depth", 5).out
+    assert "--time-limit 60 leaves time" in quorate("check", module, "--max-depth", 5).out
     assert quorate("check", module, "--json", "-").json["explanation"] is None
 
 
