@@ -55,8 +55,10 @@ def growth_note(names: Iterable[str], limits: Mapping[str, str] | None = None) -
 
 def explanation_lines(result: CheckResult) -> Iterator[str]:
     """The reasons why a search has not ended, and the advice."""
-    if result.search.explanation:
-        yield from result.search.explanation.lines()
+    if known := result.search.explanation:
+        yield from known.lines()
+    if known and not known.sampled:
+        yield "the causes were not looked into: --time-limit 60 leaves time for that"
     if result.bounds.growing:
         yield growth_note(result.bounds.growing, result.bounds.growth_limits)
 
