@@ -19,7 +19,7 @@ from types import SimpleNamespace
 ROOT = Path(__file__).resolve().parent.parent
 TYPING = ROOT / ".typing"
 
-moved = SimpleNamespace(**runpy.run_path(str(ROOT / "moved.py")))
+moved = SimpleNamespace(**runpy.run_path(str(ROOT / "support" / "compatibility" / "moved.py")))
 table = SimpleNamespace(**runpy.run_path(str(ROOT / "tools" / "public_modules.py")))
 
 

@@ -4,4 +4,4 @@ Imports go one way: `terminal` <- `rendering` <- `commands`.
 Heavy modules (the engines, rich) are imported on demand to keep start-up fast.
 """
 
-from quorate import moved  # noqa: F401 - keeps old import paths working
+from quorate.support.compatibility import moved  # noqa: F401 - keeps old import paths working

@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING
 
-from quorate import moved  # noqa: F401 - keeps old import paths working
+from quorate.support.compatibility import moved  # noqa: F401 - keeps old import paths working
 from quorate.support.errors import UsageError
 
 from .base.diagnostics import SpecErrors

@@ -1,3 +1,3 @@
 """Utilities that know nothing of specs: files, TOML, deadlines, child processes and Ray."""
 
-from quorate import moved  # noqa: F401 - keeps old import paths working
+from .compatibility import moved  # noqa: F401 - keeps old import paths working

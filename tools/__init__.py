@@ -1,3 +1,3 @@
 """Programs for maintainers, run with `python -m`: they record the corpus and generate documents."""
 
-from quorate import moved  # noqa: F401 - keeps old import paths working
+from quorate.support.compatibility import moved  # noqa: F401 - keeps old import paths working

@@ -22,9 +22,9 @@ from collections.abc import Iterator
 from types import ModuleType
 from typing import Any
 
-from quorate import moved
 from quorate.api.catalog.schema import descriptions
 from quorate.language.declare.temporal import ClaimDecorator
+from quorate.support.compatibility import moved
 from quorate.support.installation import ROOT
 from quorate.support.omissions import Cause, OmissionKind
 

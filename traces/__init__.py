@@ -2,8 +2,8 @@
 
 import sys
 
-from quorate import moved
 from quorate.language.values.labels import Label
+from quorate.support.compatibility import moved
 
 from .trace import Outcome, Setting, Trace, TraceError, TraceMeta, TrapStep
 

@@ -45,16 +45,10 @@ from .purity import (
     reads_outside,
 )
 
-_ENGINE = (
-    "quorate.harness",
-    "quorate.language",
-    "quorate.moved",
-    "quorate.support",
-    "quorate.traces",
-)
+_ENGINE = ("quorate.harness", "quorate.language", "quorate.support", "quorate.traces")
 """Modules whose loaded state varies between processes, and which are left out of a digest.
 
-The engine version covers the packages. `moved` only leads to other modules.
+The engine version covers the packages.
 """
 _ASKING_FOR_SERVERS = (b"postgres_url", b"redis_url")
 """A module that calls these depends on a schema and a server, even if it keeps no value of them."""

@@ -26,7 +26,7 @@ Stamp = list[int] | list[str] | None
 
 SOURCES = (".py", ".toml", ".tla", ".cfg", ".launch")
 _LISTED = (*SOURCES, ".json")
-_TOOLS = ("api", "checkers", "cli", "language", "reports", "support", "moved.txt")
+_TOOLS = ("api", "checkers", "cli", "language", "reports", "support")
 _EVENTS = frozenset({"open", "os.rename", "os.listdir", "os.scandir", "subprocess.Popen"})
 
 

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 import typer
 
-from quorate import moved
 from quorate.api.catalog import registry
 from quorate.api.catalog.targets import find_target
 from quorate.language import Node, Spec
 from quorate.language.declare.flaws import with_flaws
+from quorate.support.compatibility import moved
 from quorate.support.installation import ROOT
 from quorate.tests.meta.repository import module_name, python_files
 
@@ -97,6 +97,12 @@ def test_a_star_import_hides_no_event_of_the_protocol():
 
 def test_a_spec_is_found_in_a_module_that_has_no_file_now():
     assert registry.find("quorate.models.three_phase_commit_quorum.sites:QuorumCommit").parameters
+
+
+def test_the_old_path_of_the_hook_can_be_the_first_import():
+    script = "import quorate.moved; print(quorate.moved.current('quorate.checkers.explorer'))"
+    printed = subprocess.check_output([sys.executable, "-c", script], text=True)
+    assert printed == "quorate.checkers.specs.explorer\n"
 
 
 def test_no_module_has_the_name_of_an_old_one():

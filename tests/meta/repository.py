@@ -35,7 +35,7 @@ SHARED = {"runtime", "runtime.contract", "runtime.event_log", "runtime.storage"}
 ADAPTERS = {"adapter", "adapters", "log_map", "nodes", "stress", "wire"}
 SPECS = {"support", "language", "traces"}
 LAYERS: dict[str, set[str] | None] = {
-    "moved": set(),
+    "moved": {"support"},
     "support": set(),
     "language": {"support"},
     "models": {"language", "support"},
@@ -261,7 +261,7 @@ def layering(root: Path) -> list[str]:
                     found.append(f"{where}:{line}: a core uses the standard library only: {target}")
                 continue
             other = layer_of(rest)
-            hook = rest == "moved" and "." not in name
+            hook = rest.startswith("support.compatibility") and "." not in name
             if name.startswith(f"{rest}."):  # `from .. import module` is judged by the module
                 continue
             if rest and other != layer and other not in allowed and not hook:

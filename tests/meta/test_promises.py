@@ -5,9 +5,9 @@ import sys
 
 import pytest
 
-from quorate import moved
 from quorate.api.catalog import registry
 from quorate.language.declare.declarations import mark_of
+from quorate.support.compatibility import moved
 
 HOME = "quorate.invariants."
 WITHOUT_PROMISES = {"raft-core"}  # It calibrates the counts against another checker.
