@@ -156,7 +156,7 @@ lint: install
 	$(BIN)/ruff format --check .
 
 types: install
-	MYPYPATH=$(VENV)/typing $(BIN)/mypy -p quorate
+	$(BIN)/mypy .
 
 # After a change of checkers/specs/explorer/kernels/, control.py or histories/kernel.py: their compiled code.
 kernels: install

@@ -1,1 +1,1 @@
-# With this file, `make types` prefers the checkout to the `quorate-stubs` of .ci/stubs.py.
+# With this file, mypy prefers the checkout to the `quorate-stubs` of .ci/stubs.py.

@@ -3,7 +3,8 @@
 A module that is or was public gets a stub if it has moved or has lost names. The stub is the
 module's source, if it still has one, followed by an import of each old name from its present home.
 
-`python .ci/stubs.py [FOLDER]` renews the `quorate-stubs` of an editable install.
+`python .ci/stubs.py [FOLDER]` renews the `quorate-stubs` of an editable install, and the links of
+`checkout_links.py`.
 """
 
 import ast
@@ -16,8 +17,7 @@ from functools import cache
 from pathlib import Path
 from types import SimpleNamespace
 
-ROOT = Path(__file__).resolve().parent.parent
-TYPING = ROOT / ".typing"
+from checkout_links import ROOT, TYPING, make_links
 
 moved = SimpleNamespace(**runpy.run_path(str(ROOT / "support" / "compatibility" / "moved.py")))
 table = SimpleNamespace(**runpy.run_path(str(ROOT / "tools" / "public_modules.py")))
@@ -121,6 +121,7 @@ def _imports(module: str, names: set[str]) -> str:
 
 def write_editable(folder: Path = TYPING) -> None:
     """Write `quorate-stubs` into a folder: the stubs, and links to the sources around them."""
+    make_links()
     package = folder.resolve() / "quorate-stubs"
     texts = stubs()
     linked = [sorted(map(str, (ROOT / path.parent).glob("[a-z]*"))) for path in texts]

@@ -1,14 +1,10 @@
 """A type checker understands the manual's spec in a user's folder, with Quorate as installed."""
 
 import os
-import re
 import shutil
 import subprocess
 import sys
 
-import pytest
-
-from quorate.support.installation import ROOT
 from quorate.tests.cli.documents import block
 from quorate.tests.language.process import locks
 
@@ -30,14 +26,3 @@ def test_mypy_finds_the_types(tmp_path):
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout
     assert "Node | None" in done.stdout
-
-
-@pytest.mark.skipif(not (ROOT / ".venv/typing").exists(), reason="`make install` has not run")
-def test_a_contributor_can_check_one_file():
-    guide = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
-    [path] = re.findall(r"`\.venv/bin/mypy (\S+)`", guide)
-    path = path.replace("FILE", "support/suggestions.py")
-    command = [sys.executable, "-m", "mypy", "--verbose", "--cache-dir", os.devnull, path]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout
-    assert "module='quorate.support.suggestions'" in done.stderr

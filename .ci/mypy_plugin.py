@@ -1,0 +1,46 @@
+"""Makes `mypy FILE` work in the checkout, whatever its folder is called.
+
+Mypy derives a module's name from its path, so it takes `language/spec.py` for `language.spec`.
+Relative imports then fail, or give second copies of the classes in `quorate.language`. No setting
+adds a prefix. So this plugin renames the files that mypy was given, and makes the link through
+which `mypy_path` finds the others.
+"""
+
+import gc
+from contextlib import suppress
+from pathlib import Path
+
+from checkout_links import ROOT, make_links
+from mypy.modulefinder import BuildSource
+from mypy.options import Options
+from mypy.plugin import Plugin
+
+
+class CheckoutPlugin(Plugin):
+    """Does its work when it is loaded, which is before mypy reads the first file."""
+
+    def __init__(self, options: Options) -> None:
+        super().__init__(options)
+        # Without the right to make links, mypy still finds the stubs of an editable install.
+        with suppress(OSError):
+            make_links()
+        # Mypy passes its list of files to no hook, and compiled code has no frames to inspect.
+        for source in gc.get_objects():
+            if type(source) is BuildSource and source.path:
+                source.module = _module_name(Path(source.path)) or source.module
+
+
+def _module_name(path: Path) -> str | None:
+    """The name of a module below `quorate`. None for any other file, such as one in `.venv`."""
+    path = path.resolve()
+    if path.suffix not in (".py", ".pyi") or not path.is_relative_to(ROOT):
+        return None
+    parts = path.relative_to(ROOT).with_suffix("").parts
+    if not all(part.isidentifier() for part in parts):
+        return None
+    return ".".join(["quorate", *parts]).removesuffix(".__init__")
+
+
+def plugin(version: str) -> type[Plugin]:
+    """The entry point that mypy calls."""
+    return CheckoutPlugin
