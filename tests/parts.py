@@ -5,7 +5,10 @@ copies their page tables and each interception scans them, so a campaign of two 
 ten times as long there.
 """
 
+# ruff: noqa: T201 - it is a program
+
 import argparse
+import re
 import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -13,6 +16,8 @@ from tempfile import TemporaryDirectory
 from quorate.tests.tiers import durations, timing
 from quorate.tests.tiers.durations import ROOT
 from quorate.tests.tiers.jobs import pytest_job, run_jobs, with_added, workers
+
+LAST_JOURNAL = ROOT / "out" / "journal.jsonl"
 
 # Folders below `tests`. Those of one part share their translations of built-in instances.
 PARTS = (
@@ -93,28 +98,81 @@ def jobs_for(parts, seconds, options, processes):
     return jobs
 
 
-def main(arguments):
+def shard_of(parts, seconds, number, count):
+    """The seconds of the files in one of `count` shards.
+
+    Whole parts are dealt, and by the record alone, so that machines with different numbers of
+    cores agree on who runs what.
+    """
+    jobs = jobs_for(parts, seconds, [], 1)
+    files = {file for job in durations.deal(jobs, count)[number - 1] for file in job.units}
+    return {file: own for file, own in seconds.items() if file in files}
+
+
+def add_shard_option(parser):
+    parser.add_argument("--shard", type=_shard, default=(1, 1), metavar="K/N", help="one of N")
+
+
+def _shard(text):
+    numbers = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not numbers or not 1 <= int(numbers[1]) <= int(numbers[2]):
+        raise argparse.ArgumentTypeError(f"{text!r} is no shard: write 2/8 for the second of eight")
+    return int(numbers[1]), int(numbers[2])
+
+
+def report_growth(journal, recorded):
+    """Name the files that have outgrown their record. Time never fails a run."""
+    if outgrown := durations.outgrown(timing.read(journal).values(), recorded):
+        print("These files have outgrown their recorded durations: see docs/testing.md.")
+    for file, measured, expected in outgrown:
+        record = f"{expected:.0f} expected" if file in recorded else "not recorded"
+        print(f"{measured:5.0f} processor seconds, {record}: {file}")
+
+
+def _parser():
     parser = argparse.ArgumentParser(
         prog="quorate.tests.parts", epilog="Other options go to pytest.", allow_abbrev=False
     )
+    add_shard_option(parser)
     parser.add_argument("--interpreter", action="store_true", help="only what depends on it")
-    parser.add_argument("--record", action="store_true", help="renew the recorded durations")
     parser.add_argument("--journal", type=Path, help="keep the time of every case in this file")
+    either = parser.add_mutually_exclusive_group()
+    either.add_argument("--record", action="store_true", help="renew the recorded durations")
+    either.add_argument(
+        "--record-from", nargs="+", type=Path, metavar="JOURNAL", help="the same, and run nothing"
+    )
+    return parser
+
+
+def main(arguments):
+    parser = _parser()
     given, options = parser.parse_known_args(arguments)
     if given.record and (every := with_added(options)):
         parser.error(f"--record is for whole files, and takes no options of pytest: {every[0]}")
     files = durations.files_of_tests(ROOT)
-    seconds = durations.estimates(files, durations.read(durations.SHALLOW))
-    if given.interpreter:  # CI runs these beside all others, so a cut would gain nothing.
-        jobs = jobs_for(INTERPRETER, seconds, options, 1)
-    else:
-        jobs = jobs_for(PARTS, seconds, options, workers())
+    if given.record_from:
+        if empty := [journal for journal in given.record_from if not timing.read(journal)]:
+            parser.error(f"--record-from: {empty[0]} is missing or empty")
+        for journal in given.record_from:
+            durations.renew(durations.SHALLOW, timing.read(journal).values(), files)
+        return 0
+    recorded = durations.read(durations.SHALLOW)
+    parts = INTERPRETER if given.interpreter else PARTS
+    seconds = shard_of(parts, durations.estimates(files, recorded), *given.shard)
+    if not seconds:
+        parser.error(f"--shard: this one is empty, since there are only {len(parts)} parts")
+    # CI runs the tests of the interpreter beside others, so a cut would gain nothing.
+    jobs = jobs_for(parts, seconds, options, 1 if given.interpreter else workers())
     with TemporaryDirectory() as folder:
         journal = (given.journal or Path(folder, "journal.jsonl")).absolute()
         journal.write_bytes(b"")
         status = run_jobs(ROOT, jobs, journal)
         if given.record:
             durations.renew(durations.SHALLOW, timing.read(journal).values(), files)
+        elif not given.interpreter and not with_added(options):
+            report_growth(journal, recorded)
+            LAST_JOURNAL.parent.mkdir(exist_ok=True)
+            LAST_JOURNAL.write_bytes(journal.read_bytes())
     return status
 
 

@@ -9,6 +9,7 @@ import pytest
 from quorate.benchmarks.mistakes.planting import known_misses, project_named
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
+from quorate.tests import parts as runner
 from quorate.tests.harness.servers import fixtures
 from quorate.tests.parts import INTERPRETER, PARTS, files_by_part, jobs_for, selection
 from quorate.tests.tiers import deep, durations, needs, quick, timing
@@ -56,6 +57,67 @@ def test_the_folders_of_a_part_name_its_files(parts):
 def test_every_file_is_in_one_job(processes):
     jobs = jobs_for(PARTS, SECONDS, [], processes)
     assert sorted(unit for job in jobs for unit in job.units) == sorted(FILES)
+
+
+@pytest.fixture
+def shallow_run(tmp_path, monkeypatch, capsys):
+    """Calls the runner on a copy of the record. Files do not run, but take `measured` seconds."""
+    record = tmp_path / "durations.txt"
+    record.write_bytes(durations.SHALLOW.read_bytes())
+    monkeypatch.setattr(durations, "SHALLOW", record)
+    monkeypatch.setattr(runner, "LAST_JOURNAL", tmp_path / "out" / "journal.jsonl")
+    monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
+
+    def run(*arguments, measured=()):
+        started = []
+
+        def pretend(_, jobs, journal):
+            started.extend(jobs)
+            for file, seconds in dict(measured).items():
+                timing.append(journal, timing.Entry(file, seconds))
+            return 0
+
+        monkeypatch.setattr(runner, "run_jobs", pretend)
+        assert runner.main(arguments) == 0
+        return started, capsys.readouterr().out
+
+    return run
+
+
+def test_shards_on_different_machines_hold_every_file_once(shallow_run, monkeypatch):
+    shards = []
+    for shard, processes in ("1/2", 3), ("2/2", 65):
+        monkeypatch.setattr(runner, "workers", lambda processes=processes: processes)
+        shards.append(shallow_run(f"--shard={shard}")[0])
+    assert sorted(unit for jobs in shards for job in jobs for unit in job.units) == sorted(FILES)
+    first, second = (sum(job.seconds for job in jobs) for jobs in shards)
+    assert first == pytest.approx(second, rel=0.1)
+
+
+@pytest.mark.parametrize("wrong", ["--shard=3/2", "--shard=99/99", "--record-from=nowhere"])
+def test_a_shard_or_journal_of_nothing_is_refused(shallow_run, wrong):
+    with pytest.raises(SystemExit, match="2"):
+        shallow_run(wrong)
+
+
+def test_a_slower_machine_or_a_small_excess_is_no_growth():
+    recorded = {"a": 10, "b": 20, "c": 30, "d": 40, "e": 50, "tiny": 0.1, "grown": 10, "failed": 1}
+    measured = {name: 2 * seconds for name, seconds in recorded.items()}
+    measured |= {"tiny": 3, "grown": 50, "new": 60, "new and cheap": 3, "failed": 99}
+    entries = [timing.Entry(name, own, name != "failed") for name, own in measured.items()]
+    assert durations.outgrown(entries, recorded) == [("new", 60, 0), ("grown", 50, 20)]
+
+
+def test_a_run_names_outgrown_files_and_its_journal_renews_the_record(shallow_run):
+    *others, grown = FILES[:4]
+    durations.SHALLOW.write_text("".join(f"2.0 {file}\n" for file in FILES))
+    measured = dict.fromkeys(others, 2) | {grown: 30}
+    _, output = shallow_run(measured=measured)
+    assert output.splitlines()[1:] == [f"   30 processor seconds, 2 expected: {grown}"]
+    shallow_run("-k", "some", measured={grown: 1})  # Its times are not those of whole files.
+    assert shallow_run("--record-from", str(runner.LAST_JOURNAL)) == ([], "")
+    assert durations.read(durations.SHALLOW)[grown] == 30
+    assert shallow_run(measured=measured)[1] == ""
 
 
 def test_only_a_part_that_would_hold_up_the_others_is_cut():

@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 
 from quorate.benchmarks.mistakes.planting import EXAMPLES, PROJECTS, known_misses, projects_in
 from quorate.support.limits import Deadline
-from quorate.tests.parts import PARTS, files_by_part
+from quorate.tests.parts import PARTS, add_shard_option, files_by_part
 from quorate.tests.tiers import durations
 from quorate.tests.tiers.durations import ROOT
 from quorate.tests.tiers.jobs import ADDED_OPTIONS, OUT_OF_TIME, Job, pytest_job, run_jobs
@@ -157,20 +157,13 @@ def _commit():
     return described.stdout.strip() or "unknown"
 
 
-def _shard(text):
-    numbers = re.fullmatch(r"(\d+)/(\d+)", text)
-    if not numbers or not 1 <= int(numbers[1]) <= int(numbers[2]):
-        raise argparse.ArgumentTypeError(f"{text!r} is no shard: write 2/8 for the second of eight")
-    return int(numbers[1]), int(numbers[2])
-
-
 def _parser():
     parser = argparse.ArgumentParser(
         prog="quorate.tests.tiers.deep",
         epilog="Other options go to pytest. Then only tests run, and they count for no round.",
         allow_abbrev=False,
     )
-    parser.add_argument("--shard", type=_shard, default=(1, 1), metavar="K/N", help="one of N")
+    add_shard_option(parser)
     parser.add_argument("--only", nargs="+", default=["."], metavar="PATH", help="units below")
     parser.add_argument("--minutes", type=float, help="start nothing later")
     either = parser.add_mutually_exclusive_group()

@@ -9,6 +9,9 @@ ROOT = Path(__file__).parents[2]
 SHALLOW = Path(__file__).with_name("durations.txt")
 DEEP = Path(__file__).with_name("deep_durations.txt")
 HEADING = "# Processor seconds, with child processes. Generated: see docs/testing.md.\n"
+# A file has outgrown its record if it exceeds it both by this factor and by this many seconds.
+MAX_GROWTH = 1.5
+NOISE = 5.0
 
 
 def read(record):
@@ -25,6 +28,23 @@ def renew(record, entries, names):
     seconds = read(record) | measured
     rows = [f"{seconds[name]:7.1f} {name}\n" for name in sorted(names) if name in seconds]
     record.write_text(HEADING + "".join(rows), encoding="utf-8")
+
+
+def outgrown(entries, recorded):
+    """The measured and the expected seconds of files that take much longer than recorded.
+
+    The record may come from a faster machine, so it is scaled by the median of all files. Nothing
+    is expected of a file without a record. The largest excess comes first.
+    """
+    measured = {entry.name: entry.seconds for entry in entries if entry.has_passed}
+    ratios = [own / recorded[name] for name, own in measured.items() if recorded.get(name, 0) >= 1]
+    slowdown = statistics.median(ratios) if ratios else 1.0
+    found = []
+    for name, own in measured.items():
+        expected = recorded.get(name, 0.0) * slowdown
+        if own > max(expected * MAX_GROWTH, expected + NOISE * slowdown):
+            found.append((name, own, expected))
+    return sorted(found, key=lambda row: row[2] - row[1])
 
 
 def files_of_tests(root):
