@@ -22,6 +22,8 @@ from quorate.language import Spec, instantiate, request, require
 from quorate.support.omissions import OmissionKind
 from quorate.tests.harness.nodes.by_hand import driven
 
+pytestmark = pytest.mark.usefixtures("shared_interception")
+
 
 def fail():
     raise RuntimeError("the disk is full")

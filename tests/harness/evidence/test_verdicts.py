@@ -15,6 +15,8 @@ from quorate.harness.evidence.summary import CodeRan
 from quorate.language.cpython_fallback import under_cpython
 from quorate.tests.imports import forgetting
 
+pytestmark = pytest.mark.usefixtures("shared_interception")
+
 SPEC = """
 from quorate.language import Spec, crash, request, require
 

@@ -24,6 +24,8 @@ from .. import test_keys as keys
 from .test_guard_histories import Counter, Quorum, broken
 from .test_guards import Journal, Server, attached, variant
 
+pytestmark = pytest.mark.usefixtures("shared_interception")
+
 
 @pytest.fixture(autouse=True)
 def few_runs(monkeypatch):
