@@ -13,15 +13,22 @@ concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-env:
-  # A test that would be skipped for want of one of these fails.
-  QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js
-
 jobs:
-  test:
+  linux:
+    name: ${{ matrix.name }}
     # The image has Chromium, Node.js, and conda, which fetches the newest Python.
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: shard-1, goals: pytest OPTIONS=--shard=1/2 }
+          - { name: shard-2, goals: pytest OPTIONS=--shard=2/2 }
+          - { name: types-and-newest, goals: lint types test-newest }
+    env:
+      # A test that would be skipped for want of one of these fails.
+      QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js
     steps:
       - uses: actions/checkout@v7
         with:
@@ -38,12 +45,46 @@ jobs:
           path: |
             .pytest_cache/quorate
             .mypy_cache
-          key: compiled-${{ hashFiles('constraints.txt') }}-${{ github.sha }}
-          restore-keys: compiled-${{ hashFiles('constraints.txt') }}-
+          key: compiled-${{ matrix.name }}-${{ hashFiles('constraints.txt') }}-${{ github.sha }}
+          restore-keys: compiled-${{ matrix.name }}-${{ hashFiles('constraints.txt') }}-
 
       # .ci/run installs packages only as root, and the runner's user is not root.
       - run: |
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends make postgresql redis-server
 
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.goals }}
+
+  macos:
+    runs-on: macos-15 # on ARM, since llvmlite has no wheel for Intel
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.13"
+          cache: pip
+          cache-dependency-path: constraints.txt
+      - run: make test-quick PYTHON=python
+      - run: PATH="$PWD/.venv/bin:$PATH" sh .ci/spec-commands
+        if: ${{ !cancelled() }}
+
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.13"
+          cache: pip
+          cache-dependency-path: constraints.txt
+      - run: python -m pip install --constraint constraints.txt .
+      - run: sh .ci/spec-commands
