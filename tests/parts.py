@@ -39,6 +39,7 @@ PARTS = (
     "cli/terminal",
     "docs",
     "harness",
+    "harness/nodes harness/servers",  # Their libraries double the objects of a process.
     "meta",
     "cli/scaffolding",
 )
