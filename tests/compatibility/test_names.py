@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 import typer
 
+from quorate import moved as old_moved
 from quorate.api.catalog import registry
 from quorate.api.catalog.targets import find_target
 from quorate.language import Node, Spec
@@ -103,6 +104,7 @@ def test_the_old_path_of_the_hook_can_be_the_first_import():
     script = "import quorate.moved; print(quorate.moved.current('quorate.checkers.explorer'))"
     printed = subprocess.check_output([sys.executable, "-c", script], text=True)
     assert printed == "quorate.checkers.specs.explorer\n"
+    assert old_moved.NAMES is moved.NAMES
 
 
 def test_no_module_has_the_name_of_an_old_one():
