@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from quorate.language.base.graphs import depth_first
 from quorate.support.limits import Deadline
 from quorate.support.stalls import excused
 
@@ -315,7 +316,4 @@ def _pause(waiter: Conversation) -> None:
 
 
 def _is_in_cycle(start: int, graph: Mapping[int, Sequence[int]]) -> bool:
-    reached = [*graph.get(start, ())]
-    for pid in reached:
-        reached += [other for other in graph.get(pid, ()) if other not in reached]
-    return start in reached
+    return start in depth_first(graph.get(start, ()), lambda pid: graph.get(pid, ()))

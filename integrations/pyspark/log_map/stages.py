@@ -10,6 +10,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field
 
 from quorate.harness.log_map import Line
+from quorate.language.base.graphs import depth_first
 
 
 @dataclass(eq=False)
@@ -135,11 +136,8 @@ class StageGraph:
         parents = [self.source(one) for one in stage.parents if one in self.known]
         cached = {one for one in stage.persisted if self._first_seen.get(one, attempt) != attempt}
         if cached:
-            reached = set()
-            todo = [next(iter(stage.rdds))]
-            while todo:
-                if (rdd := todo.pop()) not in reached:
-                    reached.add(rdd)
-                    todo += () if rdd in cached else stage.rdds.get(rdd, ())
+            last = next(iter(stage.rdds))
+            computed = {rdd: inputs for rdd, inputs in stage.rdds.items() if rdd not in cached}
+            reached = set(depth_first([last], lambda rdd: computed.get(rdd, ())))
             parents = [one for one in parents if next(iter(one.rdds), None) in reached]
         return [one for one in dict.fromkeys(parents) if one.size and not self.is_mixed(one)]
