@@ -14,7 +14,6 @@ import sys
 import threading
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext, suppress
-from functools import partial
 from types import FrameType
 from typing import Any
 
@@ -23,6 +22,7 @@ from ..servers.links import is_link
 from ..user_errors import is_foreign
 from .frames import innermost_line, thread_stack
 from .scheduler import unscheduled
+from .threaded.tracing import restore_profile
 
 RELAY_PREFIX = "quorate-relay-"
 """Begins the name of a folder in which libpq finds the relay."""
@@ -56,7 +56,7 @@ def _watching(record: OutsideRecord) -> Iterator[None]:
         finally:
             watch.events_left = 0
             sys.setprofile(None)
-            getattr(outer, "enable", partial(sys.setprofile, outer))()  # as cProfile needs it
+            restore_profile(outer)
             threading.setprofile(of_threads)
 
 

@@ -31,7 +31,7 @@ from quorate.harness.event_loop.scheduler import (
     DelayChooser,
     RunAborted,
 )
-from quorate.harness.event_loop.threaded import native, switching
+from quorate.harness.event_loop.threaded import native, switching, tracing
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.stalls import OVERTIME, ending_within
 from quorate.traces.statements import StatementRow
@@ -273,7 +273,7 @@ def _preempting(loop: SimulatedLoop) -> Iterator[None]:
     finally:
         sys.settrace(outer)
         if sys.getprofile() is not profile:
-            getattr(profile, "enable", lambda: sys.setprofile(profile))()  # as cProfile needs it
+            tracing.restore_profile(profile)
 
 
 def _judged(

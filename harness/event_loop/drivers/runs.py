@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import wraps
@@ -11,6 +10,7 @@ from typing import Any, TypeVar
 from ..hosts import running_actor
 from ..scheduler import TaskGroup, here, unscheduled
 from ..threaded.threads import current_group
+from ..threaded.tracing import unprofiled
 
 __tracebackhide__ = True  # for pytest
 
@@ -54,13 +54,8 @@ def in_runs(owner: Any, name: str, replacement: Callable[..., Any]) -> Change:
 @contextmanager
 def unobserved() -> Iterator[None]:
     """Use a driver for our own ends. That lays no points, and counts as no outside connection."""
-    profile = sys.getprofile()
-    sys.setprofile(None)
-    try:
-        with unscheduled():
-            yield
-    finally:
-        getattr(profile, "enable", lambda: sys.setprofile(profile))()  # as cProfile needs it
+    with unprofiled(), unscheduled():
+        yield
 
 
 def running_process(loop: Any) -> object:

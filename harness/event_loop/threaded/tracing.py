@@ -1,5 +1,6 @@
-"""Suspends line tracing around a round trip. Traced code takes about three times as long.
+"""Suspends profiling around our own work, and line tracing around a round trip.
 
+Traced code takes about three times as long.
 `sys.settrace` would not do: from Python 3.12, each change instruments all code anew.
 """
 
@@ -7,8 +8,9 @@ from __future__ import annotations
 
 import ctypes
 import sys
-from collections.abc import Callable
-from functools import wraps
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial, wraps
 from typing import Any, ParamSpec, TypeVar
 
 from ...user_errors import is_own
@@ -58,3 +60,19 @@ def untraced_method(kind: type, name: str, method: Any = None) -> tuple[type, st
     method = method or getattr(kind, name)
     is_tested = is_own(sys.modules[kind.__module__].__file__ or "")
     return kind, name, method if is_tested else untraced(method, kind.__module__)
+
+
+@contextmanager
+def unprofiled() -> Iterator[None]:
+    """Hide a block from the profile function, which would take it for the program's work."""
+    profile = sys.getprofile()
+    sys.setprofile(None)
+    try:
+        yield
+    finally:
+        restore_profile(profile)
+
+
+def restore_profile(profile: Any) -> None:
+    """Undo `sys.setprofile`. Under cProfile, Python 3.11 gives a profiler that cannot be called."""
+    getattr(profile, "enable", partial(sys.setprofile, profile))()

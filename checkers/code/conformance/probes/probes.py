@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from copy import copy
 from dataclasses import dataclass, field
-from functools import partial
 from itertools import pairwise
 from types import FrameType
 from typing import Any, NamedTuple, cast
@@ -21,6 +20,7 @@ from quorate.harness.event_loop.scheduler import HostDied, scheduled_by
 from quorate.harness.event_loop.servers.connections import SERVERS
 from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
 from quorate.harness.event_loop.threaded import threads
+from quorate.harness.event_loop.threaded.tracing import restore_profile, unprofiled
 from quorate.harness.history import CallerVariables
 from quorate.harness.lockstep.line_tracing import projection_now
 from quorate.harness.user_errors import is_own
@@ -227,23 +227,7 @@ def profiling(
         yield
     finally:
         service.profile = None
-        _set_profile(outer)
-
-
-@contextmanager
-def unprofiled() -> Iterator[None]:
-    """Hide a look at the state from the profile function, which would take it for work."""
-    profile = sys.getprofile()
-    sys.setprofile(None)
-    try:
-        yield
-    finally:
-        _set_profile(profile)
-
-
-def _set_profile(profile: Any) -> None:
-    """Under cProfile, Python 3.11 gives the profiler itself, which cannot be called."""
-    getattr(profile, "enable", partial(sys.setprofile, profile))()
+        restore_profile(outer)
 
 
 def projected(session: Any) -> Named:

@@ -26,6 +26,7 @@ from quorate.harness.event_loop.resources import Moment, Point
 from quorate.harness.event_loop.schedule import CRASH
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.event_loop.threaded import threads
+from quorate.harness.event_loop.threaded.tracing import unprofiled
 from quorate.harness.history import CallerVariables
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_omission
@@ -57,7 +58,6 @@ from .probes import (
     point_moment,
     profiling,
     projected,
-    unprofiled,
 )
 from .writes import Invocation, WriteMoment, of_the_node
 
