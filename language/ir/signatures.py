@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from .nodes import Apply, Change, Expr, Fold, Op
+from .nodes import Apply, Change, Const, Expr, Fold, Op
 from .type_text import shown
 from .types import (
     BOOL,
@@ -196,6 +196,22 @@ def applied(op: Op, *args: Expr, name: str = "") -> Apply:
     kind = natural_type(op, [arg.type for arg in args], name)
     assert kind is not None
     return Apply(kind, op, args, name)
+
+
+def placeholder(kind: Type) -> Expr | None:
+    """A value of a type that names no node, if that is easily had."""
+    match kind:
+        case BoolType():
+            return Const(kind, False)
+        case IntType(low, high):
+            return Const(kind, min(max(0, low), high))
+        case EnumType(_, members):
+            return Const(kind, members[0])
+        case OptionType():
+            return Const(kind, None)
+        case SetType() | SeqType():
+            return Apply(kind, Op.SET if isinstance(kind, SetType) else Op.SEQ)
+    return None
 
 
 def natural_type(op: Op, args: Sequence[Type], name: str = "") -> Type | None:

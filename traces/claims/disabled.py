@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from itertools import islice
 
 from quorate.language.base.diagnostics import read_source, syntax_tree
+from quorate.language.compiler.core.ir_paths import path_of
 from quorate.language.evaluation.evaluator import IREvaluator, _ChoiceBranch
 from quorate.language.evaluation.expressions import EvaluationFrame
 from quorate.language.inspection import FalseFormula
@@ -337,7 +338,7 @@ def _places(expr: Expr) -> Iterator[Expr]:
     match expr:
         case Var() | Local():
             yield expr
-        case Apply(_, Op.GET | Op.AT | Op.FIELD, (inner, *_)) if _is_place(inner):
+        case Apply(_, Op.GET | Op.AT | Op.FIELD) if isinstance(path_of(expr)[0], Var | Local):
             yield expr
         case Apply():
             for arg in expr.args:
@@ -348,15 +349,6 @@ def _places(expr: Expr) -> Iterator[Expr]:
             yield from _places(expr.body)
         case Do():
             yield from _places(expr.result)
-
-
-def _is_place(expr: Expr) -> bool:
-    match expr:
-        case Var() | Local():
-            return True
-        case Apply(_, Op.GET | Op.AT | Op.FIELD | Op.NARROW | Op.COERCE, (inner, *_)):
-            return _is_place(inner)
-    return False
 
 
 def _text(span: SourceSpan | None, expr: Expr) -> str:

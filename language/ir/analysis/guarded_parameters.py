@@ -12,7 +12,7 @@ from itertools import takewhile
 
 from ..capacity import is_open
 from ..nodes import Action, Apply, Bind, Expr, Local, Op, Parameter, Require, Stmt
-from ..types import BagType, IntType, RecordType, SeqType, SetType, Type, UnionType, cardinality
+from ..types import Collection, IntType, RecordType, SetType, Type, UnionType, cardinality
 from ..walk import conjuncts, locals_read
 from .definedness import KnownFacts, defined
 from .guard_values import candidates_of
@@ -116,10 +116,7 @@ def membership(condition: Expr, parameter: Parameter) -> Expr | None:
 
 def element_of(kind: Type) -> Type | None:
     """The type of the elements of a collection; None for a map."""
-    match kind:
-        case SetType(element) | SeqType(element) | BagType(element):
-            return element
-    return None
+    return kind.element if isinstance(kind, Collection) else None
 
 
 def parameter_of(expr: Expr) -> str | None:

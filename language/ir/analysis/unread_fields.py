@@ -10,7 +10,8 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from .. import nodes, types
-from ..nodes import Apply, Change, Const, Expr, Fold, Op, SpecIR
+from ..nodes import Apply, Change, Fold, Op, SpecIR
+from ..signatures import placeholder
 from ..walk import find, locals_read, parts_of, rewritten, types_of
 
 Field = tuple[str, str]
@@ -33,7 +34,7 @@ def unread_fields(ir: SpecIR, records: Collection[str]) -> list[Field]:
             types_of(tuple(it.type for it in ir.variables if it.name not in ir.hidden))
         )
         for name, kind in record.fields
-        if record.name in records and _blank(kind)
+        if record.name in records and placeholder(kind)
     }
     while read := unread.intersection(_read(blanked(unread, ir))):
         unread -= read
@@ -49,7 +50,7 @@ def blanked(fields: Collection[Field], ir: SpecIR) -> SpecIR:
         values = list(node.args)
         for at, (name, kind) in enumerate(record.fields):
             if (record.name, name) in fields and not asserts(values[at]):
-                values[at] = _blank(kind) or values[at]
+                values[at] = placeholder(kind) or values[at]
         return replace(node, args=tuple(values))
 
     edited = rewritten(ir, Apply, filled)
@@ -106,19 +107,3 @@ def _told_apart(node: object) -> list[types.Type]:
 
 def _records(kinds: Collection[types.Type]) -> Iterator[types.RecordType]:
     return (kind for kind in kinds if isinstance(kind, types.RecordType))
-
-
-def _blank(kind: types.Type) -> Expr | None:
-    """A value of a type that names no node, if that is easily had."""
-    match kind:
-        case types.BoolType():
-            return Const(kind, False)
-        case types.IntType(low, high):
-            return Const(kind, min(max(0, low), high))
-        case types.EnumType(_, members):
-            return Const(kind, members[0])
-        case types.OptionType():
-            return Const(kind, None)
-        case types.SetType() | types.SeqType():
-            return Apply(kind, Op.SET if isinstance(kind, types.SetType) else Op.SEQ)
-    return None

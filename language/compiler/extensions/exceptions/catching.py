@@ -13,16 +13,9 @@ from functools import partial
 from typing import Any, cast
 
 from quorate.language.base.diagnostics import Code
-from quorate.language.ir.nodes import Apply, Const, Expr, Op, Stmt
-from quorate.language.ir.types import (
-    BoolType,
-    EnumType,
-    IntType,
-    OptionType,
-    SeqType,
-    SetType,
-    Type,
-)
+from quorate.language.ir.nodes import Expr, Stmt
+from quorate.language.ir.signatures import placeholder
+from quorate.language.ir.types import Type
 from quorate.language.syntax import scopes, wrappers
 from quorate.language.syntax.facts import SyntaxFact
 from quorate.language.syntax.imports import global_named
@@ -34,7 +27,6 @@ from quorate.support.annotations import signature_of
 
 from ...analysis import callees
 from ...analysis.effects import effects_of
-from ...core import construct
 from ...core.builder import Builder, InlineTarget
 from ...core.symbols import require_known
 from ...dispatch import hooks
@@ -272,17 +264,8 @@ def entry_of(node: ast.Try) -> list[ast.AST]:
 @hooks.unused_result.register
 def any_value(body: Builder, kind: Type) -> Expr:
     """A value for a result that is never read."""
-    match kind:
-        case BoolType():
-            return construct.truth(False)
-        case IntType():
-            return Const(kind, min(max(0, kind.low), kind.high))
-        case EnumType():
-            return Const(kind, kind.members[0])
-        case OptionType():
-            return construct.none(kind)
-        case SeqType() | SetType():
-            return Apply(kind, Op.SEQ if isinstance(kind, SeqType) else Op.SET)
+    if value := placeholder(kind):
+        return value
     message = f"{body.node.name}() raises into a `try`, so its result has to be optional"
     body.fail(Code.SUBSET, message, body.node, "declare it as `-> ... | None`")
 
