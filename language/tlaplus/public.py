@@ -31,7 +31,6 @@ from ..values.tla import (
 from ..values.tuples import Row, field_names, has_fields, is_row
 from ..values.universe import Universe
 from .core.specification import Action, Specification
-from .core.terms import Definition
 from .core.uses import Uses, UseTable
 from .core.values import FALSE, TRUE, Boolean, ModelValue, State, Value, function_of
 from .evaluation.errors import EvaluationError
@@ -93,14 +92,8 @@ class PublicForm:
 
     @cached_property
     def _constant_sets(self) -> dict[str, frozenset[Value]]:
-        values = {name: self._constant(each) for name, each in self._module.constants.items()}
+        values = self._evaluator.constants(self._module.constants, MOST_NODES)
         return {name: value for name, value in values.items() if type(value) is frozenset}
-
-    def _constant(self, definition: Definition) -> Value | None:
-        if definition.parameters:
-            return None
-        # It may be infinite, and need never be evaluated.
-        return self._evaluator.constant_or_none(definition.body, MOST_NODES)
 
     def with_nodes(self, roles: SpecRoles) -> SpecRoles:
         """Add the derived nodes. A declared set of model values includes their whole sort."""
@@ -114,8 +107,9 @@ class PublicForm:
 
     def _sorts_in(self, names: Iterable[str]) -> list[str]:
         definitions = {**self._module.constants, **self._module.definitions}
-        named = (definitions[name] for name in names if name in definitions)
-        sets = (self._constant(each) for each in named if UseTable().of_definition(each) == Uses())
+        named = {name: definitions[name] for name in names if name in definitions}
+        closed = {name: it for name, it in named.items() if UseTable().of_definition(it) == Uses()}
+        sets = self._evaluator.constants(closed, MOST_NODES).values()
         members = {self.value(x) for each in sets if type(each) is frozenset for x in each}
         return [name for name, nodes in self.nodes.items() if not members.isdisjoint(nodes)]
 

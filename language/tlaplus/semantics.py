@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, nullcontext
 from functools import cache, cached_property, lru_cache, partial
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -61,7 +60,7 @@ class ModuleSemantics:
         self.specification = specification
         self.evaluator = evaluator
         self.form = PublicForm(specification, evaluator, kinds)
-        self.guard: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext
+        self.guard: Callable[[], AbstractContextManager[None]] = nullcontext
         self._action_constraint = specification.action_constraint if bounded else None
         self._actions = {action.name: action for action in specification.actions}
         self._claims = {claim.name: claim for claim in specification.claims}
@@ -94,13 +93,8 @@ class ModuleSemantics:
 
     def constants(self) -> dict[str, Value]:
         """The values of the constants, but for operators and large sets."""
-        values = {}
-        for name, definition in self.specification.module.constants.items():
-            if not definition.parameters:
-                with contextlib.suppress(EvaluationError):
-                    exact = self.evaluator.constant(definition.body, limit=_LARGEST_CONSTANT)
-                    values[name] = self.form.value(exact)
-        return values
+        exact = self.evaluator.constants(self.specification.module.constants, _LARGEST_CONSTANT)
+        return {name: self.form.value(value) for name, value in exact.items()}
 
     def is_initial(self, state: State) -> bool | None:
         """See `WideSemantics`."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import pairwise
@@ -14,7 +13,6 @@ from ...ir.nodes import Expr, Var
 from ..core.printing import shown
 from ..core.specification import Specification
 from ..core.values import Function, ModelValue, State, Value, pairs_of
-from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
 from ..inspection.conjuncts import Descent
 from ..inspection.scopes import PartEvaluator, Scope
@@ -47,16 +45,11 @@ class ModuleProofTerms:
 
     @cached_property
     def _constants(self) -> dict[str, Value]:
-        found = {}
         module = self._module
         replaced = {
             name: it for name, it in module.definitions.items() if name in module.overridden
         }
-        for name, definition in {**module.constants, **replaced}.items():
-            if not definition.parameters:
-                with suppress(EvaluationError):  # It may be infinite.
-                    found[name] = self.evaluator.constant(definition.body, limit=MOST_ELEMENTS)
-        return found
+        return self.evaluator.constants({**module.constants, **replaced}, MOST_ELEMENTS)
 
     @cached_property
     def _stated(self) -> dict[int, Shape]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import chain, compress
@@ -14,7 +14,7 @@ from quorate.support.limits import allow_interruption
 from ..core import terms
 from ..core.specification import ConfiguredModule
 from ..core.structure import digest_of
-from ..core.terms import Name, Term
+from ..core.terms import Definition, Name, Term
 from ..core.values import State, Value
 from .errors import CallSite, EvaluationError
 from .explaining import explained
@@ -85,6 +85,12 @@ class Evaluator:
         with suppress(EvaluationError):
             return self.constant(term, limit)
         return None
+
+    def constants(self, definitions: Mapping[str, Definition], limit: int) -> dict[str, Value]:
+        """The values of some definitions, but for operators and for large or infinite values."""
+        bodies = {name: it.body for name, it in definitions.items() if not it.parameters}
+        values = {name: self.constant_or_none(body, limit) for name, body in bodies.items()}
+        return {name: value for name, value in values.items() if value is not None}
 
     def function(self, term: Term, names: Sequence[Name] = ()) -> Callable[..., Value]:
         """A function of a state, the next state or None, and a value for each of the names."""

@@ -96,12 +96,10 @@ def is_recursive_function(definition: Definition) -> bool:
 
 def lists_variables(term: Term) -> bool:
     """True for a variable, or for nested tuples of variables."""
-    match term:
-        case terms.Builtin("tuple", parts):
-            return all(map(lists_variables, parts))
-        case terms.Call(definition, ()) if not definition.is_recursive:
-            return lists_variables(definition.body)
-    return isinstance(term, terms.Variable)
+    meaning = terms.behind_names(term)
+    if isinstance(meaning, terms.Builtin) and meaning.name == "tuple":
+        return all(map(lists_variables, meaning.arguments))
+    return isinstance(meaning, terms.Variable)
 
 
 class FactTable:

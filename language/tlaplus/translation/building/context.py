@@ -192,6 +192,14 @@ class Context(Builder, ABC):
             return write(value)
         return self.chained(BOOL, self.cases(value, lambda case: self.test_by_case(case, write)))
 
+    def test_pair_by_case(
+        self, left: Symbolic, right: Symbolic, write: Callable[[Symbolic, Symbolic], Expr]
+    ) -> Expr:
+        """Build two values, and apply a test to each pair of their cases."""
+        right = self.built(right)
+        left = self.built(left)
+        return self.test_by_case(left, lambda ours: self.test_by_case(right, partial(write, ours)))
+
     def by_variant(
         self, value: Symbolic, kind: Kind, write: Callable[[Symbolic], Symbolic]
     ) -> Symbolic:

@@ -26,12 +26,7 @@ def clash(code: Context, left: Symbolic, right: Symbolic) -> Expr:
     """The condition that two values cannot be compared."""
     if not may_clash(left.shape, right.shape) or identity(left) == identity(right):
         return NO
-    right = code.built(right)
-
-    def of_left(ours: Symbolic) -> Expr:
-        return code.test_by_case(right, partial(_clash, code, ours))
-
-    return code.test_by_case(code.built(left), of_left)
+    return code.test_pair_by_case(left, right, partial(_clash, code))
 
 
 def _clash(code: Context, left: Symbolic, right: Symbolic) -> Expr:

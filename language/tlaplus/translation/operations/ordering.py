@@ -40,12 +40,7 @@ _USUAL_BITS = 1 << 12  # of that result
 
 def precedes(code: Context, left: Symbolic, right: Symbolic) -> Expr:
     """The condition that one value comes before another in the `ValueOrder`."""
-    right = code.built(right)
-
-    def of_left(ours: Symbolic) -> Expr:
-        return code.test_by_case(right, partial(_precedes, code, ours))
-
-    return code.test_by_case(code.built(left), of_left)
+    return code.test_pair_by_case(left, right, partial(_precedes, code))
 
 
 def _precedes(code: Context, left: Symbolic, right: Symbolic) -> Expr:
