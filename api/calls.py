@@ -21,7 +21,6 @@ from typing import ParamSpec, TypeVar
 from quorate.harness.older_threads import doubting_older_threads
 from quorate.language.base.caches import forget_globals
 from quorate.language.base.stack import on_large_stack
-from quorate.language.cpython.failures import watched_without_signals
 from quorate.language.ir.capacity import OutOfCapacity
 from quorate.support.errors import UsageError
 from quorate.support.limits import Limit, LimitReached
@@ -75,7 +74,6 @@ def library_call(progress: object = None) -> Iterator[None]:
         _reporting_to(progress),
         doubting_older_threads(current_observer().doubts.append),
         _outside_event_loop(),
-        watched_without_signals(),
         holding_objects(),
         ending_programs(),
         fresh_imports(for_command=for_command),

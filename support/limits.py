@@ -2,28 +2,30 @@
 
 from __future__ import annotations
 
-import gc
 import math
-import signal
 import sys
-import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from enum import Enum
+from time import process_time
 from types import FrameType
 
-from .interrupts import raise_if_interrupted
 from .plurals import counted
+from .watchdog import (
+    drops_exceptions,
+    interrupt_handling,
+    is_main_thread,
+    raise_if_interrupted,
+    watched,
+)
 
 _TICK = 0.2  # seconds of CPU time; a shorter call is left to end by itself
 # Seconds after an overall limit: searches end, then waits for other processes, and then all else.
 _SEARCHES_END = 0.4
 _WAITS_END = 0.9
 _ALL_ENDS = 1.2
-_ALARM_TICK = 0.1
-_TIMERS = {signal.ITIMER_REAL: signal.SIGALRM, signal.ITIMER_VIRTUAL: signal.SIGVTALRM}
 _interruptible_files: set[str] = set()
 
 
@@ -144,56 +146,21 @@ class OverallLimit:
         self.is_lifted = False
         self.may_interrupt = True
         self._due = Deadline(seconds + _ALL_ENDS, spent)
-        self._handlers = _interrupt_handlers()
+        self._handling = interrupt_handling()
 
     def postpone(self) -> None:
         """Leave a moment for work that has just begun."""
         if self._due.remaining < _SEARCHES_END:
             self._due = Deadline(_SEARCHES_END)
 
-    def _ring(self, _: int, frame: FrameType | None) -> None:
-        is_blocked = signal.SIGINT in signal.pthread_sigmask(signal.SIG_BLOCK, ())
-        if _interrupt_handlers() != self._handlers:  # The work defers interrupts.
+    def _check(self, frame: FrameType | None) -> None:
+        if interrupt_handling() != self._handling:  # The work defers interrupts.
             self.postpone()
-        if self.is_heeded or self.is_lifted or is_blocked or drops_exceptions(frame):
-            return
-        if self.may_interrupt and self._due.is_over:
+        is_due = self.may_interrupt and self._due.is_over
+        if is_due and not (self.is_heeded or self.is_lifted or drops_exceptions(frame)):
             self.may_interrupt = False
             self.has_interrupted = True
             raise KeyboardInterrupt
-
-    @contextmanager
-    def _alarm(self) -> Iterator[None]:
-        """Only the main thread gets signals. A program may have taken the timers for itself."""
-        free = [timer for timer in _TIMERS if not any(signal.getitimer(timer))]
-        is_main = threading.current_thread() is threading.main_thread()
-        if not (free and is_main and self._due.remaining < threading.TIMEOUT_MAX / 100):
-            yield
-            return
-        timer = free[0]
-        first = self._due.remaining if timer == signal.ITIMER_REAL else 0
-        handler = signal.signal(_TIMERS[timer], self._ring)
-        signal.setitimer(timer, max(first, _ALARM_TICK), _ALARM_TICK)
-        try:
-            yield
-        finally:
-            self.is_lifted = True
-            signal.setitimer(timer, 0)
-            signal.signal(_TIMERS[timer], signal.SIG_IGN if handler is None else handler)
-
-
-def drops_exceptions(frame: FrameType | None) -> bool:
-    """True within a finalizer, or a callback of the garbage collector such as Hypothesis has."""
-    callbacks = [getattr(callback, "__code__", None) for callback in gc.callbacks]
-    while frame is not None:
-        if frame.f_code.co_name == "__del__" or frame.f_code in callbacks:
-            return True
-        frame = frame.f_back
-    return False
-
-
-def _interrupt_handlers() -> tuple[object, object]:
-    return signal.getsignal(signal.SIGINT), signal.getsignal(signal.SIGTERM)
 
 
 _overall: ContextVar[OverallLimit | None] = ContextVar("overall", default=None)
@@ -214,13 +181,14 @@ def limited_overall(seconds: float | None, spent: float = 0.0) -> Iterator[None]
     limit = OverallLimit(seconds, spent)
     token = _overall.set(limit)
     try:
-        with limit._alarm():
+        with watched(limit._check, limit._due.remaining) if is_main_thread() else nullcontext():
             yield
     except KeyboardInterrupt:
         if limit.has_interrupted:
             raise LimitReached(limit.reason) from None
         raise
     finally:
+        limit.is_lifted = True
         _overall.reset(token)
 
 
@@ -300,43 +268,33 @@ def _outermost_call(frame: FrameType | None) -> FrameType | None:
     return found
 
 
-@contextmanager
 def interrupting_after(
     seconds: float | None, on_tick: Callable[[], None] | None = None
-) -> Iterator[None]:
+) -> AbstractContextManager[None]:
     """After some seconds, raise LimitReached in any long call that allows it.
 
     `on_tick` is called now and then within such calls, and may raise too.
-    It has no effect outside the main thread, or if the profiling timer is in use already.
+    It has no effect outside the main thread.
     """
-    can_interrupt = _interruptible_files and threading.current_thread() is threading.main_thread()
-    is_wanted = seconds is not None or on_tick is not None
-    if not (is_wanted and can_interrupt) or any(signal.getitimer(signal.ITIMER_PROF)):
-        yield
-        return
     deadline = Deadline(seconds)
+    next_look = process_time() + _TICK
     last_call = None
-    is_ticking = False
 
-    def tick(_: int, frame: FrameType | None) -> None:
-        nonlocal last_call, is_ticking
-        if drops_exceptions(frame):
+    def check(frame: FrameType | None) -> None:
+        nonlocal next_look, last_call
+        if process_time() < next_look or drops_exceptions(frame):
             return
-        call = None if is_ticking else _outermost_call(frame)
-        if call is not None and call is last_call:
-            raise LimitReached(f"the limit of {counted(seconds or 0, 'second')} was reached")
-        last_call = call if deadline.is_over else None
-        if call is not None and on_tick is not None:
-            is_ticking = True
-            try:
+        next_look = math.inf  # Further ticks may come while `on_tick` waits.
+        try:
+            call = _outermost_call(frame)
+            if call is not None and call is last_call:
+                raise LimitReached(f"the limit of {counted(seconds or 0, 'second')} was reached")
+            last_call = call if deadline.is_over else None
+            if call is not None and on_tick is not None:
                 on_tick()
-            finally:
-                is_ticking = False
+        finally:
+            next_look = process_time() + _TICK
 
-    handler = signal.signal(signal.SIGPROF, tick)
-    signal.setitimer(signal.ITIMER_PROF, _TICK, _TICK)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_PROF, 0)
-        signal.signal(signal.SIGPROF, handler or signal.SIG_IGN)
+    is_wanted = seconds is not None or on_tick is not None
+    can_interrupt = _interruptible_files and is_main_thread()
+    return watched(check) if is_wanted and can_interrupt else nullcontext()

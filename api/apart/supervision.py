@@ -17,11 +17,11 @@ from typing import Any
 
 from quorate.harness.outside import stalled_lines
 from quorate.support import lifeline
-from quorate.support.interrupts import handling_interrupts
 from quorate.support.limits import LimitReached
 from quorate.support.processes import ending_of
 from quorate.support.stalls import StallWatch, flush_streams, real_time
 from quorate.support.supervisor import die_with_parent
+from quorate.support.watchdog import handling_interrupts
 
 _POLL = 0.1  # seconds; also the time in which a signal to the process group reaches both
 _LAST_WORDS = 30.0  # seconds that the fork gets after an interrupt

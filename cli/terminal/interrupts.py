@@ -11,8 +11,6 @@ import signal
 import sys
 import time
 
-_AGAIN = 0.02  # seconds after which an interrupt that was lost comes again
-
 _noted: list[int] = []
 _ours = False  # a host program's signal handlers are left alone
 _began = 0.0
@@ -56,12 +54,9 @@ def _lost(what: sys.UnraisableHookArgs) -> None:
     if not issubclass(what.exc_type, KeyboardInterrupt):
         sys.__unraisablehook__(what)
         return
-    import threading
+    from quorate.support.watchdog import interrupt_again
 
-    main = threading.main_thread().ident
-    again = threading.Timer(_AGAIN, signal.pthread_kill, (main, signal.SIGTERM))
-    again.daemon = True
-    again.start()
+    interrupt_again()
 
 
 def _handle(handler: object) -> None:

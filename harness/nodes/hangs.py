@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import _thread
-import ctypes
-import signal
 import threading
+from contextlib import ExitStack
 from types import FrameType
 
 from quorate.support.errors import UsageError
+from quorate.support.watchdog import ending_stuck_calls, inject
 
 from ..user_errors import is_foreign, place
 
 PATIENCE = 20.0
 """The real seconds that a node gets for one event."""
-_LOOKS = 10  # within that time; they are counted, since the process may be suspended
-_WAKE = signal.SIGUSR2
 
 
 class CallOverdue(KeyboardInterrupt):
@@ -35,46 +32,19 @@ def overdue(node: str, lines: list[tuple[FrameType, int]]) -> UsageError:
 
 def interrupt(thread: threading.Thread) -> None:
     """Raise CallOverdue in a thread, as soon as it runs Python code."""
-    ident = ctypes.c_ulong(thread.ident or 0)
-    ctypes.pythonapi.PyThreadState_SetAsyncExc(ident, ctypes.py_object(CallOverdue))
+    inject(thread.ident, CallOverdue)
 
 
 class Watchdog:
-    """Raises CallOverdue in the thread that has made it, if `call` stays the same for too long.
-
-    The main thread gets a signal, which also ends a call that blocks.
-    """
+    """Raises CallOverdue in the thread that has made it, if `call` stays the same for too long."""
 
     def __init__(self) -> None:
         self.call: object = None
-        self._watched = threading.current_thread()
-        self._is_main = self._watched is threading.main_thread()
-        self._handler = signal.signal(_WAKE, self._wake) if self._is_main else None
-        self._closed = _thread.allocate_lock()
-        self._closed.acquire()
-        self._thread = threading.Thread(target=self._watch, daemon=True)
-        self._thread.start()
-
-    def _wake(self, *_: object) -> None:
-        if self.call is not None:
-            raise CallOverdue
-
-    def _watch(self) -> None:
-        last = None
-        looks = 0
-        while not self._closed.acquire(timeout=PATIENCE / _LOOKS):
-            looks = looks + 1 if last is not None and self.call is last else 0
-            last = self.call
-            if looks >= _LOOKS and self._is_main:
-                signal.pthread_kill(self._watched.ident or 0, _WAKE)
-            elif looks >= _LOOKS:
-                interrupt(self._watched)
+        self._scope = ExitStack()
+        self._scope.enter_context(
+            ending_stuck_calls(lambda: self.call, PATIENCE, CallOverdue, is_cpu=False)
+        )
 
     def close(self) -> None:
         """End the watch."""
-        if not self._thread.is_alive():
-            return
-        self._closed.release()
-        self._thread.join()
-        if self._is_main:
-            signal.signal(_WAKE, self._handler or signal.SIG_DFL)
+        self._scope.close()

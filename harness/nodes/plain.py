@@ -113,6 +113,7 @@ class PlainCluster:
         self._work: dict[int, Callable[[], object]] = {}
         self._work_numbers = count(1)
         self._outputs = {name: NodeOutput(is_shown=setup.options.prints) for name in setup.nodes}
+        self._event_numbers = count()
         self._watchdog = Watchdog()
         self._callers_random = random.getstate()
         random.seed(setup.seed)
@@ -137,7 +138,7 @@ class PlainCluster:
         self.event = event
         try:
             with self._outputs[event.node]:
-                self._watchdog.call = reaction
+                self._watchdog.call = next(self._event_numbers)
                 self._react(event)
         except CallOverdue as error:
             lines = list(walk_tb(error.__traceback__))

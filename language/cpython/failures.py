@@ -5,17 +5,14 @@ from __future__ import annotations
 import ast
 import contextlib
 import dis
-import signal
-import threading
-import time
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
-from types import FrameType, TracebackType
+from types import TracebackType
 
 from quorate.support.errors import abridged
 from quorate.support.escaping import plain
-from quorate.support.limits import drops_exceptions
 from quorate.support.omissions import SourceLine
+from quorate.support.watchdog import ending_stuck_calls
 
 from ..base.diagnostics import read_source
 from ..base.failures import UNFOLLOWED_TRAPS
@@ -26,7 +23,6 @@ from ..values.labels import Trap, Trapped
 PATIENCE = 10.0
 """Seconds of processor time that one step or property may take."""
 
-_TICK = 0.25
 _KINDS: dict[type[BaseException], TrapKind] = {
     ZeroDivisionError: TrapKind.DIVISION,
     KeyError: TrapKind.MISSING,
@@ -38,14 +34,6 @@ _RAISING = {dis.opmap["RAISE_VARARGS"]}
 
 class NonTerminatingStep(BaseException):
     """Raised inside a step that has taken too long."""
-
-
-class _ThreadState(threading.local):
-    def __init__(self) -> None:
-        self.watched: list[Callable[[], int | None]] = []
-
-
-_this_thread = _ThreadState()
 
 
 def trap_of(error: BaseException, files: Collection[str]) -> Trap:
@@ -105,75 +93,9 @@ def _claim(at: TracebackType, error: BaseException) -> str:
     return f"raise {type(error).__name__}"
 
 
-@contextlib.contextmanager
-def watching(under_way: Callable[[], int | None]) -> Iterator[None]:
-    """Within it, `NonTerminatingStep` is raised if the number of the current run stays the same.
-
-    Only the main thread gets signals. Another is watched inside `watched_without_signals`.
-    """
-    if threading.current_thread() is not threading.main_thread():
-        _this_thread.watched.append(under_way)
-        try:
-            yield
-        finally:
-            _this_thread.watched.pop()
-        return
-    last = None
-    ticks = 0
-
-    def check_stuck(_: int, frame: FrameType | None) -> None:
-        nonlocal last, ticks
-        now = under_way()
-        ticks = ticks + 1 if now is not None and now == last else 0
-        last = now
-        if ticks * _TICK >= PATIENCE and not drops_exceptions(frame):
-            raise NonTerminatingStep
-
-    handler = signal.signal(signal.SIGVTALRM, check_stuck)
-    timer = signal.setitimer(signal.ITIMER_VIRTUAL, _TICK, _TICK)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_VIRTUAL, *timer)
-        signal.signal(signal.SIGVTALRM, handler)
+def watching(under_way: Callable[[], int | None]) -> contextlib.AbstractContextManager[None]:
+    """Within it, `NonTerminatingStep` is raised if the number of the current run stays the same."""
+    return ending_stuck_calls(under_way, PATIENCE, NonTerminatingStep, is_cpu=True)
 
 
-@contextlib.contextmanager
-def watched_without_signals() -> Iterator[None]:
-    """Make `watching` work in this thread, even if it is not the main one."""
-    if threading.current_thread() is threading.main_thread():
-        yield
-        return
-    import ctypes
-
-    from quorate.support.lifeline import start_watchdog
-
-    thread = ctypes.c_ulong(threading.get_ident())
-    error = ctypes.py_object(NonTerminatingStep)
-    watched = _this_thread.watched
-    is_over = False
-
-    def current_run() -> int | None:
-        try:
-            return watched[-1]()
-        except IndexError:
-            return None
-
-    def watch() -> None:
-        last = None
-        since = 0.0
-        while not is_over:
-            now = current_run()
-            if now is None or now != last:
-                last = now
-                since = time.process_time()
-            elif time.process_time() - since >= PATIENCE:
-                last = None
-                ctypes.pythonapi.PyThreadState_SetAsyncExc(thread, error)
-            time.sleep(_TICK)
-
-    start_watchdog(watch)
-    try:
-        yield
-    finally:
-        is_over = True
+watched_without_signals = contextlib.nullcontext  # `watching` works in any thread.

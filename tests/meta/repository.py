@@ -93,7 +93,13 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
     ),
     (r"inspect\.(signature|get_annotations)\(", "annotations", "cli.terminal.options"),
     # `tests/forks.py` sees only the threads of `threading`.
-    (r"\bstart_new_thread\(", "lifeline", "cli.terminal.stages"),
+    (r"\bstart_new_thread\(", "lifeline", "cli.terminal.stages", "support.watchdog"),
+    (
+        r"\b([gs]etitimer|signal\.alarm|pthread_kill|interrupt_main|SIG(ALRM|VTALRM|PROF))\b",
+        "watchdog",
+        "support.supervisor",  # a program of its own, which imports nothing of Quorate
+    ),
+    (r"\bTimer\(|SetAsyncExc", "watchdog"),
     (r"did you mean", "suggestions", "runtime.contract"),
     # The keeper has to outlive the fork that starts it, and to clean up after the last process.
     (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs", "support.keeper"),

@@ -74,12 +74,13 @@ def test_the_kind_survives_the_way_from_a_worker():
 
 def test_a_limit_is_not_raised_where_the_garbage_collector_would_drop_it(monkeypatch):
     monkeypatch.setattr("quorate.support.limits._interruptible_files", {__file__})
-    monkeypatch.setattr("quorate.support.limits._TICK", 600)
+    monkeypatch.setattr("quorate.support.limits._TICK", 0)
+    monkeypatch.setattr("quorate.support.watchdog.TICK", 600)
     ended = []
 
     def tick_twice(phase, _):
-        signal.raise_signal(signal.SIGPROF)
-        signal.raise_signal(signal.SIGPROF)
+        signal.raise_signal(signal.SIGALRM)
+        signal.raise_signal(signal.SIGALRM)
         ended.append(phase)
 
     with interrupting_after(0):

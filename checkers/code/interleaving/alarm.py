@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-import ctypes
 import math
-import signal
 import sys
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from itertools import takewhile
 from types import CodeType, FrameType
 
@@ -18,6 +15,7 @@ from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import duration
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason, RunAborted
 from quorate.harness.user_errors import is_foreign
+from quorate.support import watchdog
 from quorate.support.stalls import charged_time, is_excused
 
 from .timeline import TimelineRecorder
@@ -31,7 +29,6 @@ BLOCKING = 2.0
 _BRIEFLY = 0.5  # seconds of standstill that show that a call waits
 _NOTICEABLY = 0.9  # and after which it may end in a time-out
 _IDLE = 0.02  # share of the processor that a call which waits may use
-_RING = 0.05  # seconds
 _HOUR = 3600.0
 _UNCHANGED = 1.0
 _CHANGING = 10.0
@@ -49,11 +46,11 @@ class _Standstill:
     def seconds(self, place: object, used: float) -> float:
         """Take note of a ring. Rings are counted, since a busy machine may hold a process up."""
         self._rings += 1
-        if place != self._place or used - self._used > _IDLE * _RING * (self._rings + 1):
+        if place != self._place or used - self._used > _IDLE * watchdog.TICK * (self._rings + 1):
             self._place = place
             self._used = used
             self._rings = 0
-        return self._rings * _RING
+        return self._rings * watchdog.TICK
 
 
 class Alarm:
@@ -92,17 +89,11 @@ class Alarm:
         self.hurried: float | None = None
         """The processor time at which the clock was put forward, to see if that ends the spin."""
 
-    @contextmanager
-    def set(self) -> Iterator[None]:
+    def set(self) -> AbstractContextManager[None]:
         """Watch the run."""
-        signal.signal(signal.SIGALRM, self._ring)
-        signal.setitimer(signal.ITIMER_REAL, _RING, _RING)
-        try:
-            yield
-        finally:
-            signal.setitimer(signal.ITIMER_REAL, 0)
+        return watchdog.watched(self._ring)
 
-    def _ring(self, _: int, frame: FrameType | None) -> None:
+    def _ring(self, frame: FrameType | None) -> None:
         if is_excused():
             return
         began = time.process_time()
@@ -139,7 +130,7 @@ class Alarm:
         elif charged_time() > self._end:
             self._late += 1
             is_suspect = (
-                self._table is None and self._spin < math.inf and used - self._since > _RING
+                self._table is None and self._spin < math.inf and used - self._since > watchdog.TICK
             )
             if is_suspect and loop.scheduler.ending is None:
                 self._end_spinning(staying)  # the machine is too busy for it to use its `spin`
@@ -165,7 +156,9 @@ class Alarm:
         raise RunAborted
 
     def _spins(self, stack: list[Line], used: float) -> bool:
-        if min(used - self._since, self._rings * _RING) < self._spin:  # native code hears no ring
+        if (
+            min(used - self._since, self._rings * watchdog.TICK) < self._spin
+        ):  # native code hears no ring
             return False
         if self._table is None:
             return True
@@ -189,9 +182,7 @@ class Alarm:
         self._progress = None
         if (thread := self._loop.threads.running) is None:
             raise RunAborted
-        ident = ctypes.c_ulong(thread.real.ident or 0)
-        stop = ctypes.py_object(RunAborted)
-        ctypes.pythonapi.PyThreadState_SetAsyncExc(ident, stop)
+        watchdog.inject(thread.real.ident, RunAborted)
 
     def _end_late(self, stack: list[Line]) -> None:
         loop = self._loop

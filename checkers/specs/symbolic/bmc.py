@@ -21,10 +21,10 @@ from quorate.language.ir.nodes import Property, PropertyKind
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition
-from quorate.support.interrupts import allowing_interrupts, deferring_interrupts
 from quorate.support.limits import Deadline, Limit, search_deadline
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
+from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
 from quorate.traces.trace import Trace
 
 from ...result import (

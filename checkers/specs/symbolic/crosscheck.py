@@ -8,10 +8,10 @@ from dataclasses import replace
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.translated import TranslatedInstance
-from quorate.support.interrupts import allowing_interrupts
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
+from quorate.support.watchdog import allowing_interrupts
 
 from ...errors import InternalDisagreement
 from ...result import INTERRUPTED, CheckResult, PropertyVerdict, Verdict

@@ -17,11 +17,11 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.core import State
 from quorate.support.errors import UsageError
-from quorate.support.interrupts import deferring_interrupts
 from quorate.support.limits import Deadline, Limit, search_deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
+from quorate.support.watchdog import deferring_interrupts
 from quorate.traces.formatting import show
 
 from ...result import (

@@ -15,8 +15,8 @@ from enum import Enum
 
 import z3
 
-from quorate.support.interrupts import allowing_interrupts
 from quorate.support.limits import Deadline, Limit
+from quorate.support.watchdog import allowing_interrupts
 
 from ...result import SolverQuery
 from . import bits

@@ -19,8 +19,8 @@ from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Property
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap, Trapped
-from quorate.support.interrupts import allowing_interrupts
 from quorate.support.limits import Deadline, Limit
+from quorate.support.watchdog import allowing_interrupts
 
 from ...result import Verdict, Violation
 from ..assertions import TRAP_KINDS, failure

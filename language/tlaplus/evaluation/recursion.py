@@ -9,6 +9,7 @@ from contextlib import ExitStack
 from typing import Any
 
 from quorate.support.system import resident_memory
+from quorate.support.watchdog import inject
 
 _FRAME_LIMITS = (4_000, 8_000, 16_000, 32_000, 64_000, 128_000)
 """A level of recursion in a module takes one to five Python frames."""
@@ -61,10 +62,7 @@ def _await(thread: threading.Thread, done: threading.Event) -> None:
         while not done.is_set():  # After an interrupted `join`, a second one would not wait.
             done.wait(_WAKE_EVERY)
     except BaseException:
-        import ctypes
-
-        number = ctypes.c_ulong(thread.ident or 0)
-        ctypes.pythonapi.PyThreadState_SetAsyncExc(number, ctypes.py_object(InterruptedError))
+        inject(thread.ident, InterruptedError)
         raise
     finally:
         thread.join()

@@ -162,7 +162,6 @@ def test_calls_from_several_threads_take_turns_and_keep_their_own_results():
 
 def test_an_endless_step_is_given_up_in_a_thread_too(monkeypatch):
     monkeypatch.setattr(failures, "PATIENCE", 0.3)
-    monkeypatch.setattr(failures, "_TICK", 0.02)
     write(Path(), "turns.py", edited(FILES["turns.py"], ("self.free = True", "while True: pass")))
     here = api.check("turns.py", engine="python")
     there = in_a_thread(lambda: api.check("turns.py", engine="python"))

@@ -4,7 +4,6 @@ import functools
 import gc
 import inspect
 import shutil
-import signal
 
 import pytest
 
@@ -80,11 +79,7 @@ def intercepted():
 def scheduled_run(program, chooser=None, **options):
     """Run a plain or an async function once on the scheduled loop, in this process."""
     chooser = chooser or DelayChooser(Schedule())
-    handler = signal.getsignal(signal.SIGALRM)
-    try:
-        return run(as_program(program), chooser, **({"patience": 100_000, "limit": 60} | options))
-    finally:
-        signal.signal(signal.SIGALRM, handler)
+    return run(as_program(program), chooser, **({"patience": 100_000, "limit": 60} | options))
 
 
 def scheduled(program, chooser=None):

@@ -17,10 +17,9 @@ import logging
 import os
 import signal
 import struct
-import threading
 import zlib
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, suppress
 from dataclasses import asdict
 from functools import cache
 from itertools import count
@@ -30,6 +29,7 @@ from typing import Any
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.system import sync
+from quorate.support.watchdog import handling_interrupts
 
 from ..jit.functions import SpecEntryPoints
 from . import interface
@@ -194,26 +194,14 @@ class Checkpoint:
                 os.close(folder)
             os.ftruncate(self._states, summary["length"])
 
-    @contextmanager
-    def deferring_interrupts(self) -> Iterator[None]:
+    def deferring_interrupts(self) -> AbstractContextManager[None]:
         """Let the first Ctrl-C or SIGTERM only set `interrupted`, so that a save can follow."""
-        usual = (signal.default_int_handler, signal.SIG_DFL)
-        main = threading.current_thread() is threading.main_thread()
-        before = {one: signal.getsignal(one) for one in (signal.SIGINT, signal.SIGTERM) if main}
-        before = {one: handler for one, handler in before.items() if handler in usual}
+        return handling_interrupts(self._note_interrupt, even_fatal=True)
 
-        def note(number: int, _: object) -> None:
-            if self.interrupted and number == signal.SIGINT:
-                raise KeyboardInterrupt
-            self.interrupted = True
-
-        try:
-            for one in before:
-                signal.signal(one, note)
-            yield
-        finally:
-            for one, handler in before.items():
-                signal.signal(one, handler)
+    def _note_interrupt(self, number: int, _: object) -> None:
+        if self.interrupted and number == signal.SIGINT:
+            raise KeyboardInterrupt
+        self.interrupted = True
 
     # Restoring
 

@@ -23,10 +23,10 @@ from quorate.checkers.result import INTERRUPTED, CheckResult, SolverQuery, Verdi
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import PropertyKind
 from quorate.support.errors import UsageError
-from quorate.support.interrupts import allowing_interrupts, deferring_interrupts
 from quorate.support.limits import Deadline, Limit
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
+from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
 
 from ...explorer import explore_compiled
 from ...explorer.queries.visited import visited_states

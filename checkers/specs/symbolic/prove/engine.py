@@ -42,11 +42,11 @@ from quorate.language.ir.nodes import Apply, Const, Op, Property, PropertyKind, 
 from quorate.language.ir.types import BOOL
 from quorate.language.ir.walk import find, types_of
 from quorate.support.errors import UsageError
-from quorate.support.interrupts import deferring_interrupts
 from quorate.support.limits import Deadline, Limit, search_deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
+from quorate.support.watchdog import deferring_interrupts
 
 from ... import assertions
 from ...second_opinion.entry_points import entry_point

@@ -9,8 +9,8 @@ from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, Violation
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Const, Property, PropertyKind, Require
 from quorate.language.ir.types import BOOL
-from quorate.support.interrupts import allowing_interrupts
 from quorate.support.plurals import counted
+from quorate.support.watchdog import allowing_interrupts
 
 from ...explorer import explore_compiled
 

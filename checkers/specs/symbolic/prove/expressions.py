@@ -27,7 +27,7 @@ from quorate.language.ir.nodes import (
     Stmt,
     Var,
 )
-from quorate.support.interrupts import raise_if_interrupted
+from quorate.support.watchdog import raise_if_interrupted
 
 from .. import bits
 from ..bits import Bit

@@ -9,8 +9,8 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.machine import MachineState
 from quorate.language.translated import TranslatedInstance
-from quorate.support.interrupts import deferring_interrupts
 from quorate.support.limits import Deadline, LimitReached
+from quorate.support.watchdog import deferring_interrupts
 
 from ...translated import results
 from .. import bits

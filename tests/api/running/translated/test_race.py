@@ -23,6 +23,7 @@ from quorate.checkers.specs.translated.pilot import Pilot
 from quorate.language.tlaplus.compiled import instance, samples
 from quorate.language.tlaplus.evaluation import evaluator
 from quorate.support import limits
+from quorate.support.watchdog import watched
 
 from .test_compiled_modules import checked, facts, queue
 
@@ -186,10 +187,9 @@ def test_the_answer_ends_a_long_evaluation(tmp_path, monkeypatch):
 def spin(*_, **__):
     """Let the overall limit pass and its timer come, and look at neither."""
     run_out_of_time()
-    is_real = signal.getitimer(signal.ITIMER_REAL)[0] > 500
-    signal.setitimer(signal.ITIMER_REAL if is_real else signal.ITIMER_VIRTUAL, 0.01, 0.01)
-    while True:
-        pass
+    with watched(lambda _: None):  # The limit alone would delay the ticks.
+        while True:
+            pass
 
 
 @pytest.mark.parametrize(
@@ -234,8 +234,7 @@ def test_the_time_limit_keeps_a_violation_that_waits_for_its_opinion(tmp_path, m
 
 def test_the_time_limit_ends_only_the_opinion_in_a_program_with_threads(monkeypatch):
     def compare(*_):
-        run_out_of_time()
-        signal.raise_signal(signal.SIGALRM if signal.getitimer(0)[0] > 500 else signal.SIGVTALRM)
+        spin()
 
     monkeypatch.setattr(threading, "active_count", lambda: 2)
     monkeypatch.setattr(CrossCheck, "searched", compare)

@@ -34,7 +34,7 @@ def test_spinning_after_a_delay_is_a_failure_that_repeats(monkeypatch, then):
         if not job.done():
             await then()
 
-    monkeypatch.setattr(alarm, "_RING", 0.02)
+    monkeypatch.setattr("quorate.support.watchdog.TICK", 0.02)
     monkeypatch.setattr(alarm, "_UNCHANGED", 0.05)
     monkeypatch.setattr(search, "_SPIN", 0.05)
     monkeypatch.setattr(search, "shrunk", lambda schedule, _: schedule)

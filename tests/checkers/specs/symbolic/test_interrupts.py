@@ -6,12 +6,12 @@ import signal
 
 import pytest
 
-from quorate.support.interrupts import (
+from quorate.support.limits import Deadline
+from quorate.support.watchdog import (
     allowing_interrupts,
     deferring_interrupts,
     raise_if_interrupted,
 )
-from quorate.support.limits import Deadline
 
 
 def test_an_interrupt_waits_until_the_clock_is_looked_at() -> None:

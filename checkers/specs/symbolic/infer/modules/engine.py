@@ -26,9 +26,9 @@ from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
-from quorate.support.interrupts import allowing_interrupts, deferring_interrupts
 from quorate.support.limits import Deadline, Limit
 from quorate.support.plurals import counted
+from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
 
 from ... import reach
 from ...guessed_types import for_solvers, leaves_types, make_room, widen
