@@ -9,12 +9,14 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from quorate.language.base.diagnostics import CompilerObstacle
 from quorate.language.declare.processes import ALL_ENDED
+from quorate.support import limits
 from quorate.support.earlier_arguments import (
     WITH_MOVED_FIELDS,
     MovedField,
     convert_texts,
     earlier_arguments,
 )
+from quorate.support.limits import Stop
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
@@ -233,13 +235,13 @@ NEVER_ASKED = f"{NEVER_TRUE} on a run that satisfies the assumptions"
 
 
 class StopCause(StrEnum):
-    """The values of `CheckResult.stopped_by` that a caller may act on. Others are only shown."""
+    """The texts of `CheckResult.stopped_by` that never change. For limits, see `stops`."""
 
     INTERRUPTED = "interrupted"
     NO_START = "there is no initial state"
 
 
-INTERRUPTED: str = StopCause.INTERRUPTED
+INTERRUPTED: str = limits.INTERRUPTED
 """The reason given when the user stops a run."""
 
 
@@ -333,6 +335,8 @@ class ClaimDetails:
     """Pairs of a claim and a remark of the engine. The result's `assumptions` have them too."""
     undecided: tuple[str, ...] = ()
     """The claims for which the result's `reason` says why they are undecided."""
+    stops: tuple[Stop, ...] = ()
+    """The limits that have left claims undecided after a complete search."""
     passed_by_tlc: tuple[str, ...] = ()
     """The undecided claims that TLC would pass, since the complete graph has no counterexample."""
     possible_violations: tuple[Violation, ...] = ()
@@ -555,7 +559,7 @@ class CheckResult(_EarlierFields):
     omissions: tuple[Omission, ...] = ()
     """The doubts, and the things that were not checked. Commands add those of the settings."""
     stopped_by: str = ""
-    """The cause that ended the check early."""
+    """The cause that ended the check early, in words."""
     cut_short: bool = False
     """True if a limit or an interrupt ended a search of all states before it was complete."""
     would_help: tuple[str, ...] = ()
@@ -601,6 +605,16 @@ class CheckResult(_EarlierFields):
     def interrupted(self) -> bool:
         """True if the user has stopped the search."""
         return self.stopped_by == StopCause.INTERRUPTED
+
+    @property
+    def stops(self) -> tuple[Stop, ...]:
+        """The limits and interrupts that have ended the search, or the work on single claims."""
+        return Stop.among([self.stopped_by, *self.claims.stops])
+
+    @property
+    def is_cancelled(self) -> bool:
+        """True if the user or the overall time limit has cut the work off at some point."""
+        return self.interrupted or any(stop.cancels for stop in self.stops)
 
     @property
     def stopped_after_search(self) -> bool:
@@ -672,9 +686,8 @@ class CheckResult(_EarlierFields):
         return not self.stopped_by and any(name in self.claims.undecided for name in names)
 
     def ended(self) -> Self:
-        """Return self, or raise KeyboardInterrupt if the run was interrupted."""
-        if self.interrupted:
-            raise KeyboardInterrupt
+        """Return self, or raise KeyboardInterrupt or `Cancelled` if that has ended the run."""
+        limits.raise_if_cancelled(self.stopped_by)
         return self
 
 

@@ -1,25 +1,20 @@
-"""The deadline that bounds work in real time, and the exception for any limit that is reached."""
+"""Deadlines in real time, the limit of a whole check, and the value that says why work ended."""
 
 from __future__ import annotations
 
 import math
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from enum import Enum
 from time import process_time
 from types import FrameType
+from typing import Self
 
+from . import watchdog
 from .plurals import counted
-from .watchdog import (
-    drops_exceptions,
-    interrupt_handling,
-    is_main_thread,
-    raise_if_interrupted,
-    watched,
-)
 
 _TICK = 0.2  # seconds of CPU time; a shorter call is left to end by itself
 # Seconds after an overall limit: searches end, then waits for other processes, and then all else.
@@ -36,6 +31,9 @@ class Limit(Enum):
     MEMORY = "memory"
     STATES = "states"
     STEPS = "steps"
+    RUNS = "runs"
+    DEPTH = "depth"
+    INTERRUPT = "interrupt"  # Ctrl-C or SIGTERM
     CAPACITY = "capacity"  # of a collection in compiled code
     METHOD = "method"  # the question is beyond what the engine can decide
 
@@ -53,19 +51,81 @@ class Limit(Enum):
             return
 
 
+_UNITS = {Limit.TIME: "second", Limit.STATES: "state", Limit.STEPS: "step", Limit.RUNS: "run"}
+
+
+class Stop(str):
+    """The reason why work ended early. Its text is for users: decisions read its attributes."""
+
+    kind: Limit
+    limit: float | None = None
+    """The seconds, states, steps, runs or depth that were allowed, if that is known."""
+    cancels = False
+    """True if the work was unwound from outside, at any point. No further work is to begin."""
+
+    def __new__(cls, text: str, kind: Limit = Limit.TIME) -> Self:
+        stop = super().__new__(cls, text)
+        stop.kind = kind
+        stop.cancels = kind is Limit.INTERRUPT
+        return stop
+
+    @classmethod
+    def at(cls, kind: Limit, limit: float | None = None) -> Self:
+        """The stop at a limit, in the usual words."""
+        if limit is None:
+            return cls(f"the {kind.value} limit was reached", kind)
+        amount = counted(limit, _UNITS[kind]) if kind in _UNITS else f"{kind.value} {limit}"
+        stop = cls(f"the limit of {amount} was reached", kind)
+        stop.limit = limit
+        return stop
+
+    @staticmethod
+    def of(error: BaseException) -> Stop:
+        """The stop for one of the `STOPS`."""
+        if error.args and isinstance(error.args[0], Stop):
+            return error.args[0]
+        if isinstance(error, LimitReached):
+            return Stop(str(error), error.limit)
+        return NO_MEMORY if isinstance(error, MemoryError) else INTERRUPTED
+
+    @staticmethod
+    def among(reasons: Iterable[str]) -> tuple[Stop, ...]:
+        """Those of some reasons that are stops."""
+        return tuple(reason for reason in reasons if isinstance(reason, Stop))
+
+
+INTERRUPTED = Stop("interrupted", Limit.INTERRUPT)
+NO_MEMORY = Stop.at(Limit.MEMORY)
+NO_TIME = Stop.at(Limit.TIME)
+
+
 class LimitReached(Exception):
     """Work has stopped at a limit, without an answer. The message is the reason for the user."""
 
     so_far: object = None
     """An engine's inconclusive result, if it has one."""
 
-    def __init__(
-        self, reason: str = "the time limit was reached", limit: Limit = Limit.TIME, done: int = 0
-    ) -> None:
-        """`done` counts the events or states that were dealt with."""
+    def __init__(self, reason: str = NO_TIME, limit: Limit | None = None, done: int = 0) -> None:
+        """A `Stop` knows its `limit`. `done` counts the events or states that were dealt with."""
         super().__init__(reason)
-        self.limit = limit
+        self.limit = limit or (reason.kind if isinstance(reason, Stop) else Limit.TIME)
         self.done = done
+
+
+class Cancelled(BaseException):
+    """Unwinds work at the overall limit, also through `except Exception`. It carries a `Stop`."""
+
+
+CANCELLATIONS = KeyboardInterrupt, Cancelled
+STOPS = LimitReached, MemoryError, *CANCELLATIONS
+
+
+def raise_if_cancelled(reason: str) -> None:
+    """Go on unwinding, if that is how a search has ended. Only its own caller wants its result."""
+    if reason == INTERRUPTED:
+        raise KeyboardInterrupt
+    if isinstance(reason, Stop) and reason.cancels and overall_limit():
+        raise Cancelled(reason)
 
 
 class Deadline:
@@ -91,9 +151,14 @@ class Deadline:
         """True if no time is left."""
         return time.monotonic() >= self._end
 
+    @property
+    def stop(self) -> Stop:
+        """The reason to give once it is over."""
+        return Stop.at(Limit.TIME, self.seconds)
+
     def check(self) -> float | None:
         """Return the time limit from now. Raises LimitReached, or an interrupt that was held."""
-        raise_if_interrupted()
+        watchdog.raise_if_interrupted()
         left = self.remaining
         if self.is_over:
             raise LimitReached
@@ -134,19 +199,19 @@ NO_DEADLINE = Deadline()
 class OverallLimit:
     """The time limit of a whole check, of which its searches get what is left.
 
-    Work that looks at no deadline, such as parsing or compiling, is interrupted as if by Ctrl-C.
+    Work that looks at no deadline, such as parsing or compiling, is ended by `Cancelled`.
     That happens only once, and not while a search that has seen the limit makes its result.
     """
 
     def __init__(self, seconds: float, spent: float) -> None:
-        self.reason = f"the limit of {counted(seconds, 'second')} was reached"
         self.deadline = Deadline(seconds, spent)
-        self.has_interrupted = False
+        self.reason = self.deadline.stop
+        self.reason.cancels = True
         self.is_heeded = False
         self.is_lifted = False
         self.may_interrupt = True
         self._due = Deadline(seconds + _ALL_ENDS, spent)
-        self._handling = interrupt_handling()
+        self._handling = watchdog.interrupt_handling()
 
     def postpone(self) -> None:
         """Leave a moment for work that has just begun."""
@@ -154,13 +219,12 @@ class OverallLimit:
             self._due = Deadline(_SEARCHES_END)
 
     def _check(self, frame: FrameType | None) -> None:
-        if interrupt_handling() != self._handling:  # The work defers interrupts.
+        if watchdog.interrupt_handling() != self._handling:  # The work defers interrupts.
             self.postpone()
         is_due = self.may_interrupt and self._due.is_over
-        if is_due and not (self.is_heeded or self.is_lifted or drops_exceptions(frame)):
+        if is_due and not (self.is_heeded or self.is_lifted or watchdog.drops_exceptions(frame)):
             self.may_interrupt = False
-            self.has_interrupted = True
-            raise KeyboardInterrupt
+            raise Cancelled(self.reason)
 
 
 _overall: ContextVar[OverallLimit | None] = ContextVar("overall", default=None)
@@ -174,18 +238,22 @@ def overall_limit() -> OverallLimit | None:
 
 @contextmanager
 def limited_overall(seconds: float | None, spent: float = 0.0) -> Iterator[None]:
-    """Give a block an `OverallLimit`. Raises LimitReached if its interrupt is not handled."""
+    """Give a block an `OverallLimit`. Raises LimitReached if its `Cancelled` is not handled."""
     if seconds is None:
         yield
         return
     limit = OverallLimit(seconds, spent)
     token = _overall.set(limit)
     try:
-        with watched(limit._check, limit._due.remaining) if is_main_thread() else nullcontext():
+        with (
+            watchdog.watched(limit._check, limit._due.remaining)
+            if watchdog.is_main_thread()
+            else nullcontext()
+        ):
             yield
-    except KeyboardInterrupt:
-        if limit.has_interrupted:
-            raise LimitReached(limit.reason) from None
+    except Cancelled:
+        if limit.deadline.is_over:
+            raise LimitReached(limit.deadline.stop) from None
         raise
     finally:
         limit.is_lifted = True
@@ -211,16 +279,23 @@ def cut_off_at_limit() -> Iterator[None]:
     if limit is None:
         yield
         return
-    has_interrupted = limit.has_interrupted
     try:
         limit.is_heeded = False
         yield
-    except KeyboardInterrupt:
-        if limit.has_interrupted and not has_interrupted:
-            raise LimitReached(limit.reason) from None
-        raise
+    except Cancelled:
+        raise LimitReached(limit.deadline.stop) from None
     finally:
         limit.is_heeded = limit.deadline.is_over
+
+
+def repeat_if_dropped(what: sys.UnraisableHookArgs) -> None:
+    """A `sys.unraisablehook` for cancellations in finalizers, such as those of Z3's terms."""
+    if issubclass(what.exc_type, KeyboardInterrupt):
+        watchdog.interrupt_again()
+    elif what.exc_type is Cancelled and (limit := overall_limit()):
+        limit.may_interrupt = True
+    else:
+        sys.__unraisablehook__(what)
 
 
 def seconds_to_wrap_up() -> float:
@@ -282,13 +357,13 @@ def interrupting_after(
 
     def check(frame: FrameType | None) -> None:
         nonlocal next_look, last_call
-        if process_time() < next_look or drops_exceptions(frame):
+        if process_time() < next_look or watchdog.drops_exceptions(frame):
             return
         next_look = math.inf  # Further ticks may come while `on_tick` waits.
         try:
             call = _outermost_call(frame)
             if call is not None and call is last_call:
-                raise LimitReached(f"the limit of {counted(seconds or 0, 'second')} was reached")
+                raise LimitReached(deadline.stop)
             last_call = call if deadline.is_over else None
             if call is not None and on_tick is not None:
                 on_tick()
@@ -296,5 +371,5 @@ def interrupting_after(
             next_look = process_time() + _TICK
 
     is_wanted = seconds is not None or on_tick is not None
-    can_interrupt = _interruptible_files and is_main_thread()
-    return watched(check) if is_wanted and can_interrupt else nullcontext()
+    can_interrupt = _interruptible_files and watchdog.is_main_thread()
+    return watchdog.watched(check) if is_wanted and can_interrupt else nullcontext()

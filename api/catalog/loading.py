@@ -32,6 +32,7 @@ from quorate.language.ir.nodes import SourceSpan
 from quorate.support.errors import UsageError
 from quorate.support.files import read_python
 from quorate.support.installation import ROOT
+from quorate.support.limits import CANCELLATIONS
 from quorate.support.omissions import OmissionKind
 from quorate.support.suggestions import unknown
 
@@ -239,7 +240,7 @@ def _import_as(name: str, full: Path, shown: Path) -> ModuleType:
     try:
         with running_user_code():
             found.loader.exec_module(module)
-    except KeyboardInterrupt:
+    except CANCELLATIONS:
         raise
     except BaseException as error:  # noqa: BLE001 - the user's code raises anything
         del sys.modules[name]
@@ -252,7 +253,7 @@ def _import(name: str, what: str) -> ModuleType:
     try:
         with running_user_code():
             module = importlib.import_module(name)
-    except KeyboardInterrupt:
+    except CANCELLATIONS:
         raise
     except BaseException as error:  # noqa: BLE001 - the user's code raises anything
         raise _import_error(error, what) from None

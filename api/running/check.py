@@ -8,13 +8,13 @@ from functools import partial
 from pathlib import Path
 
 from quorate.checkers.errors import CheckpointOfOtherRelease
-from quorate.checkers.result import INTERRUPTED, PYTHON, SWARM, CheckResult, PropertyVerdict
+from quorate.checkers.result import PYTHON, SWARM, CheckResult, PropertyVerdict
 from quorate.checkers.specs.excluded_runs import within_specification, without_excluded_runs
 from quorate.checkers.specs.unchecked import with_hidden_witnesses, with_whole_configuration
 from quorate.language.base.diagnostics import Code, UnusableSpec
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, lift_overall_limit, overall_limit
+from quorate.support.limits import Cancelled, Deadline, Stop, lift_overall_limit, overall_limit
 from quorate.support.system import peak_memory
 
 from ..catalog.expectations import unmet_counts
@@ -64,17 +64,12 @@ def run(
             lift_overall_limit()
             if explains and result.cut_short and not result.violations:
                 result = advisor.explained(result)
-    except KeyboardInterrupt:
-        if not (overall and overall.has_interrupted):
-            raise
+    except Cancelled as cancelled:
         if instance is None and (make is under_python or not model.language.compiles_ahead):
             raise
         instance = instance or under_python(model, settings.parameters, settings.flaws)
-        deadline = overall.deadline
-        result = _unanswered(engine, model, settings)
-    if overall and overall.has_interrupted and result.interrupted:
-        reason = result.reason.replace(INTERRUPTED, overall.reason)
-        result = replace(result, reason=reason, stopped_by=overall.reason)
+        deadline = Deadline(0)
+        result = _unanswered(engine, model, settings, Stop.of(cancelled))
     _require_start(model, result)
     if instance.is_translatable:
         if engine not in (EXPLORE, PYTHON):
@@ -138,11 +133,11 @@ def _from_the_start(limits: CheckLimits, reason: CheckpointOfOtherRelease) -> Ch
     return replace(limits, checkpoint=limits.resume, resume=None)
 
 
-def _unanswered(engine: str, model: Model, settings: CheckSettings) -> CheckResult:
-    """The result of a check that was interrupted outside its search."""
+def _unanswered(engine: str, model: Model, settings: CheckSettings, stop: Stop) -> CheckResult:
+    """The result of a check that was cancelled outside its search."""
     names = model.properties if settings.properties is None else settings.properties
     return replace(
-        CheckResult.unanswered(engine, INTERRUPTED),
+        CheckResult.unanswered(engine, stop),
         properties=dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE),
         peak_memory_bytes=peak_memory(),
     )

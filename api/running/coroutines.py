@@ -48,7 +48,7 @@ def decided_with_coroutines(
     seconds = budget(limits.confirm)
     with BackgroundCoroutineCheck(instance, seconds) as coroutines:
         instance, result = run()
-        if result.interrupted:
+        if result.is_cancelled:
             return instance, result
         variant = variant_after(instance, result, seconds)
         if variant is None:

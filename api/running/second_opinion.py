@@ -127,7 +127,7 @@ class _CompiledCheck:
                 if not opinion.difference:
                     raise
                 return self._overruled(None, opinion)
-            if search.result.interrupted and not search.store:
+            if search.result.is_cancelled and not search.store:
                 return self.instance, search.result
             opinion = self._await_opinion(asking, search)
         return self._weigh(search, opinion)
@@ -166,7 +166,7 @@ class _CompiledCheck:
             result, store = result_and_store(self.instance, self._run)
             return _Search(result, store)
         result = self._run(self.instance)
-        if result.interrupted:
+        if result.is_cancelled:
             return _Search(result)
         _, store = search_for_store(self.instance, self.seconds)
         return _Search(result, store)

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from quorate.support.limits import LimitReached
+from quorate.support.limits import Limit, LimitReached, Stop
 
 if TYPE_CHECKING:
     from quorate.language.instance import Instance
@@ -36,16 +36,15 @@ def _in_time(
     check: Callable[..., CheckResult], options: dict[str, Any], seconds: float, spent: float
 ) -> CheckResult:
     """Run a check in the rest of a time limit. Its result names the whole limit."""
-    from quorate.support.plurals import counted
-
     left = max(seconds - spent, 0.01)
     shorter: dict[str, Any] = {"time_limit": left}
     if "budget" in options:
         shorter = {"budget": replace(options["budget"], **shorter)}
     result = check(**options | shorter)
-    told = counted(left, "second"), counted(seconds, "second")
-    reason, stopped_by = (text.replace(*told) for text in (result.reason, result.stopped_by))
-    return replace(result, reason=reason, stopped_by=stopped_by)
+    rest = Stop.at(Limit.TIME, left)
+    whole = Stop.at(Limit.TIME, seconds)
+    stopped_by = whole if result.stopped_by == rest else result.stopped_by
+    return replace(result, reason=result.reason.replace(rest, whole), stopped_by=stopped_by)
 
 
 def _answer(
@@ -78,7 +77,7 @@ def _answer(
     try:
         return with_capacity(instance, confirmed, seconds)
     except LimitReached as limit:
-        cause = str(limit.args[0])  # without the advice that follows a lack of capacity
+        cause = Stop(str(limit.args[0]), limit.limit)  # without the advice about capacity
         if isinstance(so_far := limit.so_far, CheckResult) and so_far.engine == name:
             if so_far.violations:
                 return so_far

@@ -22,13 +22,12 @@ from quorate.language.machine import Machine, MachineState, PropertyRule, Tempor
 from quorate.language.outline import SpecOutline
 from quorate.language.semantics import TemporalSemantics
 from quorate.language.values.labels import Trapped
-from quorate.support.limits import LimitReached
+from quorate.support.limits import LimitReached, Stop
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.claims.lassos import with_unassumed
 from quorate.traces.trace import OF_RUNS, Trace
 
 from ..result import (
-    INTERRUPTED,
     CheckResult,
     PropertyVerdict,
     Verdict,
@@ -218,7 +217,7 @@ class _Behaviours:
         claim = self._claim("", PropertyKind.EVENTUALLY, ltl.FALSE)
         with self._machine.entered(), suppress(LimitReached, MemoryError, AutomatonTooLarge):
             stop = search.run()
-            if stop == INTERRUPTED or search.failures:
+            if (isinstance(stop, Stop) and stop.cancels) or search.failures:
                 return None
             search.limits = search.limits._replace(states=None)
             found = FormulaJudge(search).answer(claim)

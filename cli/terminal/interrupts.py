@@ -36,9 +36,11 @@ def began() -> float:
 
 def release() -> None:
     """Let interrupts raise KeyboardInterrupt, including one recorded earlier."""
+    from quorate.support.limits import repeat_if_dropped
+
     _handle(signal.default_int_handler)
     if _ours:
-        sys.unraisablehook = _lost
+        sys.unraisablehook = repeat_if_dropped
     if _noted:
         _noted.clear()
         raise KeyboardInterrupt
@@ -47,16 +49,6 @@ def release() -> None:
 def answered() -> None:
     """Ignore further interrupts: the result is final."""
     _handle(signal.SIG_IGN)  # a handler of ours would go when Python shuts down
-
-
-def _lost(what: sys.UnraisableHookArgs) -> None:
-    """Resend an interrupt that Python dropped in a finaliser, as happens often with Z3 terms."""
-    if not issubclass(what.exc_type, KeyboardInterrupt):
-        sys.__unraisablehook__(what)
-        return
-    from quorate.support.watchdog import interrupt_again
-
-    interrupt_again()
 
 
 def _handle(handler: object) -> None:

@@ -4,11 +4,24 @@ import gc
 import math
 import pickle
 import signal
+import sys
+import weakref
+from contextlib import suppress
 
 import pytest
 
 from quorate.language.ir.capacity import Capacity, CapacityLimitReached, OutOfCapacity
-from quorate.support.limits import Deadline, Limit, LimitReached, interrupting_after
+from quorate.support.limits import (
+    Cancelled,
+    Deadline,
+    Limit,
+    LimitReached,
+    Stop,
+    interrupting_after,
+    limited_overall,
+    raise_if_cancelled,
+    repeat_if_dropped,
+)
 
 
 def test_a_deadline_counts_what_was_spent_before(manual_clock):
@@ -92,3 +105,63 @@ def test_a_limit_is_not_raised_where_the_garbage_collector_would_drop_it(monkeyp
         with pytest.raises(LimitReached):
             tick_twice("outside", None)
     assert set(ended) == {"start", "stop"}
+
+
+@pytest.mark.parametrize(
+    ("kind", "limit", "words"),
+    [
+        (Limit.TIME, 0.5, "the limit of 0.5 seconds"),
+        (Limit.STATES, 1000, "the limit of 1,000 states"),
+        (Limit.DEPTH, 7, "the limit of depth 7"),
+        (Limit.MEMORY, None, "the memory limit"),
+    ],
+)
+def test_a_stop_has_its_words_and_survives_the_way_from_a_worker(kind, limit, words):
+    error = pickle.loads(pickle.dumps(LimitReached(Stop.at(kind, limit))))
+    stop = Stop.of(error)
+    assert (stop, stop.kind, stop.limit, error.limit) == (f"{words} was reached", kind, limit, kind)
+
+
+def test_a_kind_that_is_named_counts_more_than_that_of_the_reason():
+    assert LimitReached(Stop.at(Limit.TIME), Limit.METHOD).limit is Limit.METHOD
+
+
+def spin():
+    while True:
+        with suppress(Exception, KeyboardInterrupt):
+            sum(range(1000))
+
+
+def past_the_limit(work):
+    with pytest.raises(LimitReached, match="of 1 second"), limited_overall(1, spent=60):
+        work()
+
+
+def test_an_outer_limit_passes_an_inner_one():
+    def work():
+        with suppress(LimitReached), limited_overall(600):
+            spin()
+
+    past_the_limit(work)
+
+
+def test_a_search_that_was_cancelled_ends_its_caller_too():
+    def work():
+        try:
+            spin()
+        except Cancelled as error:
+            reason = Stop.of(error)
+        raise_if_cancelled(reason)
+
+    past_the_limit(work)
+
+
+def test_a_cancellation_that_was_dropped_comes_again(monkeypatch):
+    def work():
+        doomed = set()
+        weakref.finalize(doomed, spin)
+        del doomed
+        spin()
+
+    monkeypatch.setattr(sys, "unraisablehook", repeat_if_dropped)
+    past_the_limit(work)

@@ -22,7 +22,7 @@ from quorate.checkers.specs.explorer.jit.background import (
 )
 from quorate.checkers.specs.translated.printing import Write
 from quorate.support import lifeline
-from quorate.support.limits import Deadline
+from quorate.support.limits import CANCELLATIONS, Deadline
 from quorate.support.processes import ending_of, leave_interrupts
 from quorate.support.system import be_killed_first
 
@@ -127,7 +127,7 @@ class CompilerFork(Generic[R]):
     def interrupted(self, seconds: float) -> R | None:
         """Interrupt work that has sent figures. Give its outcome, if that comes in time."""
         deadline = Deadline(seconds)
-        with contextlib.suppress(ProcessLookupError, KeyboardInterrupt):
+        with contextlib.suppress(ProcessLookupError, *CANCELLATIONS):
             if self._process and not self.has_ended:
                 os.kill(self._process, _INTERRUPT)
             while not (self.has_ended or deadline.is_over):

@@ -15,9 +15,9 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from quorate.checkers.result import INTERRUPTED, CheckResult, SecondOpinion, Verdict
+from quorate.checkers.result import CheckResult, SecondOpinion, Verdict
 from quorate.checkers.specs.cpython.check import DEEPEST
-from quorate.checkers.specs.cpython.search import NO_MEMORY, CPythonStateSearch
+from quorate.checkers.specs.cpython.search import CPythonStateSearch
 from quorate.checkers.specs.explorer.jit.background import has_spare_core
 from quorate.checkers.specs.translated.pilot import Pace, Pilot, sample_of
 from quorate.checkers.specs.translated.printing import MergedLines, Write
@@ -25,9 +25,11 @@ from quorate.language.base.diagnostics import Code, CompilerObstacle
 from quorate.language.machine import MachineState
 from quorate.language.translated import Translator
 from quorate.support.limits import (
+    CANCELLATIONS,
     Deadline,
+    Limit,
+    Stop,
     interrupting_after,
-    overall_limit,
     search_deadline,
     seconds_to_wrap_up,
 )
@@ -110,7 +112,7 @@ class Race:
             return self._answer
         finally:
             answer = self._answer
-            if self._fork and answer and not (answer.cut_short or answer.interrupted):
+            if self._fork and answer and not (answer.cut_short or answer.is_cancelled):
                 self._fork.release()
             elif self._fork:
                 self._fork.give_up()
@@ -237,7 +239,7 @@ class Race:
         is_too_deep = self.limits.max_depth is None and own.cut_short and own.depth >= DEEPEST
         if own.verdict is not Verdict.INCONCLUSIVE:
             return own
-        if self._deadline.is_over or own.interrupted:
+        if self._deadline.is_over or own.is_cancelled:
             own = self._last_word(own)
         elif is_too_deep or _lacks_memory(own):
             if self._fork is None and self._search is not None:
@@ -247,9 +249,9 @@ class Race:
             own = self._last_word(self._wait(own, self._deadline))
         else:
             return own
-        if self._answer is None and _is_by_user(own):
+        if self._answer is None and own.interrupted:
             self._pass_on_interrupt(own)
-        answer = self._answer or (None if _is_by_user(own) else self._provisional())
+        answer = self._answer or (None if own.interrupted else self._provisional())
         if answer is not None and (answer.violations or not answer.cut_short):
             return answer
         ended = filter(None, (answer, self._partial, self._with_compiled_figures(own)))
@@ -257,9 +259,9 @@ class Race:
 
     def _last_word(self, own: CheckResult) -> CheckResult:
         """Give compiled code a moment to answer, and its second opinion as long as there is."""
-        if self._leads(_states(own)) and not own.interrupted:
+        if self._leads(_states(own)) and not own.is_cancelled:
             own = self._wait(own, Deadline(min(_LAST_WORD, seconds_to_wrap_up())))
-        if self._provisional() and not own.interrupted:
+        if self._provisional() and not own.is_cancelled:
             own = self._wait(own, Deadline(seconds_to_wrap_up()))
         return own
 
@@ -280,11 +282,10 @@ class Race:
         try:
             while self._fork is not None and not self._is_over:
                 if deadline.is_over:
-                    seconds = counted(self.limits.time_limit or 0, "second")
-                    return own.stopped(f"the limit of {seconds} was reached")
+                    return own.stopped(self._deadline.stop)
                 self._listen(_WAIT, 0)
-        except KeyboardInterrupt:
-            return own.stopped(INTERRUPTED)
+        except CANCELLATIONS as error:
+            return own.stopped(Stop.of(error))
         return own
 
     def _with_compiled_figures(self, own: CheckResult) -> CheckResult:
@@ -315,11 +316,6 @@ def _states(result: CheckResult) -> int:
     return result.distinct_states or 0
 
 
-def _is_by_user(result: CheckResult) -> bool:
-    """True if Ctrl-C has ended a search, and not the interrupt of the time limit."""
-    limit = overall_limit()
-    return result.interrupted and not (limit and limit.has_interrupted)
-
-
 def _lacks_memory(result: CheckResult) -> bool:
-    return result.verdict is Verdict.INCONCLUSIVE and NO_MEMORY in result.reason
+    kinds = {stop.kind for stop in result.stops}
+    return result.verdict is Verdict.INCONCLUSIVE and Limit.MEMORY in kinds

@@ -106,7 +106,7 @@ class CompiledSearch:
                     found = self._search()
                 result = self._completed(results.confirmed(found, self.original, compiled))
                 compiled.remember(has_ended=not found.cut_short)
-                if found.interrupted:
+                if found.is_cancelled:
                     return result
                 return self._weighed(result, found, comparison.current())
         except InternalDisagreement as disagreement:

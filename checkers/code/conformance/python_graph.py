@@ -10,8 +10,8 @@ from quorate.language.instance import Instance
 from quorate.language.outline import SpecOutline
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
+from quorate.support.limits import Limit, Stop, raise_if_cancelled
 
-from ...result import INTERRUPTED
 from ...specs.cpython.search import OUTSIDE, CPythonStateSearch, PythonSearchLimits
 from ...specs.explorer.bfs.search import SearchEnd
 from ...specs.explorer.queries.graph import StateGraph, no_next_state
@@ -46,8 +46,7 @@ def python_graph(
     )
     with instance.ir.semantics.guard(), machine.entered():
         stop = search.run()
-    if stop == INTERRUPTED:
-        raise KeyboardInterrupt
+    raise_if_cancelled(stop)
     for finding in search.failures.values():
         assert finding.trap is not None
         raise no_next_state(instance, finding.trap)
@@ -59,7 +58,8 @@ def python_graph(
         steps += [one for one in edges.steps if one[0] != OUTSIDE]
         steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
         first.append(len(steps))
-    limit = SearchEnd.MEMORY if search.is_out_of_memory else SearchEnd.TIME_LIMIT
+    is_late = isinstance(stop, Stop) and stop.kind is Limit.TIME
+    limit = SearchEnd.TIME_LIMIT if is_late else SearchEnd.MEMORY
     if max_states is not None and len(search.states) > max_states:
         limit = SearchEnd.MAX_STATES
     actions = list(machine.rules.actions)

@@ -10,7 +10,14 @@ from itertools import accumulate
 from quorate.language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
 from quorate.language.machine import Machine, PropertyRule, SearchFigures
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, LimitReached, interrupting_after
+from quorate.support.limits import (
+    CANCELLATIONS,
+    Deadline,
+    LimitReached,
+    Stop,
+    interrupting_after,
+    raise_if_cancelled,
+)
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
@@ -19,7 +26,6 @@ from quorate.traces.trace import Trace, TraceMeta, TrapStep
 from ...growing_parts import GrowingPart
 from ...result import (
     CONSTRAINED,
-    INTERRUPTED,
     NO_START,
     NOT_EXPANDED,
     PYTHON,
@@ -176,8 +182,8 @@ class _CPythonModelCheck:
         if complete and search.generated:
             try:
                 self._decide()
-            except KeyboardInterrupt:
-                reason = INTERRUPTED
+            except CANCELLATIONS as error:
+                reason = Stop.of(error)
             self._heed_objection()
         stop = "" if self._violations else reason
         if self._machine.has_behaviour and not (stop or self._violations or search.generated):
@@ -216,6 +222,7 @@ class _CPythonModelCheck:
                 witness_traces=runs,
                 remarks=tuple(self._empty.items()),
                 undecided=() if self._violations else tuple(self._open),
+                stops=Stop.among(self._open.values()),
                 fair_runs=self._fair_runs,
                 passed_by_tlc=tuple(self._unrefuted),
                 possible_violations=tuple(self._unconfirmed),
@@ -273,8 +280,11 @@ class _CPythonModelCheck:
             return self._answer_of(self._search, claim)
         whole, stop = self._without_symmetry
         if stop or whole.failures:
-            why = stop or "a step fails there: use --no-symmetry"
-            return cycles.LivenessVerdict(open=f"it needs a search without symmetry, and {why}")
+            cause = stop or "a step fails there: use --no-symmetry"
+            why = f"it needs a search without symmetry, and {cause}"
+            return cycles.LivenessVerdict(
+                open=Stop(why, stop.kind) if isinstance(stop, Stop) else why
+            )
         found = self._answer_of(whole, claim)
         return found._replace(finding=found.finding and whole.detached(found.finding))
 
@@ -294,8 +304,7 @@ class _CPythonModelCheck:
         whole.watch = self._search.watch
         whole.on_tick = self._search.on_tick
         stop = whole.run()
-        if stop == INTERRUPTED:
-            raise KeyboardInterrupt
+        raise_if_cancelled(stop)
         return whole, stop
 
     def _heed_objection(self) -> None:

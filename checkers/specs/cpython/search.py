@@ -22,18 +22,22 @@ from quorate.language.machine import (
     SearchFigures,
 )
 from quorate.language.values.labels import Label, Trap, Trapped
-from quorate.support.limits import Deadline, Limit, LimitReached, search_deadline
+from quorate.support.limits import (
+    NO_MEMORY,
+    STOPS,
+    Deadline,
+    Limit,
+    LimitReached,
+    Stop,
+    search_deadline,
+)
 from quorate.support.memory import free_memory
-from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
 
-from ...result import INTERRUPTED
 from .step_fairness import StepFairness
 
 OUTSIDE = -1
 """The number of a state outside the constraint."""
-
-NO_MEMORY = "the memory limit was reached"
 
 _WANTED = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _RESERVE = 128 << 20  # bytes that are left for the result
@@ -117,7 +121,6 @@ class CPythonStateSearch:
         self.edges: list[OutgoingEdges] | None = [] if graph else None
         self.levels: list[int] = []
         self.generated = self.expanded = self.outside = 0
-        self.is_out_of_memory = False
         self.coverage = dict.fromkeys(machine.rules.actions, 0)
         self.left_out: Counter[str] = Counter()
         self.failures: dict[str, EvidenceRun] = {}
@@ -155,17 +158,14 @@ class CPythonStateSearch:
                     break
                 if self.limits.depth is not None and len(self.levels) > self.limits.depth:
                     self.levels.pop()
-                    return f"the limit of depth {self.limits.depth} was reached"
+                    return Stop.at(Limit.DEPTH, self.limits.depth)
                 for number in range(self.expanded, len(self.states)):
                     self._expand(number)
                     self.expanded += 1
                     self.on_expanded(number)
                     self.require_limits()
-        except (LimitReached, MemoryError, KeyboardInterrupt) as stop:
+        except STOPS as stop:
             self.levels += filter(None, [len(self.states) - sum(self.levels)])
-            self.is_out_of_memory = isinstance(stop, MemoryError) or (
-                isinstance(stop, LimitReached) and stop.limit is Limit.MEMORY
-            )
             return reason_for(stop)
         return ""
 
@@ -173,10 +173,9 @@ class CPythonStateSearch:
         """Raise LimitReached at a limit of states, time or memory."""
         limits = self.limits
         if limits.states is not None and len(self.states) > limits.states:
-            reason = f"the limit of {counted(limits.states, 'state')} was reached"
-            raise LimitReached(reason, Limit.STATES)
+            raise LimitReached(Stop.at(Limit.STATES, limits.states))
         if limits.seconds is not None and self.deadline.is_over:
-            raise LimitReached(f"the limit of {counted(limits.seconds, 'second')} was reached")
+            raise LimitReached(Stop.at(Limit.TIME, limits.seconds))
         if self.watch is not None:
             self.watch(self)
         if self._next_check.is_over:
@@ -377,10 +376,8 @@ class CPythonStateSearch:
         return [state for _, state in steps[::-1]], [one for one, _ in steps[::-1] if one]
 
 
-def reason_for(stop: BaseException) -> str:
+def reason_for(stop: BaseException) -> Stop:
     """The reason to give for an exception that has ended a search."""
-    if isinstance(stop, LimitReached):
-        return str(stop)
     if isinstance(stop, NestingError):
-        return "the limit on the nesting of objects was reached"
-    return NO_MEMORY if isinstance(stop, MemoryError) else INTERRUPTED
+        return Stop("the limit on the nesting of objects was reached", Limit.CAPACITY)
+    return Stop.of(stop)

@@ -14,8 +14,7 @@ from typing import NamedTuple
 from quorate.language.base.kinds import PropertyKind
 from quorate.language.machine import Alternative, Machine, MachineState, MachineStep, SearchFigures
 from quorate.language.values.labels import Label, Trap
-from quorate.support.limits import LimitReached
-from quorate.support.plurals import counted
+from quorate.support.limits import STOPS, Limit, Stop
 
 from . import cycles, product
 from .search import (
@@ -91,12 +90,12 @@ class UniformRuns(CPythonStateSearch):
             self.starts = len(starts)
             if starts and not self.failures and self._finds_violation(starts):
                 return ""
-        except (LimitReached, MemoryError, KeyboardInterrupt) as stop:
+        except STOPS as stop:
             return reason_for(stop)
         if self.failures or not self.generated:
             return ""
         self.is_done = True
-        return f"the limit of {counted(self.runs, 'run')} was reached"
+        return Stop.at(Limit.RUNS, self.runs)
 
     def drawn_beginnings(self, starts: Sequence[MachineState]) -> Generator[Beginning]:
         """An initial state for each run that the plan has left."""

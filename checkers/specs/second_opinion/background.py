@@ -11,7 +11,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.outline import class_machine_of
 from quorate.support.errors import UsageError
-from quorate.support.limits import Limit, cut_off_at_limit, seconds_to_wrap_up
+from quorate.support.limits import NO_TIME, Limit, cut_off_at_limit, seconds_to_wrap_up
 from quorate.support.processes import BackgroundTask, ProcessDied
 from quorate.traces.trace import Trace, stored
 
@@ -21,7 +21,7 @@ from .aliasing import may_differ
 if TYPE_CHECKING:
     from .sampling import CrossCheck
 
-TOO_LATE = "the time limit was reached"
+TOO_LATE = NO_TIME
 
 _GRACE = 10.0
 """Times its budget that a comparison is waited for: a busy machine gives it a part of a core."""

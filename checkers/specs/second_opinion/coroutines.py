@@ -27,6 +27,7 @@ from quorate.language.declare.declarations import StepContext, running
 from quorate.language.declare.processes import START, ProcessTable, expansion_of
 from quorate.language.machine import MachineStep
 from quorate.language.values.labels import Label, Trap
+from quorate.support.limits import CANCELLATIONS
 from quorate.traces.formatting import show_briefly, step_text
 from quorate.traces.trace import Trace
 
@@ -316,7 +317,7 @@ class CoroutineCrossCheck:
             who = world.take(rule, binding, script)
         except ActionDisabled:
             return None
-        except (KeyboardInterrupt, MemoryError):
+        except (*CANCELLATIONS, MemoryError):
             raise
         except BaseException as error:  # noqa: BLE001 - the spec's own failure
             failure = trap_of(error, self._machine.files).message

@@ -79,13 +79,13 @@ class DirectCall:
 
     def _decided(self, result: CheckResult, store: str) -> CheckResult | None:
         """The result if CPython agrees, and CPython's own if not. None if it cannot tell."""
-        if result.interrupted:
+        if result.is_cancelled:
             return None
         try:
             own = self._under_cpython(uncompiled(self.instance), result)
         except (SpecErrors, UsageError):
             return None
-        if own.interrupted:
+        if own.is_cancelled:
             return own
         if own.verdict is Verdict.INCONCLUSIVE:
             return None
@@ -110,7 +110,7 @@ class DirectCall:
 
         with BackgroundCoroutineCheck(instance, budget()) as coroutines:
             result = search()
-            if result.interrupted:
+            if result.is_cancelled:
                 return result
             variant = variant_after(instance, result, budget())
             if variant is None:

@@ -11,7 +11,7 @@ from quorate.language.ir.bounds import bounds
 from quorate.language.ir.nodes import PropertyKind, SpecIR
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline
+from quorate.support.limits import Deadline, Limit, Stop
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
@@ -141,7 +141,7 @@ class RandomSearch:
         limit = self.budget.time_limit
         while self.coverage.runs < self.runs:
             if limit is not None and self.deadline.is_over:
-                return f"the limit of {counted(limit, 'second')} was reached"
+                return Stop.at(Limit.TIME, limit)
             walk = self._draw()
             self._note(walk)
             if walk.finding is not None:
@@ -153,7 +153,7 @@ class RandomSearch:
                 self.violations += [found] if found else []
             if self.violations or self._all_shown():
                 return ""
-        return f"the limit of {counted(self.runs, 'run')} was reached"
+        return Stop.at(Limit.RUNS, self.runs)
 
     def _draw(self) -> RandomWalk:
         """Draw the next run, and record its coverage."""

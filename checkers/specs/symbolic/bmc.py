@@ -21,7 +21,7 @@ from quorate.language.ir.nodes import Property, PropertyKind
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition
-from quorate.support.limits import Deadline, Limit, search_deadline
+from quorate.support.limits import Deadline, Limit, Stop, search_deadline
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
 from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
@@ -166,7 +166,7 @@ class _BoundedModelChecker:
         try:
             reason = self._rounds()
         except Limit.TIME.reached():
-            reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
+            reason = self.deadline.stop
         except SolverGaveUp as why:
             reason = f"the solver gave up ({why})"
         except KeyboardInterrupt:
@@ -187,7 +187,7 @@ class _BoundedModelChecker:
         while not (self.violations or (self.covered and lassos.exhausted)):
             length = max(self.depth, self.looped)
             if length == self.max_depth:
-                return f"the limit of depth {self.max_depth} was reached"
+                return Stop.at(Limit.DEPTH, self.max_depth)
             self._say(f"runs of {counted(length + 1, 'state')}")
             if not self.covered:
                 self._round()

@@ -127,7 +127,7 @@ class _InductionProof:
                 if self.open_bounds and not (self.violations or self.unproved):
                     reason = self._explored()
         except Limit.TIME.reached():
-            reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
+            reason = self.deadline.stop
             return replace(self._result(reason), would_help=reach.after_time_limit(self.instance))
         except KeyboardInterrupt:
             reason = INTERRUPTED

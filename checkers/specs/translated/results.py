@@ -149,9 +149,10 @@ def machine_run(
 
 def with_progress(safety: CheckResult, progress: CheckResult, names: Sequence[str]) -> CheckResult:
     """The figures of a search with symmetry, and the verdicts on progress from one without."""
-    if progress.stopped_by and not progress.interrupted:
+    if progress.stopped_by and not progress.is_cancelled:
         why = f"it needs a search without symmetry, and {progress.stopped_by}"
-        return left_open(safety, names, why)
+        claims = replace(safety.claims, stops=progress.stops)
+        return left_open(replace(safety, claims=claims), names, why)
     return replace(
         safety.omitting(*(o for o in progress.omissions if o.kind is OmissionKind.EMPTY_CLAIM)),
         verdict=progress.verdict,
@@ -166,6 +167,7 @@ def with_progress(safety: CheckResult, progress: CheckResult, names: Sequence[st
             safety.claims,
             remarks=progress.claims.remarks,
             undecided=progress.claims.undecided,
+            stops=progress.claims.stops,
             fair_runs=progress.claims.fair_runs,
             passed_by_tlc=progress.claims.passed_by_tlc,
             possible_violations=progress.claims.possible_violations,
@@ -176,7 +178,7 @@ def with_progress(safety: CheckResult, progress: CheckResult, names: Sequence[st
 def with_formulas(compiled: CheckResult, plain: CheckResult, names: Sequence[str]) -> CheckResult:
     """The result of a complete compiled search, with the plain engine's on temporal formulas."""
     reasons = [compiled.reason, plain.reason]
-    if plain.stopped_by and not plain.interrupted:
+    if plain.stopped_by and not plain.is_cancelled:
         why = f"it needs a search without compiled code, and {plain.stopped_by}"
         reasons[1:] = remark_lines((name, why) for name in names)
     verdict, reason = conclusion(plain.violations, *reasons)
@@ -186,7 +188,7 @@ def with_formulas(compiled: CheckResult, plain: CheckResult, names: Sequence[str
         compiled,
         verdict=verdict,
         reason=reason,
-        stopped_by=plain.stopped_by if plain.interrupted else "",
+        stopped_by=plain.stopped_by if plain.is_cancelled else "",
         seconds=compiled.seconds + plain.seconds,
         peak_memory_bytes=plain.peak_memory_bytes,
         properties={**compiled.properties, **verdicts},
@@ -194,6 +196,7 @@ def with_formulas(compiled: CheckResult, plain: CheckResult, names: Sequence[str
         claims=replace(
             compiled.claims,
             undecided=() if plain.violations else (*compiled.claims.undecided, *undecided),
+            stops=(*compiled.claims.stops, *plain.stops),
             fair_runs={**compiled.claims.fair_runs, **plain.claims.fair_runs},
             passed_by_tlc=(*compiled.claims.passed_by_tlc, *plain.claims.passed_by_tlc),
             possible_violations=(

@@ -23,10 +23,9 @@ from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds
 from quorate.language.ir.walk import state_written
 from quorate.language.outline import SpecOutline
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import NO_DEADLINE, NO_MEMORY, Deadline, Limit, Stop
 from quorate.support.omissions import OmissionKind
 from quorate.support.omissions.reasons import Reason
-from quorate.support.plurals import counted
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
 
@@ -400,7 +399,7 @@ class TransitionTester:
     @property
     def _time_is_up(self) -> str:
         seconds = round(self.options.time_limit or 0, 6)
-        return Reason(f"the limit of {counted(seconds, 'second')} was reached")
+        return Reason(Stop.at(Limit.TIME, seconds))
 
     def _claimed(self) -> set[str]:
         """Return the variables that properties read; all of them if there are no properties."""
@@ -417,13 +416,11 @@ class TransitionTester:
             yield "the adapter shows nothing that a step changes, so little was compared"
         match self.graph.reason:
             case SearchEnd.MAX_STATES:
-                yield Reason(
-                    f"the limit of {counted(options.max_states or 0, 'state')} was reached"
-                )
+                yield Reason(Stop.at(Limit.STATES, options.max_states))
             case SearchEnd.TIME_LIMIT:
                 yield Reason(f"{self._time_is_up} while exploring")
             case SearchEnd.MEMORY:
-                yield Reason("the memory limit was reached while exploring")
+                yield Reason(f"{NO_MEMORY} while exploring")
         match self.ended:
             case StopReason.INTERRUPTED:
                 yield Reason("interrupted")

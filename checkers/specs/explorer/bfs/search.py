@@ -13,7 +13,14 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from quorate.checkers.result import SymmetryObstacle
 from quorate.support.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
-from quorate.support.limits import NO_DEADLINE, Deadline, search_deadline
+from quorate.support.limits import (
+    CANCELLATIONS,
+    INTERRUPTED,
+    NO_DEADLINE,
+    Deadline,
+    Stop,
+    search_deadline,
+)
 from quorate.support.system import peak_memory
 
 from .. import control as c
@@ -52,7 +59,7 @@ class SearchEnd(Enum):
     MAX_DEPTH = "max_depth"
     TIME_LIMIT = "time_limit"
     MEMORY = "memory"
-    INTERRUPTED = "interrupted"
+    INTERRUPTED = "interrupted"  # see `BreadthFirstSearch.cancellation`
     STORE = "store"  # see `BreadthFirstSearch.failure`
     ENDLESS = "endless"
     RECODE = "recode"  # another search is to go on, with other code
@@ -207,6 +214,7 @@ class BreadthFirstSearch:
         self.space: StateStore = space or LocalStateStore(functions, workers, self.budget, folder)
         self.figures = SearchStatistics()
         self.failure = ""
+        self.cancellation = INTERRUPTED
         self.findings: list[SearchHit] = []
         self.witnesses: dict[tuple[HitKind, int], SearchHit] = {}  # by kind and number
         # By counter of `expand`: so many first states are known not to count in it.
@@ -244,8 +252,9 @@ class BreadthFirstSearch:
         self._look_for_witnesses()
         try:
             reason = self._search()
-        except KeyboardInterrupt:
+        except CANCELLATIONS as error:
             reason = SearchEnd.INTERRUPTED
+            self.cancellation = Stop.of(error)
         if self._before is not None:  # the adoption was cut off
             self.figures = self._before[0].figures
             return reason

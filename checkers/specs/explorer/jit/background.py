@@ -18,6 +18,7 @@ from importlib import import_module
 from typing import Protocol
 
 from quorate.support import lifeline
+from quorate.support.limits import CANCELLATIONS
 from quorate.support.programs import SupervisedProcess
 from quorate.support.system import usable_cores
 
@@ -106,7 +107,7 @@ def builds_finished_last() -> Iterator[None]:
     builds = _postponed[os.getpid()] = []
     try:
         yield
-        with contextlib.suppress(KeyboardInterrupt, MemoryError):
+        with contextlib.suppress(*CANCELLATIONS, MemoryError):
             for build, is_awaited in builds:
                 if is_awaited or build.done():
                     build.finish()

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from quorate.checkers.result import (
     CONSTRAINED,
-    INTERRUPTED,
     NO_START,
     REACHABLE,
     BoundDetails,
@@ -26,6 +25,7 @@ from quorate.checkers.result import (
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.evaluation.traps import ASSERTIONS
 from quorate.language.ir.bounds import bounds_of
+from quorate.support.limits import NO_MEMORY, Limit, Stop
 from quorate.support.memory import size
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
@@ -44,18 +44,11 @@ if TYPE_CHECKING:
 
 ENGINE = "explore"
 
-_REASONS = {
-    SearchEnd.MAX_STATES: "the limit of {states} was reached",
-    SearchEnd.MAX_DEPTH: "the limit of depth {max_depth} was reached",
-    SearchEnd.TIME_LIMIT: "the limit of {seconds} was reached",
-    SearchEnd.MEMORY: "the memory limit was reached at {memory}",
-    SearchEnd.STORE: "{failure}",
-    SearchEnd.ENDLESS: (
-        "values still grow at the default limit of states; "
-        "--max-states raises it, or `max_states` for `quorate ci`"
-    ),
-    SearchEnd.INTERRUPTED: INTERRUPTED,
-}
+_ENDLESS = Stop(
+    "values still grow at the default limit of states; "
+    "--max-states raises it, or `max_states` for `quorate ci`",
+    Limit.STATES,
+)
 
 
 def result_of(
@@ -114,6 +107,7 @@ def result_of(
             witness_traces=verdicts.witness_traces,
             remarks=tuple(verdicts.empty.items()),
             undecided=() if verdicts.violations else tuple(verdicts.open),
+            stops=Stop.among(verdicts.open.values()),
             fair_runs=verdicts.fair_runs,
             passed_by_tlc=tuple(verdicts.unrefuted),
             possible_violations=tuple(verdicts.unconfirmed),
@@ -142,17 +136,19 @@ def _resumable(checkpoint: Checkpoint | None, verdict: Verdict) -> str:
 def _stop(search: BreadthFirstSearch, reason: SearchEnd, verdicts: PropertyVerdicts) -> str:
     """The cause that ended a search without violations; empty if it came to its end."""
     if reason is not SearchEnd.COMPLETE:
-        limits = search.limits
-        return _REASONS[reason].format(
-            states=counted(limits.max_states or 0, "state"),
-            max_depth=limits.max_depth,
-            seconds=counted(limits.seconds or 0, "second"),
-            memory=": ".join(filter(None, (size(search.budget), search.failure))),
-            failure=search.failure,
-        )
+        memory = ": ".join(filter(None, (size(search.budget), search.failure)))
+        return {
+            SearchEnd.MAX_STATES: Stop.at(Limit.STATES, search.limits.max_states),
+            SearchEnd.MAX_DEPTH: Stop.at(Limit.DEPTH, search.limits.max_depth),
+            SearchEnd.TIME_LIMIT: Stop.at(Limit.TIME, search.limits.seconds),
+            SearchEnd.MEMORY: Stop(f"{NO_MEMORY} at {memory}", Limit.MEMORY),
+            SearchEnd.STORE: search.failure,
+            SearchEnd.ENDLESS: _ENDLESS,
+            SearchEnd.INTERRUPTED: search.cancellation,
+        }[reason]
     if not search.figures.generated:
         return NO_START
-    return INTERRUPTED if INTERRUPTED in verdicts.open.values() else ""
+    return next((stop for stop in Stop.among(verdicts.open.values()) if stop.cancels), "")
 
 
 def _covered(

@@ -8,12 +8,12 @@ from contextlib import closing
 from typing import NamedTuple
 
 from quorate.checkers.errors import InternalDisagreement
-from quorate.checkers.result import INTERRUPTED, NEVER_ASKED, NOT_EXPANDED, Violation
+from quorate.checkers.result import NEVER_ASKED, NOT_EXPANDED, Violation
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Property, PropertyKind
 from quorate.language.machine import OF_CLASSES
 from quorate.language.translated import TranslatedInstance
-from quorate.support.limits import Limit
+from quorate.support.limits import CANCELLATIONS, Limit, Stop
 
 from ...automaton_products import EMPTY_CLAIM, ONLY_VIEWS, FormulaVerdict
 from ..bfs.paths import path_to
@@ -65,13 +65,11 @@ def judge_graph_properties(
                 left.remove(answer.name)
                 yield answer
     except Limit.TIME.reached() as late:
-        why = str(late)
+        why: str = Stop.of(late)
     except StateStoreError:
         why = "its states could not be read or written"
-    except MemoryError:
-        why = "the memory limit was reached"
-    except KeyboardInterrupt:
-        why = INTERRUPTED
+    except (MemoryError, *CANCELLATIONS) as error:
+        why = Stop.of(error)
     else:
         why = "its parameters have no values, so it says nothing"
     yield from (LivenessAnswer(name, open=why) for name in left)

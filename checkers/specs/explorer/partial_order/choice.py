@@ -15,7 +15,7 @@ from enum import Enum, auto
 from typing import TYPE_CHECKING
 
 from quorate.language.ir.nodes import SpecIR
-from quorate.support.limits import Deadline
+from quorate.support.limits import Deadline, raise_if_cancelled
 
 from ..bfs.search import TRAPS, BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
 from ..compiled import CompiledCheck
@@ -115,7 +115,7 @@ class PartialOrderChoice:
         with closing(trial):
             end = trial.run()
         if end is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
+            raise_if_cancelled(trial.cancellation)
         skipped = trial.figures.skipped or 0
         expanded = max(1, sum(trial.figures.levels[:-1]))
         if end is SearchEnd.MAX_STATES and skipped < _WORTH * expanded:

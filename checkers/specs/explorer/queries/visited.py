@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
+from quorate.support.limits import raise_if_cancelled
 
 from ..bfs.search import BreadthFirstSearch, SearchEnd, SearchGoals, SearchLimits
 from ..compiled import CompiledCheck
@@ -45,7 +46,7 @@ def plain_search(
     search = BreadthFirstSearch(compiled.functions(), SearchGoals(), limits, faster=faster)
     with closing(search), closing(upgrade):
         if (reason := search.run()) is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
+            raise_if_cancelled(search.cancellation)
         upgrade.settle()
         yield search, reason
 

@@ -6,9 +6,8 @@ from dataclasses import dataclass
 
 from quorate.language.base.kinds import TrapKind
 from quorate.language.values.labels import Trap
-from quorate.support.limits import Deadline
+from quorate.support.limits import Deadline, Limit, Stop
 from quorate.support.omissions import OmissionKind
-from quorate.support.plurals import counted
 
 SECONDS = 10.0
 """The time limit of a command that gives no limit."""
@@ -38,9 +37,9 @@ class SwarmLimits:
     def reached(self, runs: int, steps: int, deadline: Deadline) -> str:
         """The reason to stop after so many finished runs and steps; empty if there is none."""
         if self.runs is not None and runs >= self.runs:
-            return f"the limit of {counted(self.runs, 'run')} was reached"
+            return Stop.at(Limit.RUNS, self.runs)
         if self.steps is not None and max(runs, steps) >= self.steps:  # Runs may have no step.
-            return f"the limit of {counted(self.steps, 'step')} was reached"
+            return Stop.at(Limit.STEPS, self.steps)
         if self.time_limit is not None and deadline.is_over:
-            return f"the limit of {counted(self.time_limit, 'second')} was reached"
+            return Stop.at(Limit.TIME, self.time_limit)
         return ""

@@ -13,7 +13,7 @@ from quorate.language.instance import Instance
 from quorate.language.machine import Machine, MachineState, MachineStep, PrunedStep
 from quorate.language.outline import SpecOutline
 from quorate.language.values.labels import Label, Trap
-from quorate.support.limits import Deadline, LimitReached
+from quorate.support.limits import STOPS, Deadline, LimitReached
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.shrinking import shrink
@@ -107,7 +107,7 @@ class _PlainRuns(CPythonStateSearch):
                 self.runs += 1
                 if self.failures:
                     self._shrink(start)
-        except (LimitReached, MemoryError, KeyboardInterrupt) as stop:
+        except STOPS as stop:
             return reason_for(stop)
         return "no initial state is inside the constraint" if self.generated and not starts else ""
 

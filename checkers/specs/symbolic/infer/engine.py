@@ -23,7 +23,7 @@ from quorate.checkers.result import INTERRUPTED, CheckResult, SolverQuery, Verdi
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import PropertyKind
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit
+from quorate.support.limits import Deadline, Limit, Stop
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
@@ -301,7 +301,7 @@ def infer(
     try:
         return search.run(0 if template else LARGER)
     except Limit.TIME.reached():
-        reason = f"the limit of {counted(seconds, 'second')} was reached"
+        reason: str = Stop.at(Limit.TIME, seconds)
     except SolverGaveUp as error:
         reason = f"the solver gave up: {error}"
     except KeyboardInterrupt:

@@ -44,7 +44,6 @@ from quorate.language.ir.walk import find, types_of
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, Limit, search_deadline
 from quorate.support.omissions import Omission, OmissionKind
-from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
 from quorate.support.watchdog import deferring_interrupts
 
@@ -209,7 +208,7 @@ class _ProofForAllSizes:
         except CrossCheckCrashed as raised:
             self.raised = raised.violations
         except Limit.TIME.reached():
-            reason = f"the limit of {counted(self.deadline.seconds or 0, 'second')} was reached"
+            reason = self.deadline.stop
         except KeyboardInterrupt:
             reason = INTERRUPTED
         return self._result(reason)

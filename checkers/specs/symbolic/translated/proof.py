@@ -102,8 +102,7 @@ class TranslatedProof:
         if not self._limit.is_over:
             seconds = counted(reach.PATIENCE, "second")
             return self._refusal(f"{reach.obstacle(self.instance)}, and {seconds} were not enough")
-        seconds = counted(self._limit.seconds or 0, "second")
-        result = self._stopped(f"the limit of {seconds} was reached")
+        result = self._stopped(self._limit.stop)
         return replace(result, would_help=reach.after_time_limit(self.instance))
 
     def _decided(self) -> CheckResult:

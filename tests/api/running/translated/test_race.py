@@ -4,6 +4,7 @@ import os
 import signal
 import sys
 import threading
+from dataclasses import replace
 
 import psutil
 import pytest
@@ -14,7 +15,7 @@ from quorate.api.running.translated import fork, race, search
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.cpython import cycles
 from quorate.checkers.specs.cpython.search import NO_MEMORY, CPythonStateSearch
-from quorate.checkers.specs.explorer.bfs.search import SearchProgress
+from quorate.checkers.specs.explorer.bfs.search import BreadthFirstSearch, SearchProgress
 from quorate.checkers.specs.explorer.liveness import verdicts
 from quorate.checkers.specs.second_opinion.background import TOO_LATE, BackgroundComparison
 from quorate.checkers.specs.second_opinion.sampling import CrossCheck
@@ -23,6 +24,7 @@ from quorate.checkers.specs.translated.pilot import Pilot
 from quorate.language.tlaplus.compiled import instance, samples
 from quorate.language.tlaplus.evaluation import evaluator
 from quorate.support import limits
+from quorate.support.limits import Limit, Stop
 from quorate.support.watchdog import watched
 
 from .test_compiled_modules import checked, facts, queue
@@ -78,6 +80,7 @@ def test_the_answer_of_compiled_code_comes_back(claim, tmp_path, patient):
         (lambda *_: sys.exit(0), "SystemExit"),
         (out_of_memory, "out of memory"),
         (lambda *_: CheckResult.unanswered("explore", NO_MEMORY), NO_MEMORY),
+        (lambda *_: CheckResult.unanswered("explore", Stop("full", Limit.MEMORY)), "full"),
     ],
 )
 def test_the_evaluator_finishes_if_compiled_code_fails(
@@ -199,6 +202,10 @@ def spin(*_, **__):
         ("Queue.tla", "quorate.checkers.specs.cpython.search.CPythonStateSearch._start"),
         ("two-phase-commit", "quorate.api.running.check.runnable"),
         ("two-phase-commit", "quorate.checkers.specs.explorer.compiled.CompiledCheck.of"),
+        (
+            "two-phase-commit",
+            "quorate.checkers.specs.explorer.bfs.search.BreadthFirstSearch._start",
+        ),
     ],
 )
 def test_the_time_limit_ends_every_phase(spec, phase, tmp_path, monkeypatch):
@@ -210,6 +217,33 @@ def test_the_time_limit_ends_every_phase(spec, phase, tmp_path, monkeypatch):
     assert document["reason"] == "the limit of 900 seconds was reached"
     assert document["total_seconds"] > document["seconds"]
     assert set(document["properties"].values()) == {"inconclusive"}
+
+
+@pytest.mark.parametrize("engine", ["explore", "python"])
+def test_the_time_limit_is_no_interrupt(engine, monkeypatch):
+    def judge(*_):
+        try:
+            spin()
+        except KeyboardInterrupt:
+            pytest.fail("the limit has come as an interrupt")
+
+    monkeypatch.setattr(CPythonStateSearch, "_start", judge)
+    monkeypatch.setattr(BreadthFirstSearch, "_start", judge)
+    result = checked("two-phase-commit", engine=engine, time_limit=900, confirm="none")
+    assert [(stop.kind, stop.limit) for stop in result.stops] == [(Limit.TIME, 900)]
+    assert result.is_cancelled
+    assert not result.ended().interrupted
+
+
+def test_a_lack_of_memory_for_one_claim_is_known_by_its_kind(tmp_path, monkeypatch):
+    def judge(*_):
+        raise MemoryError
+
+    monkeypatch.setattr(verdicts, "_decided", judge)
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    result = checked(queue(tmp_path, "PROPERTY Drains", most=3), confirm="none")
+    assert (result.stopped_by, result.stops) == ("", (NO_MEMORY,))
+    assert race._lacks_memory(replace(result, reason="other words"))
 
 
 def run_out_of_time(*_, **__):

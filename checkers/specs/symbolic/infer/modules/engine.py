@@ -170,8 +170,7 @@ class _ModuleInference:
         except Limit.TIME.reached():
             if self.obstacle and not self._deadline.is_over:
                 return self._refusal(f"{self.obstacle}, and {PATIENCE:g} seconds were not enough")
-            seconds = counted(self._deadline.seconds or 0, "second")
-            return self._stopped(f"the limit of {seconds} was reached")
+            return self._stopped(self._deadline.stop)
 
     def _decided(self) -> InferenceResult:
         self._say("taking random runs")
