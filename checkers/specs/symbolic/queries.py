@@ -6,17 +6,16 @@ works. Where it stops without an answer, that is `UNKNOWN`, and nothing may be c
 
 from __future__ import annotations
 
-import gc
-import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from enum import Enum
 
 import z3
 
 from quorate.support.limits import Deadline, Limit
-from quorate.support.watchdog import allowing_interrupts
+from quorate.support.memory import without_collector
 
 from ...result import SolverQuery
 from . import bits
@@ -111,39 +110,15 @@ class SmtSolver:
         """
         self._deadline.check()
         begun = time.perf_counter()
-        found: list[object] = []
-        done = threading.Event()
-
-        def check() -> None:
-            try:
-                found.append(self._solver.check(*assumptions))
-            except z3.Z3Exception as error:
-                found.append(error)
-            finally:
-                done.set()
-
-        thread = threading.Thread(target=check, daemon=True)
         answer = SolverAnswer.UNKNOWN
-        collects = gc.isenabled()
-        gc.disable()  # terms that Python frees are counted without a lock: not while Z3 works
         try:
-            thread.start()
-            try:
-                self._wait(done, seconds)
-            finally:
-                while not done.is_set():
-                    self._solver.interrupt()  # one that comes before Z3 has begun is lost
-                    done.wait(_LET_GO)
-                thread.join()
+            answer = SolverAnswer(repr(self._checked(assumptions, seconds)))
+        except z3.Z3Exception as error:
+            if "cancel" not in str(error):
+                raise
         finally:
-            if collects:
-                gc.enable()
-            if found and not isinstance(found[0], Exception):
-                answer = SolverAnswer(repr(found[0]))
             took = round(time.perf_counter() - begun, 6)
             self._log.append(SolverQuery(purpose, answer.value, took))
-        if isinstance(found[0], z3.Z3Exception) and "cancel" not in str(found[0]):
-            raise found[0]
         if answer is SolverAnswer.UNKNOWN:
             self._deadline.check()
         return answer
@@ -155,25 +130,28 @@ class SmtSolver:
             raise SolverGaveUp(self.why_unknown())
         return answer is SolverAnswer.SAT
 
-    def _wait(self, done: threading.Event, seconds: float | None) -> None:
+    def _checked(self, assumptions: Sequence[z3.BoolRef], seconds: float | None) -> object:
+        # Terms that Python frees are counted without a lock: not while Z3 works.
+        with without_collector(), ThreadPoolExecutor(1) as pool:
+            query = pool.submit(self._solver.check, *assumptions)
+            try:
+                self._wait(query, seconds)
+            finally:
+                while not query.done():
+                    self._solver.interrupt()  # one that comes before Z3 has begun is lost
+                    wait([query], _LET_GO)
+        return query.result()
+
+    def _wait(self, query: Future[object], seconds: float | None) -> None:
         """Wait for an answer, until the time is up or the processor has worked for so long.
 
-        What is answered must not depend on what else the machine does. It waits for no thread: one
-        whose `join` is interrupted counts as ended, in Python 3.11, although it works on.
+        What is answered must not depend on what else the machine does. Each wait is short, since
+        an interrupt is deferred, and would end no wait on Windows anyway.
         """
-        begun = time.process_time()
-        with allowing_interrupts():
-            while not done.is_set():
-                try:
-                    left = self._deadline.check()
-                except Limit.TIME.reached():
-                    return
-                if seconds is not None:
-                    work = begun + seconds - time.process_time()
-                    if work <= 0:
-                        return
-                    left = work if left is None else min(left, work)
-                done.wait(left)
+        deadline = self._deadline if seconds is None else self._deadline.within_work(seconds)
+        with Limit.TIME.suppressed():
+            while not query.done():
+                wait([query], min(deadline.check() or _LET_GO, _LET_GO))
 
     def model(self) -> z3.ModelRef:
         """The model of the last satisfiable query."""

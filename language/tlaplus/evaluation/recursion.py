@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import threading
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack
 from typing import Any
 
@@ -35,34 +36,17 @@ def with_deep_recursion(function: Callable[[], Any]) -> Any:
 
 def _in_thread(function: Callable[[], Any], frames: int) -> Any:
     """Call a function in a new thread, since the present stack cannot be enlarged."""
-    outcomes = []
-    done = threading.Event()
-
-    def run() -> None:
-        try:
-            outcomes.append(function())
-        except Exception as error:  # noqa: BLE001 - It is the outcome.
-            outcomes.append(error)
-        finally:
-            done.set()
-
     with ExitStack() as restore:
         restore.callback(sys.setrecursionlimit, sys.getrecursionlimit())
         sys.setrecursionlimit(max(frames, sys.getrecursionlimit()))
         restore.callback(threading.stack_size, threading.stack_size(_STACK_BYTES))
-        thread = threading.Thread(target=run, daemon=True)
-        thread.start()
-        _await(thread, done)
-    return outcomes.pop()
-
-
-def _await(thread: threading.Thread, done: threading.Event) -> None:
-    """Wait for a thread, and end it if the wait is interrupted."""
-    try:
-        while not done.is_set():  # After an interrupted `join`, a second one would not wait.
-            done.wait(_WAKE_EVERY)
-    except BaseException:
-        inject(thread.ident, InterruptedError)
-        raise
-    finally:
-        thread.join()
+        pool = restore.enter_context(ThreadPoolExecutor(1))
+        thread = pool.submit(threading.get_ident).result()
+        call = pool.submit(function)
+        try:
+            while not call.done():
+                wait([call], _WAKE_EVERY)
+        finally:
+            if not call.cancel() and not call.done():  # The wait was interrupted.
+                inject(thread, InterruptedError)
+    return call.exception() or call.result()
