@@ -21,6 +21,7 @@ from types import ModuleType
 
 from quorate.harness.evidence.modules import imported_by
 from quorate.harness.user_errors import is_own
+from quorate.language.base.graphs import depth_first
 from quorate.language.base.sources import module_file
 from quorate.language.cpython.reachable_code import ReachableCode
 from quorate.language.declare.flaws import with_flaws
@@ -393,12 +394,7 @@ def _with_importers(names: Collection[str], records: Mapping[str, _Imported]) ->
 
 def _with_imports(names: Collection[str], records: Mapping[str, _Imported]) -> set[str]:
     """Some modules, and all that they import directly or through others."""
-    found = set(names)
-    new = set(names)
-    while new:
-        new = {used for name in new for used in records[name].imports if used in records} - found
-        found |= new
-    return found
+    return set(depth_first(names, lambda name: filter(records.__contains__, records[name].imports)))
 
 
 def _record_modules(*, by_caller: bool) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from ..base.graphs import depth_first
+
 _TEXTS = {
     "Min": "Min(S) == CHOOSE x \\in S : \\A y \\in S : x <= y",
     "Max": "Max(S) == CHOOSE x \\in S : \\A y \\in S : x >= y",
@@ -60,7 +62,5 @@ NAMES = tuple(_TEXTS)
 
 def definitions(used: set[str]) -> list[str]:
     """The text of the operators that are used, those they need included, in order."""
-    needed = set(used)
-    while more := {other for name in needed for other in _NEEDS.get(name, ())} - needed:
-        needed |= more
+    needed = set(depth_first(used, lambda name: _NEEDS.get(name, ())))
     return [text for name, text in _TEXTS.items() if name in needed]

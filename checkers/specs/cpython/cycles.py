@@ -10,6 +10,7 @@ from functools import cache, partial
 from itertools import accumulate, pairwise, product
 from typing import Any, NamedTuple
 
+from quorate.language.base.graphs import depth_first
 from quorate.language.base.kinds import Kind, PropertyKind
 from quorate.language.machine import Machine, MachineState, Predicate, PropertyRule
 from quorate.language.values.labels import Label, Trap, Trapped
@@ -100,21 +101,13 @@ def _in_reach(search: CPythonStateSearch, claim: PropertyRule) -> LivenessVerdic
             if label.action in claim.by:
                 sources[target].append(at)
 
-    def leading_to(ends: set[int]) -> set[int]:
-        todo = list(ends)
-        while todo:
-            found = set(sources[todo.pop()]) - ends
-            ends |= found
-            todo += found
-        return ends
-
-    able = leading_to(_where(search, claim, claim.function, ()))
+    able = set(depth_first(_where(search, claim, claim.function, ()), sources.__getitem__))
     if not (stuck := _where(search, claim, claim.when, ()) - able):
         return LivenessVerdict()
     edges_at = enumerate(search.edges or ())
     cut = {at for at, one in edges_at if any(step.label.action in claim.by for step in one.cut)}
     finding = EvidenceRun(claim.name, claim.kind.value, PathToState(min(stuck)))
-    if min(stuck) in leading_to(cut):
+    if min(stuck) in depth_first(cut, sources.__getitem__):
         finding = finding._replace(note=MAY_LIE_BEYOND, may_lie_beyond=True)
     return LivenessVerdict(finding)
 
