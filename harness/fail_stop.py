@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NoReturn
 
-from .event_loop.scheduler import replaced
+from quorate.language.base.attributes import replaced
 
 
 @contextmanager

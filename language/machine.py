@@ -12,16 +12,16 @@ from collections.abc import (
     Container,
     Hashable,
     Iterable,
-    Iterator,
     Mapping,
     Sequence,
 )
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
 from quorate.support.omissions import Omission, SourceLine
 
+from .base.attributes import replaced
 from .base.kinds import Kind, PropertyKind
 from .ltl.formulas import Formula
 from .values.core import State, Value
@@ -129,15 +129,9 @@ class Printer:
     def __init__(self, write: Callable[[str], object] | None = None) -> None:
         self.write = write or (lambda _: None)
 
-    @contextmanager
-    def redirected(self, write: Callable[[str], object] | None) -> Iterator[None]:
+    def redirected(self, write: Callable[[str], object] | None) -> AbstractContextManager[None]:
         """Hand the lines of a block to another function, or drop them."""
-        earlier = self.write
-        self.write = write or (lambda _: None)
-        try:
-            yield
-        finally:
-            self.write = earlier
+        return replaced(self, "write", write or (lambda _: None))
 
 
 class SearchHooks(NamedTuple):

@@ -30,6 +30,7 @@ from types import (
 )
 from typing import Any
 
+from quorate.language.base.attributes import replaced
 from quorate.language.base.source_maps import written_in
 from quorate.support.annotations import annotations_of, is_alias
 from quorate.support.lazy_imports import resolve_lazy_imports
@@ -231,12 +232,8 @@ class _DigestCollector:
 
     def within(self, value: Any, *, trusted: bool) -> str:
         """Represent a value; `trusted` assumes that it reads no external state."""
-        outer = self._trusted
-        self._trusted = trusted
-        try:
+        with replaced(self, "_trusted", trusted):
             return self.value(value)
-        finally:
-            self._trusted = outer
 
     def told(self, value: Any) -> str:
         """Represent a value so that equal values give equal text. Raises _UndigestableValue."""

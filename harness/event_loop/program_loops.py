@@ -7,8 +7,10 @@ import math
 from collections.abc import Callable
 from typing import Any, cast
 
+from quorate.language.base.attributes import replaced
+
 from .loop import SimulatedLoop, SimulatedSelector
-from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, replaced, unscheduled
+from .scheduler import Deadlocked, HostDied, RunAborted, Scheduler, unscheduled
 from .threaded import threads
 
 __tracebackhide__ = True  # for pytest

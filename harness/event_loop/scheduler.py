@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 import threading
 import time
-from collections.abc import Callable, Hashable, Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager
+from collections.abc import Callable, Hashable, Mapping
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from enum import Enum
@@ -14,6 +14,8 @@ from functools import cached_property, partial
 from operator import attrgetter
 from random import Random, SystemRandom
 from typing import Any, NoReturn
+
+from quorate.language.base.attributes import replaced
 
 from .frames import caller, module_being_imported
 from .schedule import LOSS, Schedule, ScheduleDecision
@@ -166,17 +168,6 @@ class _CurrentScheduler(threading.local):
 
 here = _CurrentScheduler()
 """`here.scheduler` is set in the threads of a run. Elsewhere, all intercepted calls are real."""
-
-
-@contextmanager
-def replaced(owner: object, name: str, value: object) -> Iterator[None]:
-    """Replace an attribute within a block."""
-    before = getattr(owner, name)
-    setattr(owner, name, value)
-    try:
-        yield
-    finally:
-        setattr(owner, name, before)
 
 
 def scheduled_by(scheduler: Scheduler | None) -> AbstractContextManager[None]:

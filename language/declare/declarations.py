@@ -18,6 +18,7 @@ from typing import Any, Protocol, TypeVar, cast, dataclass_transform, overload
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 
+from ..base.attributes import replaced
 from ..base.failures import ActionDisabled, BeyondBound
 from ..base.kinds import Durability, Kind, PropertyKind
 from ..collections.frozen import EmptyCollection, FrozenSeq, MutableCollection, UniformMap, freeze
@@ -368,15 +369,9 @@ class _CurrentStep(threading.local):
 _thread = _CurrentStep()
 
 
-@contextlib.contextmanager
-def running(run: StepContext) -> Iterator[None]:
+def running(run: StepContext) -> contextlib.AbstractContextManager[None]:
     """Within it, `require`, `choose` and the bounds of records belong to this run."""
-    outer = _thread.run
-    _thread.run = run
-    try:
-        yield
-    finally:
-        _thread.run = outer
+    return replaced(_thread, "run", run)
 
 
 def require(condition: object, reason: str = "") -> None:

@@ -14,6 +14,7 @@ from quorate.support.annotations import signature_of, type_parameters
 from quorate.support.files import lines_of
 from quorate.support.lazy_imports import resolve_lazy_imports
 
+from ..base.attributes import replaced
 from ..base.diagnostics import Code, Diagnostic, read_source, syntax_nodes, syntax_tree
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
@@ -202,15 +203,9 @@ class ProcessScope:
             self.locals.add(self._given[key])
         return self._given[key]
 
-    @contextlib.contextmanager
-    def inside(self, function: ParsedFunction) -> Iterator[None]:
+    def inside(self, function: ParsedFunction) -> contextlib.AbstractContextManager[None]:
         """Within it, new locals belong to a call of this function."""
-        before = self._depth
-        self._depth = function.depth
-        try:
-            yield
-        finally:
-            self._depth = before
+        return replaced(self, "_depth", function.depth)
 
     def constant(self, name: str, value: object) -> str:
         """A name under which steps find an object."""

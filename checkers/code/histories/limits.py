@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from itertools import chain
 from typing import TypeVar
 
+from quorate.language.base.attributes import replaced
 from quorate.support.limits import Deadline, Limit, LimitReached
 from quorate.support.memory import free_memory
 from quorate.support.system import resident_memory
@@ -78,12 +79,6 @@ class HistoryBudget:
             self.check()
             yield items[at : at + _PIECE]
 
-    @contextmanager
-    def effort(self, steps: float) -> Iterator[None]:
+    def effort(self, steps: float) -> AbstractContextManager[None]:
         """Within it, searches reach their limit after so many further steps."""
-        before = self.most_steps
-        self.most_steps = min(self.most_steps, self.steps + steps)
-        try:
-            yield
-        finally:
-            self.most_steps = before
+        return replaced(self, "most_steps", min(self.most_steps, self.steps + steps))

@@ -16,10 +16,12 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, suppress
 from typing import Any
 
+from quorate.language.base.attributes import replaced
+
 from ...servers.contract import Address
 from ...servers.postgres.server import PostgresServer
 from ..real_sockets import RELAY_PREFIX, inode, server_of
-from ..scheduler import replaced, unscheduled
+from ..scheduler import unscheduled
 from ..threaded.threads import wait
 
 _CHUNK = 1 << 16

@@ -22,6 +22,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, TypeVar
 
+from quorate.language.base.attributes import replaced
 from quorate.support.coverage_py.tracing import ALREADY_RUNNING
 
 from ...user_errors import is_foreign, is_own
@@ -45,7 +46,6 @@ from ..scheduler import (
     Scheduler,
     TaskGroup,
     here,
-    replaced,
     unscheduled,
 )
 from .affinity import SharedCore

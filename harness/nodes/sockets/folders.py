@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import chdir, contextmanager
 from pathlib import Path
 
-from ...event_loop.scheduler import replaced
+from quorate.language.base.attributes import replaced
 
 
 class NodeFolders:

@@ -20,6 +20,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from quorate.language.base.attributes import replaced
 from quorate.support.errors import UsageError
 from quorate.support.stalls import abandon_thread
 
@@ -36,7 +37,6 @@ from ...event_loop.scheduler import (
     HostDied,
     RunAborted,
     TaskGroup,
-    replaced,
     unscheduled,
 )
 from ...event_loop.threaded import threads

@@ -10,10 +10,10 @@ from collections.abc import Mapping
 from contextlib import ExitStack
 from pathlib import Path
 
+from quorate.language.base.attributes import replaced
 from quorate.support.system import memory_folder
 
 from ...event_loop.intercepting import intercepting, number_newer_classes
-from ...event_loop.scheduler import replaced
 from ..base import FreeNode, options_of, require_plain_methods
 from ..events import ClusterSetup, EventKind, NodeEvent, NodeSystem, Reaction
 from ..output import NodeOutput

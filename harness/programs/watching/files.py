@@ -14,10 +14,10 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate.language.base.attributes import replaced
 from quorate.support.plurals import counted
 
 from ...event_loop.disk import SQLITE_HEADER, Change, Disk, Entry, Inode, Naming, Write, path_of
-from ...event_loop.scheduler import replaced
 
 _PROGRAM = "the program"
 _KINDS = stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK

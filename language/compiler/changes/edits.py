@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import ast
 import contextlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...ir.nodes import Assign, Expr, If, Stmt
 from ...ir.types import DictType, MapType, SeqType, SetType, is_mutable, is_tuple
@@ -150,16 +151,10 @@ def _through(
     return [*first, If(test, tuple(then), tuple(orelse), body.span(path))]
 
 
-@contextlib.contextmanager
-def _writing(body: Builder, path: ast.expr, *more: str) -> Iterator[None]:
+def _writing(body: Builder, path: ast.expr, *more: str) -> contextlib.AbstractContextManager[None]:
     """Tell `aliases.note_change` which part the stores within stand for."""
     table = body.unit[AliasTable]
-    before = table.writing
-    table.writing = (*symbols.position(body, path), *more)
-    try:
-        yield
-    finally:
-        table.writing = before
+    return replaced(table, "writing", (*symbols.position(body, path), *more))
 
 
 def _assign(body: Builder, node: ast.Assign, target: ast.expr, plain: Plain) -> list[Stmt]:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from quorate.support.suggestions import suggestion
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code, DefinitionAdvice, Diagnostic, SpecErrors
 from ...base.kinds import SourceSpan
 from ..core import terms
@@ -135,16 +136,11 @@ class Resolution:
         instantiation.modules[head.span] = resolver
         return resolver
 
-    @contextmanager
-    def back_in(self, module: tree.Declared) -> Iterator[None]:
+    def back_in(self, module: tree.Declared) -> AbstractContextManager[None]:
         """Return to an unfinished module, whose `WITH` is no part of the modules that it fills."""
         unfinished = self._unfinished
         depth = unfinished.index(module) + 1 if module in unfinished else 0
-        self._unfinished = unfinished[:depth]
-        try:
-            yield
-        finally:
-            self._unfinished = unfinished
+        return replaced(self, "_unfinished", unfinished[:depth])
 
     def _require_finite(self, head: tree.Declared, span: SourceSpan) -> None:
         if head in self._unfinished:

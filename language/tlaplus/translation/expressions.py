@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Hashable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Hashable, Sequence
+from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
 from functools import partial
 from typing import TypeVar
 
+from ...base.attributes import replaced
 from ...ir.nodes import Const, Expr
 from ...ir.types import BOOL
 from ..core import terms
@@ -202,8 +203,9 @@ class ExpressionTranslator(ABC):
             value = self.code.block.facts[self._key(meaning)] = self.code.built(value)
         return value
 
-    @contextmanager
-    def _recursion(self, key: Hashable, arguments: Sequence[Symbolic]) -> Iterator[None]:
+    def _recursion(
+        self, key: Hashable, arguments: Sequence[Symbolic]
+    ) -> AbstractContextManager[None]:
         """Count one level of a recursion that some arguments end. It traps below the last."""
         before = self._levels_left
         measures = [measure(value.shape) for value in arguments]
@@ -219,11 +221,7 @@ class ExpressionTranslator(ABC):
             if self.may_save and self.code.size > _USUAL_NODES:
                 raise TooLarge
             raise Undefined
-        self._levels_left = before | {key: left - 1}
-        try:
-            yield
-        finally:
-            self._levels_left = before
+        return replaced(self, "_levels_left", before | {key: left - 1})
 
     def _from_table(self, term: terms.Call, environment: Environment) -> Symbolic | None:
         """The result of a recursive operator that reads no variable, for few arguments."""
@@ -258,15 +256,9 @@ class ExpressionTranslator(ABC):
 
     # Operators
 
-    @contextmanager
-    def priming(self, is_primed: bool) -> Iterator[None]:
+    def priming(self, is_primed: bool) -> AbstractContextManager[None]:
         """Within it, variables are those of the next state, or those of this one."""
-        before = self.is_primed
-        self.is_primed = is_primed
-        try:
-            yield
-        finally:
-            self.is_primed = before
+        return replaced(self, "is_primed", is_primed)
 
     def primed(self, term: Term, environment: Environment) -> Symbolic:
         """The value of a term in the next state."""

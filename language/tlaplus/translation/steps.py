@@ -13,6 +13,7 @@ from functools import partial
 from itertools import product
 from typing import TypeVar
 
+from ...base.attributes import replaced
 from ...ir import nodes
 from ...ir.nodes import Expr
 from ..core import terms
@@ -139,12 +140,8 @@ class StepTranslator(ExpressionTranslator):
             return self._in_frame(frame, partial(loops.exists, self.code, write))
 
     def _in_frame(self, frame: Hashable, write: Callable[[], T]) -> T:
-        before = self.frame
-        self.frame = frame
-        try:
+        with replaced(self, "frame", frame):
             return write()
-        finally:
-            self.frame = before
 
     def step(self, term: Term, environment: Environment, rest: Rest) -> None:
         """Write every way to make a term true, each followed by the rest."""

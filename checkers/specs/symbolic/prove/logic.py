@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 
 import z3
 
+from quorate.language.base.attributes import replaced
 from quorate.language.ir.types import EnumType
 
 from .. import bits
@@ -68,19 +69,13 @@ class FirstOrderSignature:
         self._variables += 1
         return z3.Const(f"{name}!formula{self._variables}", sort)  # NOTE(names)
 
-    @contextmanager
-    def formula(self) -> Iterator[None]:
+    def formula(self) -> AbstractContextManager[None]:
         """Within it, a formula is made that shares no variable with others.
 
         Variable names restart for each formula. A conjunct that a step does not affect is then the
         same formula in both states, and needs no solver.
         """
-        before = self._variables
-        self._variables = 0
-        try:
-            yield
-        finally:
-            self._variables = before
+        return replaced(self, "_variables", 0)
 
     # --- Orders ---
 

@@ -5,9 +5,10 @@ Most formulas read few variables, and those have far fewer values than the modul
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from typing import Any
+
+from quorate.language.base.attributes import replaced
 
 _MAX_WEIGHT = 400_000
 """The most results and successor states that all memos of a module hold together."""
@@ -52,15 +53,9 @@ class MemoPool:
         self.trial = _TRIAL
         self._weight = 0
 
-    @contextmanager
-    def patient(self) -> Iterator[None]:
+    def patient(self) -> AbstractContextManager[None]:
         """Keep memos longer. Constants often filter one large set, so hits come a pass later."""
-        before = self.trial
-        self.trial = _LONG_TRIAL
-        try:
-            yield
-        finally:
-            self.trial = before
+        return replaced(self, "trial", _LONG_TRIAL)
 
     def reserve(self, weight: int) -> None:
         """Make space for a result."""

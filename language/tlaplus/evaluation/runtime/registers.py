@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Mapping
+from contextlib import AbstractContextManager
+
+from quorate.language.base.attributes import replaced
 
 from ...core.values import TRUE, Function, Value, function_of
 from ...library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS, FRESH, NAMED_REGISTER
@@ -78,22 +80,10 @@ class Registers:
         self.has_read_clock = False
         self.has_exited = False
 
-    @contextmanager
-    def showing(self, figures: Mapping[Value, Value]) -> Iterator[None]:
+    def showing(self, figures: Mapping[Value, Value]) -> AbstractContextManager[None]:
         """Give values to some names within a block."""
-        earlier = self.figures
-        self.figures = {**earlier, **figures}
-        try:
-            yield
-        finally:
-            self.figures = earlier
+        return replaced(self, "figures", {**self.figures, **figures})
 
-    @contextmanager
-    def apart(self) -> Iterator[None]:
+    def apart(self) -> AbstractContextManager[None]:
         """Let a block start with the initial values, and forget what it sets."""
-        earlier = self._values
-        self._values = dict(self._initial)
-        try:
-            yield
-        finally:
-            self._values = earlier
+        return replaced(self, "_values", dict(self._initial))
