@@ -11,8 +11,6 @@ import signal
 import sys
 import time
 
-_AGAIN = 0.02  # seconds after which an interrupt that was lost comes again
-
 _noted: list[int] = []
 _ours = False  # a host program's signal handlers are left alone
 _began = 0.0
@@ -38,9 +36,11 @@ def began() -> float:
 
 def release() -> None:
     """Let interrupts raise KeyboardInterrupt, including one recorded earlier."""
+    from quorate.support.limits import repeat_if_dropped
+
     _handle(signal.default_int_handler)
     if _ours:
-        sys.unraisablehook = _lost
+        sys.unraisablehook = repeat_if_dropped
     if _noted:
         _noted.clear()
         raise KeyboardInterrupt
@@ -49,19 +49,6 @@ def release() -> None:
 def answered() -> None:
     """Ignore further interrupts: the result is final."""
     _handle(signal.SIG_IGN)  # a handler of ours would go when Python shuts down
-
-
-def _lost(what: sys.UnraisableHookArgs) -> None:
-    """Resend an interrupt that Python dropped in a finaliser, as happens often with Z3 terms."""
-    if not issubclass(what.exc_type, KeyboardInterrupt):
-        sys.__unraisablehook__(what)
-        return
-    import threading
-
-    main = threading.main_thread().ident
-    again = threading.Timer(_AGAIN, signal.pthread_kill, (main, signal.SIGTERM))
-    again.daemon = True
-    again.start()
 
 
 def _handle(handler: object) -> None:

@@ -26,9 +26,9 @@ from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
-from quorate.support.interrupts import allowing_interrupts, deferring_interrupts
 from quorate.support.limits import Deadline, Limit
 from quorate.support.plurals import counted
+from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
 
 from ... import reach
 from ...guessed_types import for_solvers, leaves_types, make_room, widen
@@ -170,8 +170,7 @@ class _ModuleInference:
         except Limit.TIME.reached():
             if self.obstacle and not self._deadline.is_over:
                 return self._refusal(f"{self.obstacle}, and {PATIENCE:g} seconds were not enough")
-            seconds = counted(self._deadline.seconds or 0, "second")
-            return self._stopped(f"the limit of {seconds} was reached")
+            return self._stopped(self._deadline.stop)
 
     def _decided(self) -> InferenceResult:
         self._say("taking random runs")
