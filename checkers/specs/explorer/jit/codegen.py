@@ -129,7 +129,11 @@ def linked(
 def _jit(generation: int) -> llvm.LLJIT:
     """A JIT for several libraries, since making one takes longer than linking."""
     prepare()
-    return llvm.create_lljit_compiler()
+    # Code for Linux on ARM reaches only data within 4 GiB. JITLink keeps an object's sections
+    # together, whereas the default linker maps them one by one, and aborts if they lie far apart.
+    triple = llvm.get_process_triple()
+    needs_near_data = triple.startswith("aarch64") and "linux" in triple
+    return llvm.create_lljit_compiler(use_jit_link=needs_near_data)
 
 
 def start_object_code(text: str, level: int = FAST) -> SubprocessCall:
