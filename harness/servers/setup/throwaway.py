@@ -20,6 +20,7 @@ from pathlib import Path
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.programs import SupervisedProcess, run, scratch_folder
+from quorate.support.system import usable_cores
 
 _OFF_THE_PATH = (
     "/usr/lib/postgresql/*/bin/initdb",
@@ -32,7 +33,7 @@ _ENVIRONMENT = {"PATH": os.defpath, "TZ": "UTC", "LC_ALL": "C"}
 _SETTINGS = {
     "listen_addresses": "127.0.0.1",
     "unix_socket_directories": "",
-    "max_connections": 200 + 20 * min(os.cpu_count() or 1, 64),
+    "max_connections": 200 + 20 * usable_cores(),
     "max_prepared_transactions": 64,
     "shared_buffers": "32MB",  # TRUNCATE looks at each
     "dynamic_shared_memory_type": "mmap",  # so that it goes with the folder
@@ -132,7 +133,10 @@ def _initialise(programs: Path, folder: Path, user: str) -> None:
         done = run(command, user=user, cwd=folder, env=_ENVIRONMENT)
         if not done.returncode:
             return
-    raise UsageError(f"initdb has failed: {_last_lines(done.stderr)}")
+    advice = "set QUORATE_POSTGRES to the URL of a server"
+    if "user ID" in done.stderr:  # as under `docker run --user`
+        advice = f"run as a user that /etc/passwd lists, or {advice}"
+    raise UsageError(f"initdb has failed: {_last_lines(done.stderr)}; {advice}")
 
 
 @contextmanager

@@ -118,6 +118,16 @@ def test_a_missing_server_gets_the_command_that_installs_it(server, monkeypatch)
         pass
 
 
+def test_a_user_whom_initdb_does_not_know_is_told_the_ways_out(monkeypatch, tmp_path):
+    said = "initdb: could not look up effective user ID 54321: user does not exist"
+    refusal = subprocess.CompletedProcess([], 1, "", said)
+    monkeypatch.setattr(throwaway, "postgres_programs", lambda: tmp_path)
+    monkeypatch.setattr(throwaway, "run", lambda *_, **__: refusal)
+    ways_out = "54321.*/etc/passwd.*QUORATE_POSTGRES"
+    with pytest.raises(UsageError, match=ways_out), throwaway.postgres_server():
+        pass
+
+
 @pytest.mark.usefixtures("intercepted")
 def test_a_run_may_only_ask_for_what_is_set_up(redis_database):
     assert scheduled(redis_url) == redis_database
