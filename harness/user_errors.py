@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import inspect
-import os
 import sys
-import sysconfig
 import traceback
 from collections.abc import Iterator
 from enum import Enum
@@ -16,6 +14,7 @@ from typing import Any
 
 from quorate.language import Spec
 from quorate.language.base.sources import is_generated
+from quorate.support.installation import Owner, file_owner, is_installed
 from quorate.support.passwords import error_without_passwords
 from quorate.traces.trace import Outcome
 
@@ -24,7 +23,6 @@ from .adapter import AnyAdapter, Control, NondeterministicStep, StepRefused, is_
 BUGS = (AssertionError, ArithmeticError, AttributeError, LookupError, NameError, TypeError)
 """The exceptions that no caller is expected to handle."""
 _OURS = Path(__file__).parents[1]
-_PACKAGES = tuple(f"{mark.parent}/" for mark in _OURS.glob("*/py.typed"))
 _CALLERS = tuple(
     f"{_OURS}/harness/{folder}/" for folder in ("coroutines", "lockstep", "event_loop", "system")
 )
@@ -35,9 +33,6 @@ STAND_INS = frozenset(
 )
 """The files whose functions pass a call of the program on to native code."""
 _TOOLS = "_pytest", "pytest", "pluggy", "coverage", "ipykernel"
-_PYTHON = f"{sysconfig.get_path('stdlib')}/"
-_INSTALLED = {"site-packages", "dist-packages", f"{sys.implementation.cache_tag}-{sys.platform}"}
-"""Folders of libraries. The last has the releases that Quorate itself installs."""
 
 
 class UnhandledTaskError(Exception):
@@ -231,32 +226,23 @@ def place_in_package(file: str, line: int | None) -> str:
     return f"{folder.name}/{place(file, line)}" if is_in_package else place(file, line)
 
 
-@cache
 def is_users(file: str) -> bool:
     """Return False for a file of the standard library, or one that only calls adapters."""
-    if file.startswith(("<frozen", *_CALLERS)):
-        return False
-    installed = not {"site-packages", "dist-packages"}.isdisjoint(file.split("/"))
-    return installed or not file.startswith(_PYTHON)
+    return file_owner(file) is not Owner.PYTHON and not file.startswith(_CALLERS)
 
 
 @cache
 def is_own(file: str) -> bool:
     """True for a file of the program itself: not Python's, an installed library's, or ours."""
-    return is_foreign(file) and not is_installed(file)
-
-
-def is_installed(file: str) -> bool:
-    """True for a file among the installed packages of any environment."""
-    return not _INSTALLED.isdisjoint(file.split("/"))
+    return file_owner(file) is Owner.USER and not is_generated(file)
 
 
 @cache
 def is_foreign(file: str) -> bool:
     """True for a file of the program or of an installed library: not Python's, and not ours."""
-    return is_users(file) and not (is_quorates(file) or is_generated(file))
+    return file_owner(file) in (Owner.USER, Owner.PACKAGE) and not is_generated(file)
 
 
-def is_quorates(file: str) -> bool:
+def is_quorates(file: str | Path) -> bool:
     """True for one of our own files."""
-    return file.startswith(_PACKAGES) or os.path.dirname(file) == str(_OURS)
+    return file_owner(file) is Owner.QUORATE

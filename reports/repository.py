@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import os
 import struct
-import sysconfig
 from collections.abc import Sequence
 from pathlib import Path
 
+from quorate.support.installation import is_library
 from quorate.support.omissions import SourceLine
 
 PACKAGE = Path(__file__).parents[1]
-_INSTALLED = tuple(Path(sysconfig.get_path(kind)) for kind in ("purelib", "platlib", "stdlib"))
 _HASHED = 100  # UTF-16 units from the start of a line
 
 
@@ -29,7 +28,7 @@ def from_root(place: SourceLine) -> SourceLine | None:
     """
     file = Path(os.path.abspath(place.file))
     folder = root()
-    if not file.is_relative_to(folder) or any(file.is_relative_to(one) for one in _INSTALLED):
+    if not file.is_relative_to(folder) or is_library(file):
         return None
     return SourceLine(file.relative_to(folder).as_posix(), place.line)
 

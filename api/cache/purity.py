@@ -11,7 +11,6 @@ import os
 import sys
 import sysconfig
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 from types import (
     BuiltinMethodType,
     CodeType,
@@ -23,7 +22,7 @@ from types import (
 from typing import Any
 
 from quorate.language.base.sources import nested
-from quorate.support.installation import ROOT
+from quorate.support.installation import Owner, file_owner
 
 _PURE = (
     "abc",
@@ -77,28 +76,12 @@ def is_pythons(module: ModuleType) -> bool:
     if not file:
         origin = getattr(getattr(module, "__spec__", None), "origin", None)
         return module is builtins or origin in ("built-in", "frozen")
-    return any(_below(file, place) for place in _library()) and not is_installed(module)
+    return file_owner(file) is Owner.PYTHON
 
 
 def is_installed(module: ModuleType) -> bool:
     """Return True for a module of an installed package other than Quorate."""
-    return _is_installed(module.__file__ or "")
-
-
-def _is_installed(file: str) -> bool:
-    inside = file.removeprefix(str(ROOT))  # which may be installed itself
-    return any(f"{os.sep}{name}{os.sep}" in inside for name in ("site-packages", "dist-packages"))
-
-
-def _below(file: str, folder: str) -> bool:
-    return file.startswith(folder + os.sep)
-
-
-@functools.cache
-def _library() -> tuple[str, ...]:
-    """The folders of the standard library, with and without symlinks resolved."""
-    places = {sysconfig.get_path("stdlib"), str(Path(os.__file__).parent)}
-    return tuple(places | {str(Path(place).resolve()) for place in places})
+    return file_owner(module.__file__ or "") is Owner.PACKAGE
 
 
 @functools.cache
@@ -114,7 +97,7 @@ def reads_outside(function: FunctionType) -> bool:
 
     Quorate's own functions are exempt: they only read what they wrote.
     """
-    if _is_ours(function.__code__.co_filename):
+    if file_owner(function.__code__.co_filename) is Owner.QUORATE:
         return False
     return any(_reads(code, function.__globals__) for code in nested(function.__code__))
 
@@ -132,11 +115,7 @@ def annotation_reads_outside(text: str, module: ModuleType) -> bool:
 
 def is_ours(module: ModuleType) -> bool:
     """Return True for one of Quorate's own modules."""
-    return _is_ours(module.__file__ or "")
-
-
-def _is_ours(file: str) -> bool:
-    return _below(file, str(ROOT)) and not _is_installed(file)
+    return file_owner(module.__file__ or "") is Owner.QUORATE
 
 
 def _reads(code: CodeType, scope: Mapping[str, Any]) -> bool:

@@ -31,7 +31,7 @@ from quorate.language.declare.formulas import import_advice
 from quorate.language.ir.nodes import SourceSpan
 from quorate.support.errors import UsageError
 from quorate.support.files import read_python
-from quorate.support.installation import ROOT
+from quorate.support.installation import ROOT, Owner, file_owner
 from quorate.support.omissions import OmissionKind
 from quorate.support.suggestions import unknown
 
@@ -306,7 +306,6 @@ def _failure_at(frame: traceback.FrameSummary, error: BaseException, what: str) 
 
 def _is_authors(file: str) -> bool:
     """False for a file of the spec language, of the harness or of the standard library."""
-    path = Path(file)
-    standard = path.is_relative_to(Path(os.__file__).parent) and "site-packages" not in path.parts
+    standard = file_owner(file) is Owner.PYTHON
     ours = (ROOT / folder for folder in ("language", "harness", "support"))
-    return not (standard or any(map(path.resolve().is_relative_to, ours)))
+    return not (standard or any(map(Path(file).resolve().is_relative_to, ours)))

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from quorate.support import programs
 from quorate.support.errors import UsageError
-from quorate.support.installation import PACKAGES, ROOT, TOOL_PACKAGES
+from quorate.support.installation import PACKAGES, ROOT, TOOL_PACKAGES, is_library
 
 
 @dataclass(frozen=True)
@@ -67,7 +67,7 @@ class RevisionCheckout:
     def of(self, path: Path) -> Path:
         """The place of a file in the copy; files outside the repository are shared."""
         full = path.resolve()
-        inside = full.is_relative_to(self.original) and "site-packages" not in full.parts
+        inside = full.is_relative_to(self.original) and not is_library(full)
         return self.root / full.relative_to(self.original) if inside else full
 
     def search_path(self, entries: Sequence[str]) -> str:

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from quorate.support.errors import UsageError
+from quorate.support.installation import Owner, file_owner
 from quorate.support.processes import ProcessPool
 from quorate.support.ray.connection import connect
-from quorate.support.ray.file_transfer import is_quorate_file
 from quorate.support.ray.pool import pool_on
 
 from ..catalog.loading import project_root
@@ -58,7 +58,7 @@ def pool_for_manifests(
         yield None
         return
     paths = [manifest.path for manifest in manifests]
-    files = [path for path in paths if not is_quorate_file(Path(os.path.abspath(path)))]
+    files = [path for path in paths if file_owner(os.path.abspath(path)) is not Owner.QUORATE]
     for manifest in manifests:
         if manifest.module is not None:
             folder = manifest.path.parent
@@ -81,11 +81,9 @@ def _pool(address: str, files: Iterable[Path]) -> Iterator[ProcessPool]:
 
 def _projects(files: Iterable[Path]) -> Iterator[Path]:
     """The project of each file that is not installed, with links followed and not."""
-    standard = Path(os.__file__).parent
     for file in files:
         for folder in (Path(os.path.abspath(file)).parent, file.resolve().parent):
-            is_installed = "site-packages" in folder.parts or folder.is_relative_to(standard)
-            if is_installed or is_quorate_file(folder):
+            if file_owner(folder) is not Owner.USER:
                 continue
             while (folder / "__init__.py").exists() and folder != folder.parent:
                 folder = folder.parent

@@ -10,7 +10,6 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
-import sysconfig
 import threading
 from collections.abc import Callable, Iterator
 from importlib.util import cache_from_source, source_from_cache
@@ -19,7 +18,7 @@ from typing import Any, NamedTuple
 
 from quorate.api.catalog.loading import project_root
 from quorate.support.cache import cache_directory
-from quorate.support.installation import ROOT
+from quorate.support.installation import ROOT, is_library
 
 Stamp = list[int] | list[str] | None
 """Identifies a file's version, or lists a folder's names. None if there is no such thing."""
@@ -72,9 +71,8 @@ def record_accesses(report: Callable[[WatchedAccess], None], *ignored: str) -> N
 
 class _FileAccessRecorder:
     def __init__(self, report: Callable[[WatchedAccess], None], ignored: tuple[str, ...]) -> None:
-        libraries = [sysconfig.get_path(kind) for kind in ("stdlib", "purelib", "platlib")]
         tools = [ROOT / folder for folder in _TOOLS]
-        others = [*ignored, *libraries, *tools, cache_directory(), "/dev", "/proc", "/sys"]
+        others = [*ignored, *tools, cache_directory(), "/dev", "/proc", "/sys"]
         self._others = tuple(os.path.join(os.path.abspath(str(one)), "") for one in others)
         self._project = os.path.join(project_root(Path.cwd()), "")
         self._report = report
@@ -100,7 +98,8 @@ class _FileAccessRecorder:
             if written:
                 return
             path = source_from_cache(path)
-        if (path, written) in self._seen or os.path.join(path, "").startswith(self._others):
+        is_ignored = is_library(path) or os.path.join(path, "").startswith(self._others)
+        if is_ignored or (path, written) in self._seen:
             return
         self._seen.add((path, written))
         # The search for manifests also lists the folders above a project, which are busy places.

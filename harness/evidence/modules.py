@@ -6,7 +6,6 @@ import ast
 import importlib
 import importlib.util
 import sys
-import sysconfig
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from types import MethodType, ModuleType
@@ -14,16 +13,12 @@ from types import MethodType, ModuleType
 from quorate.language.base.diagnostics import syntax_nodes
 from quorate.language.base.graphs import depth_first
 from quorate.language.base.sources import NOTEBOOK, module_file, module_syntax, own_names
-
-from ..user_errors import is_installed
+from quorate.support.installation import is_library
 
 OURS = "quorate."
 
 
 _CODE = ("quorate.implementations.", "quorate.integrations.", "quorate.runtime.event_log")
-
-
-_INSTALLED = tuple(f"{sysconfig.get_path(kind)}/" for kind in ("stdlib", "purelib", "platlib"))
 
 
 def implementation_modules(adapter: ModuleType) -> tuple[str, ...]:
@@ -83,4 +78,4 @@ def is_code(name: str) -> bool:
         return False
     if name.startswith(OURS):
         return name.startswith(_CODE)
-    return not (file.startswith(_INSTALLED) or is_installed(file))
+    return not is_library(file)

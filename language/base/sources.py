@@ -18,6 +18,8 @@ from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any
 from weakref import WeakKeyDictionary
 
+from quorate.support.installation import Owner, file_owner
+
 from .diagnostics import read_source, syntax_nodes, syntax_tree
 from .source_maps import written_in
 
@@ -48,6 +50,12 @@ def file_of_globals(scope: Mapping[str, Any]) -> str:
 def module_file(name: str) -> str:
     """The `file_of_globals` of a loaded module."""
     return file_of_globals(getattr(sys.modules.get(name), "__dict__", {}))
+
+
+def is_library_module(name: str) -> bool:
+    """True for a module of Python's library, or of an installed package other than Quorate."""
+    is_standard = name.partition(".")[0] in sys.stdlib_module_names
+    return is_standard or file_owner(module_file(name)) is Owner.PACKAGE
 
 
 def in_notebook(definition: Any) -> bool:

@@ -20,7 +20,7 @@ from quorate.support.lazy_imports import resolve_lazy_imports
 
 from ..base.kinds import SourceSpan
 from ..base.source_maps import original_span
-from ..base.sources import nested
+from ..base.sources import is_library_module, nested
 from ..declare.computed import ComputedDefault
 from ..declare.declarations import is_spec, mark_of
 from .object_structure import LANGUAGE, attributes_of, can_change, is_written_in_python
@@ -123,10 +123,9 @@ class ReachableCode:
     def _is_own(self, module: str | None) -> bool:
         """False for Python's library, the language, and packages that are merely installed."""
         top = (module or "").partition(".")[0]
-        file = getattr(sys.modules.get(module or ""), "__file__", None) or ""
         if f"{module}.".startswith(f"{LANGUAGE}.") or top == "builtins":
             return False
-        return top in self._homes or not (top in sys.stdlib_module_names or "-packages" in file)
+        return top in self._homes or not is_library_module(module or "")
 
     def _visit(self, value: Any, name: str) -> None:
         inner: Iterable[object] = ()

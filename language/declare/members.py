@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import builtins
-import collections
 import dataclasses
 import dis
 import inspect
-import os
 import sys
 import types
 import typing
@@ -19,7 +17,7 @@ from typing import Any
 from quorate.support.annotations import annotations_of, hint_in, without_aliases
 
 from ..base.kinds import SourceSpan
-from ..base.origin import LANGUAGE_FOLDER
+from ..base.origin import is_built_in
 from ..base.sources import is_generated, nested
 from ..collections.collections import Nodes
 from ..values.core import Node
@@ -271,9 +269,6 @@ def node_class_of(annotation: Any) -> type[Node] | None:
     return None
 
 
-_LIBRARIES = os.path.dirname(os.__file__), collections.__path__[0]
-
-
 def own_method(cls: Any, name: str) -> FunctionType | None:
     """A method of a class that the author wrote, unlike those of `dataclass` or the language."""
     found = getattr(cls, name, None)
@@ -287,9 +282,7 @@ def own_code(code: CodeType) -> bool:
         return False
     if path == "<string>":  # of `python -c` and `exec`, but also of dataclasses and named tuples
         return not code.co_qualname.startswith(("__create_fn__", "<lambda>"))
-    if is_generated(path):
-        return False
-    return not path.startswith(LANGUAGE_FOLDER) and os.path.dirname(path) not in _LIBRARIES
+    return not (is_generated(path) or is_built_in(path))
 
 
 class AnnotationError(Exception):

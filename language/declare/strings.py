@@ -19,7 +19,7 @@ from typing import Any, Literal, get_args, get_origin
 from ..base.caches import depends_on_globals
 from ..base.kinds import Kind
 from ..base.loggers import LEVELS, LOGGERS
-from ..base.origin import LANGUAGE_FOLDER
+from ..base.origin import is_built_in
 from ..base.sources import NOTEBOOK, file_of_globals, module_syntax, own_names
 from ..collections.frozen import UniformMap
 from ..values.tuples import field_names, has_fields
@@ -116,10 +116,7 @@ def _folder(module: ModuleType) -> Path | None:
     if file_of_globals(vars(module)) == NOTEBOOK:
         return Path.cwd()
     file = getattr(module, "__file__", None)
-    if file is None or file.startswith(LANGUAGE_FOLDER):
-        return None
-    folder = Path(file).parent
-    return None if folder == Path(ast.__file__).parent else folder
+    return None if file is None or is_built_in(file) else Path(file).parent
 
 
 def _globals(module: ModuleType) -> list[Any]:

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from functools import cached_property
 from types import FunctionType, ModuleType
 
-from ..base.sources import names_in
+from ..base.sources import is_library_module, names_in
 from ..syntax.wrappers import is_helper
 from .declaration import ProcessMethod
 
@@ -99,9 +99,8 @@ def _is_own_module(module: ModuleType, spec: type) -> bool:
     package, _, inner = module.__name__.partition(".")
     if package == __package__.partition(".")[0]:
         return inner.startswith("tests.")
-    installed = "-packages" in (vars(module).get("__file__") or "")
     has_spec = any(one.__module__.partition(".")[0] == package for one in spec.__mro__[:-1])
-    return has_spec or not (installed or _is_standard(package))
+    return has_spec or not is_library_module(module.__name__)
 
 
 def _is_of_language(cls: type) -> bool:

@@ -17,7 +17,7 @@ from typing import Any
 from quorate.support.annotations import signature_of
 
 from ..base.diagnostics import REDEFINE, DefinitionAdvice
-from ..base.origin import LANGUAGE_FOLDER
+from ..base.origin import is_built_in
 from .facts import SyntaxFact
 
 ENTRY = SyntaxFact[list[ast.AST]]()
@@ -67,13 +67,7 @@ def uncached(value: Any) -> Any:
 
 def is_helper(value: object) -> bool:
     """True for a function that is inlined, unlike those of Python's library and the language."""
-    if not isinstance(value, FunctionType):
-        return False
-    path = value.__code__.co_filename
-    return not path.startswith(_LIBRARIES) or "-packages" in path.removeprefix(_LIBRARIES[0])
-
-
-_LIBRARIES = LANGUAGE_FOLDER, ast.__file__.removesuffix("ast.py"), "<frozen"
+    return isinstance(value, FunctionType) and not is_built_in(value.__code__.co_filename)
 
 
 _PLAIN = contextlib.contextmanager(iter).__code__

@@ -22,7 +22,7 @@ from typing import Any
 
 from ..errors import UsageError
 from ..files import LARGEST, LARGEST_WRITTEN, from_here
-from ..installation import PACKAGES, ROOT
+from ..installation import PACKAGES, ROOT, Owner, file_owner
 
 Files = Mapping[str, tuple[bytes, int]]
 """Content and mode by absolute path; for a link to a folder, its target and `_LINK`."""
@@ -42,7 +42,7 @@ def packed(folders: Iterable[Path]) -> Files:
     size = 0
     for folder in folders:
         for file in (*_sources(folder), *_tracked(folder)):
-            if str(file) in files or is_quorate_file(file):
+            if str(file) in files or file_owner(file) is Owner.QUORATE:  # Every machine has ours.
                 continue
             with contextlib.suppress(OSError):  # if it is needed, the task will say so
                 found = file.stat()
@@ -73,11 +73,6 @@ def _tracked(folder: Path) -> list[Path]:
     except OSError:
         return []
     return [folder / os.fsdecode(name) for name in listed.split(b"\0") if name]
-
-
-def is_quorate_file(file: Path) -> bool:
-    """True for a file of Quorate itself, which every machine has."""
-    return any(file.is_relative_to(ROOT / package) for package in PACKAGES)
 
 
 def _too_large(folder: Path) -> UsageError:

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from quorate.support import programs
 from quorate.support.errors import UsageError
+from quorate.support.installation import RELEASES
 from quorate.support.omissions import Omission, OmissionKind
 
 _PIP = ("pip", "--disable-pip-version-check", "--no-input")
@@ -29,9 +30,8 @@ def installed(package: str, version: str, *, dependencies: bool = True) -> Path:
 
     if not _NAME.fullmatch(version):
         raise UsageError(f"{version!r} is not a version of {package}")
-    python = f"{sys.implementation.cache_tag}-{sys.platform}"
     flags = [] if dependencies else ["--no-deps"]
-    place = cache_directory() / "packages" / python / f"{package}-{version}{''.join(flags)}"
+    place = cache_directory() / "packages" / RELEASES / f"{package}-{version}{''.join(flags)}"
     if place.is_dir():
         return place
     try:

@@ -10,7 +10,6 @@ import inspect
 import itertools
 import pkgutil
 import re
-import sys
 import textwrap
 import typing
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
@@ -18,7 +17,7 @@ from enum import Enum
 from types import FunctionType, MethodType, ModuleType, UnionType
 from typing import Any
 
-from quorate.language.base.sources import is_generated
+from quorate.language.base.sources import is_generated, is_library_module
 from quorate.language.cpython.object_structure import LANGUAGE, attributes_of, is_written_in_python
 from quorate.language.cpython.reachable_code import ReachableCode
 from quorate.language.declare.computed import ComputedDefault
@@ -86,11 +85,9 @@ class DefinitionReader:
         if not isinstance(scope, type | FunctionType):
             return False
         name = getattr(scope, "__globals__", {}).get("__name__") or str(scope.__module__)
-        top = name.partition(".")[0]
-        file = getattr(sys.modules.get(name), "__file__", None) or ""
         if name.startswith((LANGUAGE, __name__)):
             return False
-        return top in self._homes or not (top in sys.stdlib_module_names or "-packages" in file)
+        return name.partition(".")[0] in self._homes or not is_library_module(name)
 
     def _define(self, key: Hashable, name: str, read: Callable[[str], Definition]) -> str:
         if key not in self._symbols:
