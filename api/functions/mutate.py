@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import os
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -14,6 +13,7 @@ from quorate.support.files import from_here
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, SourceLine, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
+from quorate.support.system import usable_cores
 
 from .. import arguments
 from ..apart.calls import Arguments, apart_if, is_name
@@ -258,7 +258,7 @@ def _in_code(
     from ..judging.code_mutation import code_of
 
     code = code_of(model, of_code.against, of_code.tests)
-    workers = of_code.workers or os.cpu_count() or 1
+    workers = of_code.workers or usable_cores()
     try:
         yield from judge_code_mutants(code, most=of_code.most, workers=workers, progress=meter.say)
     except ValueError as error:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 import time
 from collections.abc import Mapping, Sequence
@@ -207,7 +206,7 @@ def _judged(
             for result in judge_all(
                 cases,
                 budget=budget,
-                workers=configuration.workers or os.cpu_count() or 1,
+                workers=configuration.workers or usable_cores(),
                 trace_dir=Path(configuration.trace_dir),
                 cache=cache,
                 cluster=cluster,

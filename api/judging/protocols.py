@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import os
 import time
 from collections.abc import Sequence
 
@@ -12,6 +11,7 @@ from quorate.reports.contents import ProtocolReport
 from quorate.reports.judged import JobResult
 from quorate.support.errors import UsageError
 from quorate.support.processes import ProcessDied, apart
+from quorate.support.system import usable_cores
 
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
@@ -44,7 +44,7 @@ def contents_of(
     work = functools.partial(_protocol, effort=effort or ReportLimits(), cache=cache)
     protocols: dict[int, ProtocolReport] = {}
     with progress_meter() as progress:
-        for number, made in apart(work, of_each, configuration.workers or os.cpu_count() or 1):
+        for number, made in apart(work, of_each, configuration.workers or usable_cores()):
             if isinstance(made, ProcessDied):
                 made = without_more(*of_each[number], str(made))
             protocols[number] = made

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
@@ -17,6 +16,7 @@ from quorate.reports.contents import ChangeReview, PromiseChange, ReportChange
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.processes import ProcessDied, apart
+from quorate.support.system import usable_cores
 
 from ...catalog.configuration import CiConfiguration
 from ...catalog.manifest import Manifest
@@ -55,7 +55,7 @@ def outlines_of(
 
 
 def _workers(configuration: CiConfiguration) -> int:
-    return configuration.workers or os.cpu_count() or 1
+    return configuration.workers or usable_cores()
 
 
 def _outline(manifest: Manifest) -> DesignOutline:

@@ -123,3 +123,19 @@ def test_a_process_has_the_time_of_all_its_cases(
     folders = {one.manifest.path: tmp_path}
     run = parallel._JobScheduler(CiLimits(seconds=0.25), 2, folders, ProcessPool(2))
     assert [run._pool.time_limit(run._parcel((one,) * n)) for n in (1, 12)] == [0.5, 6.0]
+
+
+def test_ci_starts_workers_for_the_usable_cores_and_not_the_hosts(quorate, monkeypatch) -> None:
+    asked = []
+
+    def counted(cases, *, workers, **options):
+        asked.append(workers)
+        return judge_all(cases, workers=1, **options)
+
+    monkeypatch.setattr("os.cpu_count", lambda: 64)
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: {0}, raising=False)
+    monkeypatch.setattr("quorate.api.judging.project.judge_all", counted)
+    cases(Path.cwd())
+    write(Path.cwd(), "pyproject.toml", '[tool.quorate]\nmanifests = ["manifest.toml"]\n')
+    ran = quorate("ci")
+    assert set(asked) == {1}, ran.err
