@@ -207,6 +207,7 @@ class OverallLimit:
         self.deadline = Deadline(seconds, spent)
         self.reason = self.deadline.stop
         self.reason.cancels = True
+        self.has_interrupted = False
         self.is_heeded = False
         self.is_lifted = False
         self.may_interrupt = True
@@ -224,6 +225,7 @@ class OverallLimit:
         is_due = self.may_interrupt and self._due.is_over
         if is_due and not (self.is_heeded or self.is_lifted or watchdog.drops_exceptions(frame)):
             self.may_interrupt = False
+            self.has_interrupted = True
             raise Cancelled(self.reason)
 
 
@@ -244,12 +246,9 @@ def limited_overall(seconds: float | None, spent: float = 0.0) -> Iterator[None]
         return
     limit = OverallLimit(seconds, spent)
     token = _overall.set(limit)
+    scope = watchdog.watched(limit._check, limit._due.remaining)
     try:
-        with (
-            watchdog.watched(limit._check, limit._due.remaining)
-            if watchdog.is_main_thread()
-            else nullcontext()
-        ):
+        with scope if watchdog.is_main_thread() else nullcontext():
             yield
     except Cancelled:
         if limit.deadline.is_over:
@@ -372,4 +371,5 @@ def interrupting_after(
 
     is_wanted = seconds is not None or on_tick is not None
     can_interrupt = _interruptible_files and watchdog.is_main_thread()
-    return watchdog.watched(check) if is_wanted and can_interrupt else nullcontext()
+    scope = watchdog.watched(check, clock=watchdog.Clock.CPU)
+    return scope if is_wanted and can_interrupt else nullcontext()

@@ -1,7 +1,7 @@
 """The watchdog: the one module that sets timers, or raises exceptions in code from outside.
 
 A scope (`watched`) has a check, which is called at each tick, and ends the work by raising. Scopes
-nest, and outer checks come first. The ticks of a thread come from one of three sources:
+nest, and among those of one `Clock` outer checks come first. Ticks come from one of three sources:
 
 - The main thread gets the signal of an interval timer. That also ends a call that blocks, and is
   heard in native code that keeps the interpreter's lock, such as a regular expression.
@@ -22,10 +22,11 @@ import os
 import signal
 import sys
 import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
+from enum import Enum
+from time import process_time, sleep  # Users' tests replace the attributes of that module.
 from types import FrameType
 
 Check = Callable[[FrameType | None], None]
@@ -40,37 +41,45 @@ _WAKE = signal.SIGCONT if _IS_POSIX else signal.SIGABRT
 _start_thread: Callable[..., int] = _thread.start_new_thread.__call__  # type: ignore[operator]
 """The scheduler replaces the references to that function, but not this one within its method."""
 
-_watches: dict[tuple[int, int], _Watch] = {}  # by process and thread, since a fork has no timers
+
+class Clock(Enum):
+    """The source of ticks that a scope asks for. A scope around users' code leaves them `ALARM`."""
+
+    ALARM = "ITIMER_REAL", "SIGALRM"
+    CPU = "ITIMER_VIRTUAL", "SIGVTALRM"  # It stands still while the process waits.
+    TICKER = None  # It stands still while native code keeps the interpreter's lock.
+
+
+_watches: dict[tuple[int, int, Clock], _Watch] = {}  # by process and thread: a fork has no timers
 _tickers: dict[int, object] = {}  # by process; `setdefault` is a lock that no fork inherits
 
 
 class _Watch:
     """The checks of the current thread, outermost first, and the source of their ticks."""
 
-    def __init__(self) -> None:
+    def __init__(self, clock: Clock) -> None:
         self.checks: list[Check] = []
         self.process = os.getpid()
         self.thread = threading.get_ident()
         self.is_main = is_main_thread()
-        self.has_timer = (
-            self.is_main and _IS_POSIX and not any(signal.getitimer(signal.ITIMER_REAL))
-        )
-        self._signal = signal.SIGALRM if self.has_timer else _WAKE
+        self.clock = clock
+        self._timer: int = getattr(signal, clock.value[0]) if clock.value else 0
+        self._signal: int = getattr(signal, clock.value[1]) if clock.value else _WAKE
         self._handler = signal.signal(self._signal, self._tick) if self.is_main else None
-        _watches[self.process, self.thread] = self
+        _watches[self.process, self.thread, clock] = self
 
     def start(self, delay: float) -> None:
         """Have ticks come after a delay, unless they come sooner already."""
-        if not self.has_timer:
+        if self.clock is Clock.TICKER:
             _start_ticker()
-        elif not 0 < signal.getitimer(signal.ITIMER_REAL)[0] <= delay:
-            signal.setitimer(signal.ITIMER_REAL, delay, TICK)
+        elif not 0 < signal.getitimer(self._timer)[0] <= delay:
+            signal.setitimer(self._timer, delay, TICK)
 
     def close(self) -> None:
         """Give the timer and the signal back."""
-        _watches.pop((self.process, self.thread), None)
-        if self.has_timer:
-            signal.setitimer(signal.ITIMER_REAL, 0)
+        _watches.pop((self.process, self.thread, self.clock), None)
+        if self.clock is not Clock.TICKER:
+            signal.setitimer(self._timer, 0)
         if self.is_main and is_main_thread():
             signal.signal(self._signal, self._handler or signal.SIG_DFL)
 
@@ -89,10 +98,19 @@ class _Watch:
             check(frame)
 
 
+def _watch_of(clock: Clock) -> _Watch:
+    watch = _watches.get((os.getpid(), threading.get_ident(), clock))
+    if watch or clock is Clock.TICKER:
+        return watch or _Watch(clock)
+    has_timers = _IS_POSIX and is_main_thread()
+    is_free = has_timers and not any(signal.getitimer(getattr(signal, clock.value[0])))
+    return _Watch(clock) if is_free else _watch_of(Clock.TICKER)
+
+
 @contextmanager
-def watched(check: Check, delay: float = 0.0) -> Iterator[None]:
+def watched(check: Check, delay: float = 0.0, clock: Clock = Clock.ALARM) -> Iterator[None]:
     """Call a check at each tick within the block. It may be spared those of the first seconds."""
-    watch = _watches.get((os.getpid(), threading.get_ident())) or _Watch()
+    watch = _watch_of(clock)
     try:
         watch.checks.append(check)
         watch.start(min(max(delay, TICK), _LONGEST_DELAY))
@@ -112,7 +130,9 @@ def _close_watches() -> None:
 
 def _watches_without_timer() -> list[_Watch]:
     every = list(_watches.values())
-    return [watch for watch in every if watch.process == os.getpid() and not watch.has_timer]
+    return [
+        watch for watch in every if watch.process == os.getpid() and watch.clock is Clock.TICKER
+    ]
 
 
 def _start_ticker() -> None:
@@ -126,7 +146,7 @@ def _run_ticker() -> None:
     if _IS_POSIX:  # Signals must go to the main thread.
         signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
     while _watches_without_timer():
-        time.sleep(TICK)
+        sleep(TICK)
         for watch in _watches_without_timer():
             watch.tick_from_outside()
     del _tickers[os.getpid()]
@@ -149,7 +169,7 @@ def ending_stuck_calls(
     def check(frame: FrameType | None) -> None:
         nonlocal last, ticks, due
         ticks += 1
-        now = time.process_time() if is_cpu else ticks * TICK
+        now = process_time() if is_cpu else ticks * TICK
         call = under_way()
         if call is None or call != last:
             last = call
@@ -158,7 +178,7 @@ def ending_stuck_calls(
             due = now + seconds / 10
             raise error
 
-    return watched(check)
+    return watched(check, clock=Clock.CPU if is_cpu else Clock.TICKER)
 
 
 def inject(thread: int | None, error: type[BaseException]) -> None:

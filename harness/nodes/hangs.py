@@ -40,10 +40,9 @@ class Watchdog:
 
     def __init__(self) -> None:
         self.call: object = None
+        scope = ending_stuck_calls(lambda: self.call, PATIENCE, CallOverdue, is_cpu=False)
         self._scope = ExitStack()
-        self._scope.enter_context(
-            ending_stuck_calls(lambda: self.call, PATIENCE, CallOverdue, is_cpu=False)
-        )
+        self._scope.enter_context(scope)
 
     def close(self) -> None:
         """End the watch."""

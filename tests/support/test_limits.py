@@ -1,5 +1,6 @@
 """Deadlines, on a clock that the test moves, and handlers for one kind of limit."""
 
+import copy
 import gc
 import math
 import pickle
@@ -12,13 +13,16 @@ import pytest
 
 from quorate.language.ir.capacity import Capacity, CapacityLimitReached, OutOfCapacity
 from quorate.support.limits import (
+    INTERRUPTED,
     Cancelled,
     Deadline,
     Limit,
     LimitReached,
+    OverallLimit,
     Stop,
     interrupting_after,
     limited_overall,
+    overall_limit,
     raise_if_cancelled,
     repeat_if_dropped,
 )
@@ -92,8 +96,8 @@ def test_a_limit_is_not_raised_where_the_garbage_collector_would_drop_it(monkeyp
     ended = []
 
     def tick_twice(phase, _):
-        signal.raise_signal(signal.SIGALRM)
-        signal.raise_signal(signal.SIGALRM)
+        signal.raise_signal(signal.SIGVTALRM)
+        signal.raise_signal(signal.SIGVTALRM)
         ended.append(phase)
 
     with interrupting_after(0):
@@ -122,6 +126,14 @@ def test_a_stop_has_its_words_and_survives_the_way_from_a_worker(kind, limit, wo
     assert (stop, stop.kind, stop.limit, error.limit) == (f"{words} was reached", kind, limit, kind)
 
 
+@pytest.mark.parametrize(
+    "copied", [copy.copy, copy.deepcopy, lambda x: pickle.loads(pickle.dumps(x))]
+)
+def test_a_copy_of_a_stop_is_the_same_reason(copied):
+    for stop in INTERRUPTED, Stop.at(Limit.STATES, 5), OverallLimit(1, 0).reason:
+        assert (copied(stop), vars(copied(stop))) == (stop, vars(stop))
+
+
 def test_a_kind_that_is_named_counts_more_than_that_of_the_reason():
     assert LimitReached(Stop.at(Limit.TIME), Limit.METHOD).limit is Limit.METHOD
 
@@ -135,6 +147,13 @@ def spin():
 def past_the_limit(work):
     with pytest.raises(LimitReached, match="of 1 second"), limited_overall(1, spent=60):
         work()
+
+
+def test_an_overall_limit_knows_that_it_has_ended_the_work():
+    with suppress(LimitReached), limited_overall(1, spent=60):
+        limit = overall_limit()
+        spin()
+    assert limit.has_interrupted
 
 
 def test_an_outer_limit_passes_an_inner_one():

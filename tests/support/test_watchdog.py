@@ -6,11 +6,13 @@ import subprocess
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 
 import pytest
 
-from quorate.support import watchdog
+from quorate.harness.nodes.hangs import Watchdog
+from quorate.language.cpython.failures import watching
+from quorate.support import limits, watchdog
 from quorate.support.processes import ProcessPool
 from quorate.support.watchdog import ending_stuck_calls, watched
 
@@ -104,6 +106,39 @@ def test_a_stuck_call_that_swallows_its_error_gets_another(run, is_cpu):
 
     with pytest.raises(Ended):
         run(work)
+
+
+@pytest.mark.parametrize(
+    "scope",
+    [
+        lambda: closing(Watchdog()),
+        lambda: watching(lambda: 1),
+        lambda: limits.interrupting_after(600),
+    ],
+    ids=["nodes", "steps", "modules"],
+)
+def test_scopes_around_the_code_of_users_leave_them_the_alarm(scope, monkeypatch):
+    monkeypatch.setattr(limits, "_interruptible_files", {__file__})
+    before = source_of_ticks()
+    with scope():
+        assert source_of_ticks() == before
+        signal.alarm(86_400)
+    assert signal.alarm(0)
+
+
+@pytest.mark.parametrize("is_cpu", [True, False])
+def test_a_stuck_call_that_has_cancelled_its_alarm_is_ended(is_cpu):
+    with ending_stuck_calls(lambda: 1, 0.05, Ended, is_cpu=is_cpu), suppress(Ended):
+        signal.alarm(0)
+        spin()
+
+
+def test_ticks_do_not_go_through_a_mock_of_sleep(monkeypatch):
+    pauses = []
+    monkeypatch.setattr("time.sleep", pauses.append)
+    with pytest.raises(Ended), watched(end, clock=watchdog.Clock.TICKER):
+        spin()
+    assert not pauses
 
 
 def test_calls_that_return_are_not_stuck(run):

@@ -156,9 +156,8 @@ class Alarm:
         raise RunAborted
 
     def _spins(self, stack: list[Line], used: float) -> bool:
-        if (
-            min(used - self._since, self._rings * watchdog.TICK) < self._spin
-        ):  # native code hears no ring
+        # Native code hears no ring.
+        if min(used - self._since, self._rings * watchdog.TICK) < self._spin:
             return False
         if self._table is None:
             return True

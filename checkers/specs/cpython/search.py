@@ -121,6 +121,7 @@ class CPythonStateSearch:
         self.edges: list[OutgoingEdges] | None = [] if graph else None
         self.levels: list[int] = []
         self.generated = self.expanded = self.outside = 0
+        self.is_out_of_memory = False
         self.coverage = dict.fromkeys(machine.rules.actions, 0)
         self.left_out: Counter[str] = Counter()
         self.failures: dict[str, EvidenceRun] = {}
@@ -166,6 +167,7 @@ class CPythonStateSearch:
                     self.require_limits()
         except STOPS as stop:
             self.levels += filter(None, [len(self.states) - sum(self.levels)])
+            self.is_out_of_memory = Stop.of(stop).kind is Limit.MEMORY
             return reason_for(stop)
         return ""
 
