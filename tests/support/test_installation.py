@@ -32,7 +32,7 @@ FRAMEWORK = "Frameworks/Python.framework/Versions/3.13/lib/python3.13"
 KEG = "homebrew/Cellar/python@3.13/3.13.1"
 UV = "uv/python/cpython-3.13.1-macos-aarch64-none"
 UV_MINOR = "uv/python/cpython-3.13-macos-aarch64-none"
-CONDA = "miniconda3/envs/work/lib/python3.13"
+CONDA = "miniconda3/envs/demo/lib/python3.13"
 PYENV = ".pyenv/versions/3.13.1"
 LAYOUTS = {
     "Homebrew": Layout(
@@ -51,8 +51,8 @@ LAYOUTS = {
     "pyenv": Layout(
         imported=f"{PYENV}/lib/python3.13",
         named=f"{PYENV}/lib/python3.13",
-        packages=".pyenv/versions/work/lib/python3.13/site-packages",
-        links=((".pyenv/versions/work", f"{PYENV}/envs/work"),),
+        packages=".pyenv/versions/demo/lib/python3.13/site-packages",
+        links=((".pyenv/versions/demo", f"{PYENV}/envs/demo"),),
     ),
     "Debian": Layout("usr/lib/python3.13", "usr/lib/python3.13", "usr/lib/python3/dist-packages"),
 }
