@@ -48,16 +48,15 @@ def _noting_signals() -> Iterator[list[int]]:
     if not is_quorate_command():
         yield signals
         return
-    reading, writing = os.pipe()
-    os.set_blocking(reading, False)
-    os.set_blocking(writing, False)
-    before = signal.set_wakeup_fd(writing, warn_on_full_buffer=False)
-    try:
-        yield signals
-    finally:
-        signal.set_wakeup_fd(before)
-        with open(reading, "rb", buffering=0) as pipe, open(writing, "wb"):
-            signals += pipe.read() or b""
+    with tempfile.TemporaryFile(buffering=0) as file:  # The watchdog's ticks would fill a pipe.
+        os.set_blocking(file.fileno(), False)
+        before = signal.set_wakeup_fd(file.fileno())
+        try:
+            yield signals
+        finally:
+            signal.set_wakeup_fd(before)
+            file.seek(0)
+            signals += file.read()
 
 
 def _status_of(words: Sequence[str]) -> int:

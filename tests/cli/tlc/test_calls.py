@@ -15,6 +15,7 @@ import pytest
 from quorate import api
 from quorate.api.running.translated.race import Race
 from quorate.checkers.specs.explorer.jit.background import postpones_builds
+from quorate.cli.tlc import tools
 from quorate.tests.cli.tlc.cases import CASES, FAIR, PASSED, SPEC, Case
 
 PASS = CASES["pass"]
@@ -152,6 +153,18 @@ def test_a_signal_gives_the_status_of_a_jvm(number, tmp_path, monkeypatch):
         process.send_signal(number)
         process.communicate()
     assert process.returncode == 128 + number
+
+
+def test_a_signal_is_noted_after_hours_of_other_signals(monkeypatch):
+    monkeypatch.setattr(tools, "is_quorate_command", lambda: True)
+    before = signal.signal(signal.SIGUSR1, lambda *_: None)
+    try:
+        with tools._noting_signals() as signals:
+            for _ in range(70_000):
+                signal.raise_signal(signal.SIGUSR1)
+    finally:
+        signal.signal(signal.SIGUSR1, before)
+    assert signals.count(signal.SIGUSR1) == 70_000
 
 
 def test_the_current_folder_comes_first_unless_the_path_is_absolute(quorate):
