@@ -292,7 +292,7 @@ class _DigestCollector:
         if is_pythons(known):
             return False
         if is_installed(known) and self._installed:
-            self.found.append(f"{name} {known.__file__} {installed_packages()}")
+            self.found.append(f"{name} {installed_packages()}")
             return False
         if is_installed(known) or not str(known.__file__).endswith(".py"):
             raise _UndigestableValue

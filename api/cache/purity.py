@@ -22,7 +22,7 @@ from types import (
 from typing import Any
 
 from quorate.language.base.sources import nested
-from quorate.support.installation import Owner, file_owner
+from quorate.support.installation import RELEASES, Owner, file_owner
 
 _PURE = (
     "abc",
@@ -81,7 +81,9 @@ def is_pythons(module: ModuleType) -> bool:
 
 def is_installed(module: ModuleType) -> bool:
     """Return True for a module of an installed package other than Quorate."""
-    return file_owner(module.__file__ or "") is Owner.PACKAGE
+    file = module.__file__ or ""
+    # `installed_packages` does not know the releases that Quorate has installed elsewhere.
+    return file_owner(file) is Owner.PACKAGE and RELEASES not in file.split(os.sep)
 
 
 @functools.cache

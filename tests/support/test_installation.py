@@ -113,9 +113,17 @@ def test_the_language_tells_a_library_by_its_folder(folder, expected, tmp_path, 
     assert is_library_module("ledger") == expected
 
 
-def test_two_releases_of_a_library_share_no_verdict(tmp_path, monkeypatch):
-    files = (tmp_path / RELEASES / release / "ledger.py" for release in ("ledger-1", "ledger-2"))
-    digests = {identity((loaded(monkeypatch, file),), installed=True) for file in files}
+def test_a_release_that_was_installed_again_with_other_code_shares_no_verdict(
+    tmp_path, monkeypatch
+):
+    file = tmp_path / RELEASES / "ledger-1" / "ledger.py"
+    file.parent.mkdir(parents=True)
+    digests = set()
+    for fee in (1, 2):
+        file.write_text(f"FEE = {fee}\n", encoding="utf-8")
+        module = loaded(monkeypatch, file)
+        module.FEE = fee
+        digests.add(identity((module,), installed=True))
     assert len(digests - {None}) == 2
 
 
