@@ -14,6 +14,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO, TextIO, cast
 
+from .system import sync
+
 _MARKS = (
     (codecs.BOM_UTF32_LE, "utf-32"),
     (codecs.BOM_UTF32_BE, "utf-32"),
@@ -109,18 +111,29 @@ def lines_of(text: str) -> list[str]:
     return lines if lines[-1] else lines[:-1]
 
 
-def write_whole(path: Path, text: str | bytes) -> None:
+def write_whole(path: Path, text: str | bytes, *, is_durable: bool = False) -> None:
     """Write a file whole, or leave what is there. Raises OSError."""
-    path = Path(os.path.realpath(path))  # a link stays one
     data = text.encode() if isinstance(text, str) else text
     if path.exists() and not path.is_file():  # a pipe or a device
         path.write_bytes(data)
         return
-    handle, name = tempfile.mkstemp(dir=path.parent, prefix=".quorate-")
+    path = Path(os.path.realpath(path))  # a link stays one
+    mode = path.stat().st_mode & 0o7777 if path.exists() else 0o666 & ~_umask()
+    with replacing(path, ".quorate-", mode) as file:
+        file.write(data)
+        if is_durable:
+            file.flush()
+            sync(file.fileno())
+
+
+@contextlib.contextmanager
+def replacing(path: Path, prefix: str, mode: int = 0o600) -> Iterator[BinaryIO]:
+    """A new file that takes the place of another at the end. An interrupt leaves nothing behind."""
+    handle, name = tempfile.mkstemp(dir=path.parent, prefix=prefix)
     try:
         with open(handle, "wb") as file:
-            file.write(data)
-        os.chmod(name, path.stat().st_mode & 0o7777 if path.exists() else 0o666 & ~_umask())
+            yield file
+        os.chmod(name, mode)
         os.replace(name, path)
     except BaseException:
         with contextlib.suppress(OSError):

@@ -16,6 +16,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from ..files import replacing
 from ..system import cache_home
 
 __all__ = [
@@ -94,7 +95,9 @@ def read(path: Path) -> bytes | None:
 def write(path: Path, content: bytes, *, quietly: bool = False) -> None:
     """Keep an entry, and now and then remove old ones where there are too many."""
     try:
-        _replace(path, content)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        with replacing(path, _UNFINISHED) as file:
+            file.write(content)
     except OSError as error:
         if not quietly:
             _say(path.parent, error)
@@ -118,19 +121,6 @@ def write_sealed(path: Path, content: bytes) -> None:
 
 def _seal(path: Path, content: bytes) -> bytes:
     return hashlib.sha256(path.name.encode() + content).hexdigest().encode()
-
-
-def _replace(path: Path, content: bytes) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    handle, name = tempfile.mkstemp(dir=path.parent, prefix=_UNFINISHED)
-    try:
-        with os.fdopen(handle, "wb") as file:
-            file.write(content)
-        os.replace(name, path)
-    except BaseException:  # an interrupt leaves nothing behind either
-        with contextlib.suppress(OSError):
-            os.unlink(name)
-        raise
 
 
 def _shrink(folder: Path) -> None:

@@ -6,9 +6,7 @@ belongs to; `decode` makes a `Trace` of the document, given the IR of that spec.
 
 from __future__ import annotations
 
-import contextlib
 import json
-import os
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -20,9 +18,9 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaValues
 from quorate.language.values.universe import Universe
+from quorate.support.files import write_whole
 from quorate.support.omissions import SourceLine
 from quorate.support.passwords import without_passwords
-from quorate.support.system import sync
 
 from ..trace import Trace, TraceError, TraceMeta
 from .document import FORMAT, VERSION, ItfDocument, object_at
@@ -156,20 +154,10 @@ def _compact(item: Json) -> str:
 
 def write_atomically(path: Path, text: str) -> None:
     """Write the text of a trace, with the folders above it. Raises TraceError."""
-    temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        if path.exists() and not path.is_file():  # a pipe or a device, which a file would replace
-            path.write_text(text, encoding="utf-8")
-            return
-        with open(temporary, "x", encoding="utf-8", newline="\n") as file:
-            file.write(text)
-            file.flush()
-            sync(file.fileno())
-        os.replace(temporary, path)
+        write_whole(path, text, is_durable=True)
     except (OSError, UnicodeError) as error:
-        with contextlib.suppress(OSError):
-            temporary.unlink()
         reason = error.strerror if isinstance(error, OSError) else str(error)
         raise TraceError(f"cannot write the trace {path}: {reason}") from None
 
