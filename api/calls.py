@@ -10,7 +10,6 @@ from __future__ import annotations
 import functools
 import inspect
 import logging
-import os
 import sys
 import threading
 import traceback
@@ -25,6 +24,7 @@ from quorate.language.cpython.failures import watched_without_signals
 from quorate.language.ir.capacity import OutOfCapacity
 from quorate.support.errors import UsageError
 from quorate.support.limits import Limit, LimitReached
+from quorate.support.system import register_at_fork
 
 from .arguments import refusal
 from .catalog.imports import fresh_imports
@@ -161,4 +161,4 @@ def _forked() -> None:
     _turn = threading.RLock()
 
 
-os.register_at_fork(after_in_child=_forked)
+register_at_fork(after_in_child=_forked)

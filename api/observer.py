@@ -6,7 +6,6 @@ everything on to a callback, and the command line has one that writes to the ter
 
 from __future__ import annotations
 
-import mmap
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
@@ -15,6 +14,7 @@ from typing import TYPE_CHECKING, Self
 from quorate.support.memory import size
 from quorate.support.omissions import Omission
 from quorate.support.results import TestedCode
+from quorate.support.system import shared_memory
 
 if TYPE_CHECKING:
     from quorate.checkers.specs.explorer.bfs.search import SearchProgress
@@ -51,7 +51,7 @@ class SharedMeter(ProgressMeter):
     _SIZE = 256  # bytes
 
     def __init__(self) -> None:
-        self._memory = mmap.mmap(-1, self._SIZE)
+        self._memory = shared_memory(self._SIZE)
 
     def say(self, text: str) -> None:
         """See `ProgressMeter`."""

@@ -20,7 +20,7 @@ _RUN_CODE = {"conform", "replay", "ci", "report"}
 
 def main() -> None:
     """Run the command and end the process with its status."""
-    if not _is_unix():
+    if not hasattr(os, "fork"):
         _end(*_NO_UNIX)
     if shell := os.environ.get("_QUORATE_COMPLETE"):
         signal.signal(signal.SIGINT, signal.SIG_DFL)
@@ -53,14 +53,6 @@ def main() -> None:
         if limited and isinstance(error, MemoryError | ImportError | OSError | SystemError):
             _end(*_NO_MEMORY)
         _end(4, f"internal error: {error!a}\n".encode())
-
-
-def _is_unix() -> bool:
-    try:
-        import resource  # noqa: F401
-    except ImportError as error:  # without memory, a module that exists may fail to load
-        return not isinstance(error, ModuleNotFoundError)
-    return True
 
 
 def _fix_hash_seed() -> None:

@@ -6,7 +6,6 @@ whoever has begun it turns it into doubts, whatever has become of the runs.
 
 from __future__ import annotations
 
-import mmap
 import zlib
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -14,6 +13,7 @@ from enum import Enum
 
 from quorate.support.omissions import BaseKind, Omission, OmissionKind
 from quorate.support.stalls import Stack, WorkerStalled, hearing_of_stalls
+from quorate.support.system import shared_memory
 
 from .user_errors import STAND_INS, is_own, is_quorates, place
 
@@ -50,7 +50,7 @@ class OutsideRecord:
     """A set of notes that forks share. It is a hash table, so that a killed one holds no lock."""
 
     def __init__(self) -> None:
-        self._table = mmap.mmap(-1, _SLOTS * _SLOT)
+        self._table = shared_memory(_SLOTS * _SLOT)
         self._omitted: set[tuple[BaseKind, str]] = set()
         self.watched: set[str] = set()
         """The calls of sessions in which this process has looked for real connections."""

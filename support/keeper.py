@@ -9,7 +9,6 @@ from __future__ import annotations
 import atexit
 import functools
 import os
-import select
 import shutil
 import signal
 import socket
@@ -20,7 +19,7 @@ import time
 from collections.abc import Callable, Hashable
 from contextlib import AbstractContextManager, ExitStack, suppress
 from dataclasses import dataclass
-from multiprocessing.connection import Client, Connection
+from multiprocessing.connection import Client, Connection, wait
 from pathlib import Path
 from typing import Any, TypeVar, cast
 
@@ -105,11 +104,8 @@ def _dismiss() -> None:
 def _serve(listener: socket.socket, watched: int) -> None:
     """Answer requests until the head ends. It waits for its connection to close."""
     values: dict[Hashable, object] = {}
-    waiting = select.poll()
-    waiting.register(listener, select.POLLIN)
-    waiting.register(watched, select.POLLIN)
     with ExitStack() as resources:
-        while watched not in dict(waiting.poll()):
+        while watched not in wait([listener, watched]):
             with suppress(OSError, EOFError), Connection(listener.accept()[0].detach()) as client:
                 try:
                     if (request := client.recv()) is None:

@@ -31,6 +31,9 @@ from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
 from typing import Any
 
+from .supervisor import send
+from .system import register_at_fork
+
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 _ALL_SIGNALS = signal.valid_signals()
 
@@ -66,7 +69,23 @@ def fork() -> int:
         child = os.fork()
     if not child:
         _watch(watched)
+        multiprocessing.current_process().daemon = False  # A daemon may start no processes.
     return child
+
+
+def reap(child: int, *, waits: bool = False) -> int | None:
+    """The exit code of a `fork`, or None while it runs."""
+    try:
+        ended, status = os.waitpid(child, 0 if waits else os.WNOHANG)
+    except ChildProcessError:  # The program ignores SIGCHLD, or reaps all its children.
+        return 0
+    return os.waitstatus_to_exitcode(status) if ended else None
+
+
+def kill(child: int) -> int:
+    """Kill a `fork` that was not reaped yet, and return its exit code."""
+    send([child], signal.SIGKILL)
+    return reap(child, waits=True) or 0
 
 
 @contextlib.contextmanager
@@ -123,7 +142,7 @@ def _renew_streams() -> None:
                 buffer.__init__(buffer.raw)
 
 
-os.register_at_fork(before=_before_fork, after_in_child=_after_fork)
+register_at_fork(before=_before_fork, after_in_child=_after_fork)
 
 
 def _watch(watched: Connection[Any, Any]) -> None:
@@ -154,3 +173,8 @@ def blocked(signals: Iterable[int]) -> Iterator[None]:
         yield
     finally:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
+def unblock_interrupts() -> None:
+    """Let them reach a fork that was made within `blocked`, once it has its handlers."""
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, INTERRUPTS)

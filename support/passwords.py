@@ -5,9 +5,10 @@ Data that Quorate reads back, such as the states of a trace, must not pass throu
 
 from __future__ import annotations
 
-import mmap
 import os
 import re
+
+from .system import shared_memory
 
 _MASK = "***"
 _IN_URL = re.compile(
@@ -21,7 +22,7 @@ _AS_PARAMETER = re.compile(
 _UNMISTAKABLE = re.compile(r"(?=.*[^\W\d_])(?:(?=.*[^A-Za-z_]).{7,}|.{16,})")
 
 _own: set[str] = set()
-_shared = mmap.mmap(-1, 1 << 16)
+_shared = shared_memory(1 << 16)
 """A password on each line. A worker learns it at a login, but its parent prints the report."""
 
 

@@ -11,7 +11,6 @@ from __future__ import annotations
 import contextlib
 import itertools
 import math
-import mmap
 import multiprocessing
 import os
 import pickle
@@ -30,7 +29,8 @@ from weakref import WeakSet
 from . import keeper, lifeline
 from .coverage_py.forks import add_measurements, take_measurements
 from .limits import NO_DEADLINE, Deadline, LimitReached
-from .stalls import StallWatch
+from .stalls import StallWatch, flush_streams
+from .system import shared_memory
 
 Task = TypeVar("Task")
 Result = TypeVar("Result")
@@ -213,7 +213,7 @@ class _InterruptOnce:
     current: ClassVar[_InterruptOnce | None] = None
 
     def __init__(self) -> None:
-        self.finding = mmap.mmap(-1, _FINDING)  # shared with the parent
+        self.finding = shared_memory(_FINDING)  # shared with the parent
         self.has_raised = False
         self._worker = 0
 
@@ -405,16 +405,20 @@ class _WorkerProcess:
             self.handler.install(with_ctrl_c=heeds_ctrl_c)
         multiprocessing.current_process().daemon = False  # a daemon may not start processes
         if self._output is not None:
-            os.dup2(self._output.fileno(), 1)
-            os.dup2(self._output.fileno(), 2)
-            sys.stdout = sys.stderr = open(2, "w", buffering=1, closefd=False)  # noqa: SIM115
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, lifeline.INTERRUPTS)
+            redirect_output(self._output.fileno())
+        lifeline.unblock_interrupts()
         while True:
             answer = _answer(work, task)
-            with contextlib.suppress(AttributeError, OSError, ValueError):  # it may be closed
-                sys.stdout.flush()
+            flush_streams()
             pipe.send_bytes(answer)
             task = pipe.recv()
+
+
+def redirect_output(descriptor: int) -> None:
+    """Send all that a worker and its programs print to an open file."""
+    os.dup2(descriptor, 1)
+    os.dup2(descriptor, 2)
+    sys.stdout = sys.stderr = open(2, "w", buffering=1, closefd=False)  # noqa: SIM115
 
 
 def ending_of(exit_code: int) -> str:

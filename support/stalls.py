@@ -10,7 +10,6 @@ from __future__ import annotations
 import atexit
 import faulthandler
 import math
-import mmap
 import os
 import re
 import signal
@@ -23,6 +22,7 @@ from multiprocessing.connection import wait
 from typing import NoReturn
 
 from .limits import LimitReached
+from .system import register_at_fork, shared_memory
 
 Stack = tuple[tuple[str, int], ...]
 """The files and lines of a thread, innermost first."""
@@ -43,7 +43,7 @@ _listeners: list[Callable[[WorkerStalled], None]] = []
 _skips_shutdown = False
 _excuses: list[float] = []  # the times at which those began that still last
 _excused_seconds = 0.0
-os.register_at_fork(after_in_child=_excuses.clear)
+register_at_fork(after_in_child=_excuses.clear)
 
 
 class WorkerStalled(LimitReached):
@@ -57,9 +57,9 @@ class StallWatch:
 
     def __init__(self) -> None:
         """Make it before the fork."""
-        self._due = memoryview(mmap.mmap(-1, 8)).cast("d")
+        self._due = memoryview(shared_memory(8)).cast("d")
         self._due[0] = math.inf
-        self._is_excused = mmap.mmap(-1, 1)
+        self._is_excused = shared_memory(1)
         self._reading, self._writing = os.pipe()
         self._worker = 0
 

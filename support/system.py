@@ -1,8 +1,8 @@
-"""All that differs between Linux and other systems.
+"""The operating system: cores and memory, mapped memory, files and their locks.
 
-On Linux the figures come from `/proc`, which is quicker than loading psutil. Three parts have
-branches of their own: `supervisor.py`, which may import nothing of ours, the scheduler's stand-ins
-for system calls, and the watcher of a program's files.
+With `lifeline.py`, `processes.py`, `programs.py` and their helpers, which start and end processes,
+it is the only code that knows the system. Code that simulates one for the user's code is exempt.
+On Linux the figures come from `/proc`, which is quicker than loading psutil.
 """
 
 from __future__ import annotations
@@ -28,6 +28,8 @@ NO_RESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _PLATFORM == "linux" 
 """The flag of a mapping that counts against the memory only where it is touched."""
 GIVE_BACK: int = mmap.MADV_DONTNEED if _PLATFORM == "linux" else mmap.MADV_FREE
 """The advice that returns pages to the system."""
+
+register_at_fork = os.register_at_fork
 
 _ADDRESS_LIMITS = {resource.RLIMIT_AS: "VmSize", resource.RLIMIT_DATA: "VmData"}
 """`ulimit -v` and `ulimit -d`, and the figure that each is compared with."""
@@ -56,6 +58,62 @@ def sync(descriptor: int, *, data_only: bool = False) -> None:
             if error.errno not in (errno.ENOTSUP, errno.EINVAL, errno.ENOTTY):  # network shares
                 raise
     (getattr(os, "fdatasync", os.fsync) if data_only else os.fsync)(descriptor)
+
+
+def sync_folder(folder: Path) -> None:
+    """Make the names in a folder durable."""
+    handle = os.open(folder, os.O_RDONLY)
+    try:
+        sync(handle)
+    finally:
+        os.close(handle)
+
+
+def write_all_at(descriptor: int, data: bytes, offset: int) -> None:
+    """Write all of some bytes at a place in a file."""
+    done = 0
+    while done < len(data):
+        done += os.pwrite(descriptor, memoryview(data)[done:], offset + done)
+
+
+def try_lock(descriptor: int, position: int = 0) -> bool:
+    """Lock a byte of a file against other processes, unless one has it. Forks do not inherit it."""
+    try:
+        fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, position)
+    except (BlockingIOError, PermissionError):
+        return False
+    return True
+
+
+def unlock(descriptor: int, position: int) -> None:
+    """Undo `try_lock`. Closing the file does that too."""
+    fcntl.lockf(descriptor, fcntl.LOCK_UN, 1, position)
+
+
+def lock_open_file(descriptor: int) -> None:
+    """Lock a file against all who open it again, even in this process. Raises BlockingIOError."""
+    fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+
+def shared_memory(size: int) -> mmap.mmap:
+    """Zeroed bytes that this process shares with its later forks."""
+    return mmap.mmap(-1, size)
+
+
+def private_memory(size: int, *, large_pages: bool = False) -> mmap.mmap:
+    """Zeroed bytes at a fixed address. Only the pages that are touched take memory."""
+    memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | NO_RESERVE)
+    if large_pages and hasattr(mmap, "MADV_HUGEPAGE"):
+        with suppress(OSError):  # Where the advice is not taken, small pages are slower, and right.
+            memory.madvise(mmap.MADV_HUGEPAGE)
+    return memory
+
+
+def give_back(memory: mmap.mmap, start: int) -> None:
+    """Return the pages of private memory from a byte on. They stay usable, with any content."""
+    start += -start % mmap.PAGESIZE
+    if start < len(memory):
+        memory.madvise(GIVE_BACK, start, len(memory) - start)
 
 
 def boot_name() -> bytes:

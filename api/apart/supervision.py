@@ -11,7 +11,6 @@ import multiprocessing
 import os
 import signal
 from collections.abc import Callable
-from contextlib import suppress
 from multiprocessing.connection import Connection, wait
 from typing import Any
 
@@ -21,7 +20,7 @@ from quorate.support.interrupts import handling_interrupts
 from quorate.support.limits import LimitReached
 from quorate.support.processes import ending_of
 from quorate.support.stalls import StallWatch, flush_streams, real_time
-from quorate.support.supervisor import die_with_parent
+from quorate.support.supervisor import die_with_parent, send
 
 _POLL = 0.1  # seconds; also the time in which a signal to the process group reaches both
 _LAST_WORDS = 30.0  # seconds that the fork gets after an interrupt
@@ -63,7 +62,6 @@ class SupervisedFork:
             signal.signal(signal.SIGTERM, signal.default_int_handler)
             if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:
                 signal.signal(signal.SIGINT, signal.default_int_handler)
-            multiprocessing.current_process().daemon = False  # A daemon may start no workers.
             return True
 
     def wait(self, receive: Callable[[bytes], None]) -> None:
@@ -96,9 +94,7 @@ class SupervisedFork:
         if not self._pid:
             return
         if self.exit_code is None:
-            with suppress(ProcessLookupError):
-                os.kill(self._pid, signal.SIGKILL)
-            self._reap(0)
+            self.exit_code = lifeline.kill(self._pid)
         self.pipe.close()
         os.close(self._signals)
 
@@ -119,7 +115,8 @@ class SupervisedFork:
                 sources.remove(self.pipe)
             else:
                 receive(message)
-        self._reap(os.WNOHANG)
+        if self.exit_code is None:
+            self.exit_code = lifeline.reap(self._pid)
         if self.exit_code is None:
             self._pass_on_interrupt()
             self._require_progress()
@@ -132,7 +129,7 @@ class SupervisedFork:
         """Interrupt the fork, unless the signal has reached it: a second would cut it short."""
         if real_time() - self._asked_at >= _POLL:
             if self._heard_at < self._asked_at - _POLL:
-                os.kill(self._pid, signal.SIGTERM)
+                send([self._pid], signal.SIGTERM)
             self._asked_at = math.inf
 
     def _require_progress(self) -> None:
@@ -140,14 +137,3 @@ class SupervisedFork:
             if lines := ", ".join(stalled_lines(stall)):
                 stall.args = (f"{stall} ({lines})",)
             raise stall
-
-    def _reap(self, options: int) -> None:
-        if self.exit_code is not None:
-            return
-        try:
-            ended, status = os.waitpid(self._pid, options)
-        except ChildProcessError:  # The caller ignores SIGCHLD, or reaps all its children.
-            self.exit_code = 0
-            return
-        if ended:
-            self.exit_code = os.waitstatus_to_exitcode(status)

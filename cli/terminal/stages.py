@@ -11,13 +11,14 @@ import contextlib
 import os
 import re
 import shutil
-import signal
 import sys
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
 from quorate.support.escaping import plain
+from quorate.support.lifeline import start_watchdog
+from quorate.support.system import register_at_fork
 
 _SILENCE = 1.0  # seconds before a new stage is reported
 _AGAIN = 10.0  # seconds before it is repeated
@@ -55,12 +56,7 @@ def resume() -> None:
     """Report the stages from this process, which may be a fork of the one that has begun."""
     global _speaks
     _speaks = True
-    # The watcher must not receive a signal that the main thread has blocked.
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
-    try:
-        _thread.start_new_thread(_watch, ())
-    finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+    start_watchdog(_watch)
 
 
 def speaks() -> bool:
@@ -151,7 +147,7 @@ def _forked() -> None:
     _awake = _thread.RLock()
 
 
-os.register_at_fork(
+register_at_fork(
     before=lambda: _awake.acquire(),
     after_in_parent=lambda: _awake.release(),
     after_in_child=_forked,

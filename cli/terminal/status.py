@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import errno
 import functools
-import mmap
 import os
 import sys
 import traceback
@@ -22,6 +21,7 @@ from quorate.support.escaping import plain
 from quorate.support.limits import LimitReached
 from quorate.support.memory import is_out_of_memory
 from quorate.support.results import CommandResult, Status
+from quorate.support.system import shared_memory
 
 from .detail import is_quiet
 from .interrupts import answered, began, is_quorate_command, release
@@ -93,13 +93,13 @@ class _ExitWithStatus(SystemExit):
     """Ends the process with a `Status`. Any other SystemExit would give a status no meaning."""
 
 
-_has_quit: bytearray | mmap.mmap = bytearray(1)
+_has_quit = shared_memory(1)
 
 
 def share_status() -> Callable[[], bool]:
     """Return a function that tells if a later fork has ended through `quit_with`."""
     global _has_quit
-    _has_quit = shared = mmap.mmap(-1, 1)
+    _has_quit = shared = shared_memory(1)
     return lambda: bool(shared[0])
 
 

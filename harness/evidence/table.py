@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import mmap
 import os
 import re
 import zlib
 from collections.abc import Iterator
 from functools import cache
+
+from quorate.support.system import shared_memory
 
 Key = tuple[str, ...]
 
@@ -21,9 +22,9 @@ class SharedTable:
     """A hash table in shared memory. It has no lock, which a killed fork could take with it."""
 
     def __init__(self) -> None:
-        self._taken = mmap.mmap(-1, _SLOTS)
-        self._keys = mmap.mmap(-1, _SLOTS * _KEY)
-        self._pages = mmap.mmap(-1, (_SLOTS + 1) * _PAGE)  # The last one takes any overflow.
+        self._taken = shared_memory(_SLOTS)
+        self._keys = shared_memory(_SLOTS * _KEY)
+        self._pages = shared_memory((_SLOTS + 1) * _PAGE)  # The last one takes any overflow.
         self._counters = memoryview(self._pages).cast("q")
         self._slot = cache(self._claim)
 

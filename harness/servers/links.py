@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-import os
 import socket
 from weakref import WeakSet
+
+from quorate.support.system import register_at_fork
 
 from .contract import Address
 
@@ -44,4 +45,4 @@ def _close_inherited() -> None:
         link.close()
 
 
-os.register_at_fork(after_in_child=_close_inherited)
+register_at_fork(after_in_child=_close_inherited)

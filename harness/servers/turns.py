@@ -6,7 +6,6 @@ so the one whose turn has just ended cannot take the next as well.
 
 from __future__ import annotations
 
-import fcntl
 import functools
 import hashlib
 import itertools
@@ -19,6 +18,7 @@ from contextlib import contextmanager
 
 from quorate.support.limits import Deadline
 from quorate.support.stalls import excused
+from quorate.support.system import register_at_fork, try_lock, unlock
 
 from .contract import Unschedulable
 
@@ -45,7 +45,7 @@ def turn(name: str, patience: float | None = PATIENCE) -> Iterator[None]:
                 _await(gate, deadline)
                 _await(gate + 1, deadline)
             finally:
-                _release(gate)
+                unlock(_file(), gate)
     with _holding(name, gate + 1):
         yield
 
@@ -56,7 +56,7 @@ def free_number(name: str, preferred: int) -> Iterator[int]:
     for number in itertools.chain([preferred], itertools.count()):
         numbered = f"{name} #{number}"
         position = _position(numbered)
-        if not _held[numbered] and _take(position):
+        if not _held[numbered] and try_lock(_file(), position):
             with _holding(numbered, position):
                 yield number
             return
@@ -72,29 +72,17 @@ def _holding(name: str, position: int) -> Iterator[None]:
         if holder == os.getpid():
             _held[name] -= 1
             if not _held[name]:
-                _release(position)
+                unlock(_file(), position)
 
 
 def _await(position: int, deadline: Deadline) -> None:
-    while not _take(position):
+    while not try_lock(_file(), position):
         if deadline.is_over:
             raise Unschedulable(
                 f"it has waited {deadline.seconds:g} seconds for a database that another process "
                 "of Quorate uses"
             )
         time.sleep(min(_SHORTEST_PAUSE + deadline.elapsed / 20, _LONGEST_PAUSE))
-
-
-def _take(position: int) -> bool:
-    try:
-        fcntl.lockf(_file(), fcntl.LOCK_EX | fcntl.LOCK_NB, 1, position)
-    except (BlockingIOError, PermissionError):
-        return False
-    return True
-
-
-def _release(position: int) -> None:
-    fcntl.lockf(_file(), fcntl.LOCK_UN, 1, position)
 
 
 def _position(name: str) -> int:
@@ -117,4 +105,4 @@ def _after_fork() -> None:
     _held.clear()
 
 
-os.register_at_fork(after_in_child=_after_fork)
+register_at_fork(after_in_child=_after_fork)

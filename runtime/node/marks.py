@@ -15,11 +15,10 @@ from hashlib import blake2b
 from pathlib import Path
 from zlib import crc32
 
-from quorate.support.system import sync
+from quorate.support.system import sync, sync_folder, write_all_at
 
 from ..contract.identity import WriteMark
 from ..storage import FileLog
-from ..storage.file import sync_folder
 
 _RUN = "\x1frun"
 _FORGOTTEN = "\x1fforgotten"
@@ -116,7 +115,7 @@ class PeerMarks:
             self._places[key] = self._end
             self._end += _SLOT.size
         data = encode_mark(mark)
-        os.pwrite(self._file, _SLOT.pack(key, data, crc32(key + data)), self._places[key])
+        write_all_at(self._file, _SLOT.pack(key, data, crc32(key + data)), self._places[key])
         self._is_synced = False
         earlier = self._marks.get(key)
         self._marks[key] = mark

@@ -9,7 +9,6 @@ file before the sealed size is damage. After it, it is a torn write that nobody 
 
 from __future__ import annotations
 
-import fcntl
 import os
 import struct
 from collections import Counter
@@ -20,7 +19,8 @@ from random import Random
 from typing import BinaryIO, Self
 from zlib import crc32
 
-from quorate.support.system import sync
+from quorate.support.system import lock_open_file, sync, write_all_at
+from quorate.support.system import sync_folder as sync_folder
 
 from .log import StorageError
 
@@ -82,7 +82,7 @@ class FileLog:
                 self._rewrite(self.entries(), self.writes + 1)
             else:
                 frame = _frame(self._pending, self.size)
-                _write(self._file, frame, self.size)
+                write_all_at(self._file, frame, self.size)
                 self.size += len(frame)
                 self.writes += 1
                 self._seal()
@@ -137,7 +137,7 @@ class FileLog:
         # A rewrite replaces the log's file, so the lock is on another.
         self._lock = os.open(f"{self._path}.lock", os.O_RDWR | os.O_CREAT, 0o600)
         try:
-            fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            lock_open_file(self._lock)
         except BlockingIOError:
             raise StorageError(f"{self._path}: another process is using this log") from None
         if not self._path.exists():
@@ -194,7 +194,7 @@ class FileLog:
     def _seal(self) -> None:
         sync(self._file, data_only=True)
         place = len(_MAGIC) + self.writes % 2 * _SEAL_SIZE
-        _write(self._file, _seal(self.writes, self.size), place)
+        write_all_at(self._file, _seal(self.writes, self.size), place)
 
     def _rewrite(self, entries: Iterable[_Operation], writes: int) -> None:
         frame = _frame(entries, _START)
@@ -205,7 +205,7 @@ class FileLog:
             os.close(old)
         self.writes = writes
         self.size = _START + len(frame)
-        _write(self._file, _MAGIC + 2 * _seal(self.writes, self.size) + frame, 0)
+        write_all_at(self._file, _MAGIC + 2 * _seal(self.writes, self.size) + frame, 0)
         sync(self._file, data_only=True)
         os.replace(fresh, self._path)
         sync_folder(self._path.parent)
@@ -247,15 +247,6 @@ def sync_file(file: BinaryIO) -> None:
     sync(file.fileno())
 
 
-def sync_folder(folder: Path) -> None:
-    """Make the names in a folder durable."""
-    handle = os.open(folder, os.O_RDONLY)
-    try:
-        sync(handle)
-    finally:
-        os.close(handle)
-
-
 def _frame(operations: Iterable[_Operation], place: int) -> bytes:
     parts = []
     for key, entry in operations:
@@ -283,9 +274,3 @@ def _checksum(body: bytes, place: int) -> int:
 def _seal(writes: int, size: int) -> bytes:
     numbers = _SEAL.pack(writes, size)
     return numbers + _CRC.pack(crc32(numbers))
-
-
-def _write(file: int, data: bytes, place: int) -> None:
-    done = 0
-    while done < len(data):
-        done += os.pwrite(file, memoryview(data)[done:], place + done)

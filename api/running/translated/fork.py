@@ -21,9 +21,9 @@ from quorate.checkers.specs.explorer.jit.background import (
     postpones_builds,
 )
 from quorate.checkers.specs.translated.printing import Write
-from quorate.support import lifeline
+from quorate.support import lifeline, supervisor
 from quorate.support.limits import Deadline
-from quorate.support.processes import ending_of, leave_interrupts
+from quorate.support.processes import ending_of, leave_interrupts, redirect_output
 from quorate.support.system import be_killed_first
 
 from ...observer import Observer, ProgressMeter, notify, observed_by, show_with_advice
@@ -127,9 +127,9 @@ class CompilerFork(Generic[R]):
     def interrupted(self, seconds: float) -> R | None:
         """Interrupt work that has sent figures. Give its outcome, if that comes in time."""
         deadline = Deadline(seconds)
-        with contextlib.suppress(ProcessLookupError, KeyboardInterrupt):
+        with contextlib.suppress(KeyboardInterrupt):
             if self._process and not self.has_ended:
-                os.kill(self._process, _INTERRUPT)
+                supervisor.send([self._process], _INTERRUPT)
             while not (self.has_ended or deadline.is_over):
                 self.listen(_SILENCE / 10, shown_from=sys.maxsize)
         return self.outcome
@@ -154,15 +154,11 @@ class CompilerFork(Generic[R]):
             self._stop()
 
     def _stop(self) -> int:
-        status = 0
         with lifeline.blocked(lifeline.INTERRUPTS):
-            # A program that ignores SIGCHLD has no children to wait for.
-            with contextlib.suppress(ProcessLookupError, ChildProcessError):
-                os.kill(self._process, signal.SIGKILL)
-                _, status = os.waitpid(self._process, 0)
+            code = lifeline.kill(self._process)
             self._process = 0
             self._pipe.close()
-        return os.waitstatus_to_exitcode(status)
+        return code
 
 
 def _serve(work: Work[Any], pipe: Connection[Any, Any], *, postpones: bool) -> NoReturn:
@@ -200,11 +196,8 @@ def _detach(send: Send) -> None:
     leave_interrupts()
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
     signal.signal(_INTERRUPT, signal.default_int_handler)
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, lifeline.INTERRUPTS)
-    multiprocessing.current_process().daemon = False  # A daemon may not start processes.
-    sys.stdout = sys.stderr = open(os.devnull, "w")  # noqa: SIM115 - it stays open
-    for stream in (1, 2):
-        os.dup2(sys.stdout.fileno(), stream)
+    lifeline.unblock_interrupts()
+    redirect_output(os.open(os.devnull, os.O_WRONLY))
     be_killed_first()
 
     def relay(record: logging.LogRecord) -> bool:

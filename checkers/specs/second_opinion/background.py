@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import mmap
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Self, TypeVar
@@ -13,6 +12,7 @@ from quorate.language.outline import class_machine_of
 from quorate.support.errors import UsageError
 from quorate.support.limits import Limit, cut_off_at_limit, seconds_to_wrap_up
 from quorate.support.processes import BackgroundTask, ProcessDied
+from quorate.support.system import shared_memory
 from quorate.traces.trace import Trace, stored
 
 from ...result import CheckResult, SecondOpinion, ShortestRun, Verdict, Violation
@@ -72,7 +72,7 @@ class BackgroundComparison:
         self._compare = compare
         self._seconds = seconds
         self._retracing: BackgroundTask[SecondOpinion] | None = None
-        self._allowed = memoryview(mmap.mmap(-1, 8)).cast("d")  # shared with the other process
+        self._allowed = memoryview(shared_memory(8)).cast("d")  # shared with the other process
         self._allowed[0] = seconds
         self._background = self._begun(self._searched) if seconds else None
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from quorate.support.limits import Deadline
 from quorate.support.stalls import excused
+from quorate.support.system import register_at_fork
 
 from ..contract import Unschedulable
 from . import messages, tls
@@ -21,7 +21,7 @@ _PATIENCE = 3.0  # real seconds in which a full server may get room
 _DISCARD = messages.query("DISCARD ALL")
 
 _idle: list[Backend] = []
-os.register_at_fork(after_in_child=_idle.clear)
+register_at_fork(after_in_child=_idle.clear)
 
 
 def take(login: Login) -> Backend:

@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from quorate.support.errors import UsageError
 from quorate.support.keeper import family, kept
 from quorate.support.stalls import excused
+from quorate.support.system import register_at_fork
 
 from ..contract import Unschedulable
 from ..leases import Database
@@ -40,7 +41,7 @@ _CONNECTIONS = 4  # that a process keeps for resets
 
 _resetters: dict[str, tuple[Backend, set[str]]] = {}
 """By database, the latest last: a connection, and the tables that it has prepared."""
-os.register_at_fork(after_in_child=_resetters.clear)
+register_at_fork(after_in_child=_resetters.clear)
 
 
 @dataclass(frozen=True)

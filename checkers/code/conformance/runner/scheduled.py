@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import mmap
 import multiprocessing
 import pickle
 from abc import ABC, abstractmethod
@@ -55,6 +54,7 @@ from quorate.support.omissions import INTERRUPTION
 from quorate.support.plurals import counted
 from quorate.support.processes import ProcessPool, announce_finding
 from quorate.support.shrinking import shrink
+from quorate.support.system import shared_memory
 from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.participants.events import SYSTEM
@@ -164,8 +164,8 @@ class CaseRunner(ABC):
         """True if a search is to pause at once, and to shrink nothing."""
         self.finished: dict[tuple[Hashable, Any], Any] = {}
         """The result for each function and item, so that a search that begins anew repeats none."""
-        self._failed = mmap.mmap(-1, 1)  # a flag that workers share
-        self._cut = mmap.mmap(-1, 1)  # another, for a run that a deadline has cut off
+        self._failed = shared_memory(1)  # a flag that workers share
+        self._cut = shared_memory(1)  # another, for a run that a deadline has cut off
         adapter = self.adapter
         self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
         self._threaded = is_threaded(adapter)
@@ -282,10 +282,10 @@ class CaseRunner(ABC):
         The results end with the first that `is_last`. An interrupt waits for the items under way
         if a run has failed, so that their results are not lost.
         """
-        marks = mmap.mmap(-1, len(items) + 1)  # one for each item
+        marks = shared_memory(len(items) + 1)  # one for each item
         pause = Deadline(deadline.remaining * self.share) if self.share < 1 else deadline
         keys = [(work, item) for item in items]
-        stopped = mmap.mmap(-1, 1)
+        stopped = shared_memory(1)
         recalled = self.finished if deadline is not NO_DEADLINE else {}
 
         def results(first: int) -> Iterator[R]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import mmap
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from functools import reduce
 from typing import Any
@@ -10,6 +9,7 @@ from typing import Any
 from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.sessions import SessionDriver, differs
 from quorate.harness.system.keys import current_key
+from quorate.support.system import shared_memory
 from quorate.traces.partial_states import Named
 
 from ...judge.monitor import SessionMonitor
@@ -20,7 +20,7 @@ _WAYS = 1 << 16  # that are remembered
 
 def way_table() -> memoryview:
     """An empty table for the hashes of the ways on which code has agreed. Workers share it."""
-    return memoryview(mmap.mmap(-1, 8 * _WAYS)).cast("q")
+    return memoryview(shared_memory(8 * _WAYS)).cast("q")
 
 
 def has_agreed(table: memoryview, steps: Iterable[OverlappingStep]) -> bool:

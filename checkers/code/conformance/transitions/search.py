@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import mmap
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -27,6 +26,7 @@ from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.omissions.reasons import Reason
 from quorate.support.plurals import counted
+from quorate.support.system import shared_memory
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
 
@@ -79,7 +79,7 @@ class TransitionTester:
         self.sample: Mask | None = None
         """The moves of the small pass, while only those are wanted."""
         self._rest: tuple[int, Iterator[PlannedWalk]] = 0, iter(())
-        self._has_failed = mmap.mmap(-1, 1)  # a flag that workers share, with `fail_fast`
+        self._has_failed = shared_memory(1)  # a flag that workers share, with `fail_fast`
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
         self.moves = moves = covering(self.graph)

@@ -10,7 +10,6 @@ Version 1 has neither `start` nor widths, and other representatives of states un
 
 from __future__ import annotations
 
-import fcntl
 import hashlib
 import json
 import logging
@@ -29,7 +28,7 @@ from typing import Any
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.system import sync
+from quorate.support.system import sync, sync_folder, try_lock
 
 from ..jit.functions import SpecEntryPoints
 from . import interface
@@ -80,12 +79,9 @@ class Checkpoint:
             if path.exists() and path.stat().st_size:
                 raise UsageError(f"{path} is in the way of a checkpoint: choose another folder")
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o666)
-        try:
-            # Not flock, which the processes that this one forks would keep after its death.
-            fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except (BlockingIOError, PermissionError):
+        if not try_lock(descriptor):
             os.close(descriptor)
-            raise UsageError(f"another search is using {self.folder}") from None
+            raise UsageError(f"another search is using {self.folder}")
         return descriptor
 
     def close(self) -> None:
@@ -187,11 +183,7 @@ class Checkpoint:
         self._kept = summary["length"]
         self.can_be_resumed = self.levels > 0
         with suppress(OSError):  # it counts from now on, whatever follows
-            folder = os.open(self.folder, os.O_RDONLY)
-            try:
-                sync(folder)
-            finally:
-                os.close(folder)
+            sync_folder(self.folder)
             os.ftruncate(self._states, summary["length"])
 
     @contextmanager

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from quorate.support.memory import size
+from quorate.support.system import write_all_at
 
 from .interface import StateStoreError
 
@@ -31,9 +32,7 @@ def write_at(descriptor: int, data: bytes, offset: int) -> None:
     spared = min(_SPARED, disk.f_blocks * disk.f_frsize // 50)
     if disk.f_blocks and disk.f_bavail * disk.f_frsize < len(data) + spared:
         raise OSError(ENOSPC, f"it is full but for the {size(spared)} that are left to others")
-    rest = memoryview(data)
-    while rest:
-        rest = rest[os.pwrite(descriptor, rest, offset + len(data) - len(rest)) :]
+    write_all_at(descriptor, data, offset)
 
 
 @contextmanager

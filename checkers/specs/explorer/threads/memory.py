@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import contextlib
 import ctypes
 import gc
 import mmap
 
 from quorate.support.memory import free_memory
 from quorate.support.system import (
-    GIVE_BACK,
-    NO_RESERVE,
     free_addresses,
+    give_back,
     machine_memory,
+    private_memory,
     usable_cores,
 )
 
@@ -88,28 +87,22 @@ class MemoryRegion:
 
     def __init__(self, size: int, *, large_pages: bool = False) -> None:
         self._map: mmap.mmap | None = None
-        flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | NO_RESERVE
         size = max(size + -size % mmap.PAGESIZE, _SMALLEST)
         while self._map is None:
             try:
-                self._map = mmap.mmap(-1, size, flags=flags)
+                self._map = private_memory(size, large_pages=large_pages)
             except (OSError, ValueError, OverflowError):
                 # Address space is limited here: a smaller reservation means an earlier stop.
                 size //= 2
                 if size < _SMALLEST:
                     raise MemoryError from None
         self.size = size
-        if large_pages and hasattr(mmap, "MADV_HUGEPAGE"):
-            # An advice: where it is not taken, small pages are slower, and right.
-            with contextlib.suppress(OSError):
-                self._map.madvise(mmap.MADV_HUGEPAGE)
         self.address = ctypes.addressof(ctypes.c_char.from_buffer(self._map))
 
     def forget(self, start: int) -> None:
         """Return the pages from a byte on to the system. They stay usable, with any content."""
-        start += -start % mmap.PAGESIZE
-        if self._map is not None and start < self.size:
-            self._map.madvise(GIVE_BACK, start, self.size - start)
+        if self._map is not None:
+            give_back(self._map, start)
 
     def release(self) -> None:
         """Return the memory to the system. The address is invalid from now on."""

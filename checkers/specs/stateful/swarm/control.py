@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import ctypes
-import mmap
 from array import array
 from collections.abc import Iterable, Sequence
 
 from quorate.language.ir.nodes import PropertyKind
+from quorate.support.system import private_memory
 
 from ...explorer.jit.codegen import FAST
 from ...explorer.jit.kernel_code import kernels_of
@@ -55,7 +55,7 @@ class KernelControl:
 
     def _allocate(self, field: int, words: int) -> None:
         """Point a field at zeros. Only the pages that get used take memory."""
-        memory = mmap.mmap(-1, 8 * max(words, 1), flags=mmap.MAP_PRIVATE)
+        memory = private_memory(8 * max(words, 1))
         self._memory[field] = memoryview(memory).cast("q")
         self._control[field] = ctypes.addressof(ctypes.c_char.from_buffer(memory))
 
