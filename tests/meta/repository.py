@@ -84,16 +84,28 @@ HANDLER = re.compile(
     r"quorate\.language\.compiler\.(build\.(?!visitor)|primitives\.|extensions\.(library\.)?)\w+"
 )
 CLAIM = re.compile(r" *@(invariant|step_property|always_\w+|eventually\w*|leads_to)\b")
+SIMULATORS = (
+    *("harness.event_loop", "harness.programs", "harness.servers"),  # of a system, for users' code
+    *("checkers.code.stress", "implementations.batch", "integrations"),  # of faults, by signals
+)
+SYSTEM_CALLS = (
+    r"(?m)^ *(import|from) (fcntl|msvcrt|pwd|termios|winreg)\b"
+    r"|\bmmap\.mmap\(-1|\.madvise\("
+    r"|\bos\.(cpu_count|sched_\w+|sysconf|pwrite|getuid|register_at_fork)\("
+    r"|\bos\.(kill|killpg|wait|waitpid)\(|\bpthread_sigmask\("
+    r"|\bos\.name\b"
+)
 ONE_OF_EACH = (  # a pattern, its module in support, and code that may not import support
     (r"(import|from) tomllib", "toml"),
     (
         r"[\"']/proc/|sys\.platform [!=]=|\bos\.f(data)?sync\(|import psutil",
-        *("system", "support.supervisor"),
+        *("system", "support.supervisor", "support.lifeline", "support.programs"),
         "harness.programs.watching",  # All of it is about Linux.
     ),
+    (SYSTEM_CALLS, "system", "support.", *SIMULATORS),
     (r"inspect\.(signature|get_annotations)\(", "annotations", "cli.terminal.options"),
     # `tests/forks.py` sees only the threads of `threading`.
-    (r"\bstart_new_thread\(", "lifeline", "cli.terminal.stages", "support.watchdog"),
+    (r"\bstart_new_thread\(", "lifeline", "support.watchdog"),
     (
         r"\b([gs]etitimer|signal\.alarm|pthread_kill|interrupt_main|SIG(ALRM|VTALRM|PROF))\b",
         "watchdog",
@@ -102,7 +114,12 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
     (r"\bTimer\(|SetAsyncExc", "watchdog"),
     (r"did you mean", "suggestions", "runtime.contract"),
     # The keeper has to outlive the fork that starts it, and to clean up after the last process.
-    (r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session", "programs", "support.keeper"),
+    (
+        r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session",
+        "programs",
+        "support.keeper",
+        "support.system",
+    ),
     (
         r"\bos\.fork\(|(multiprocessing|context|\))\.(Process|Pool)\(|ProcessPoolExecutor",
         *("lifeline", "support.supervisor", "support.keeper", "implementations.batch"),
