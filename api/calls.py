@@ -10,7 +10,6 @@ from __future__ import annotations
 import functools
 import inspect
 import logging
-import os
 import sys
 import threading
 import traceback
@@ -24,6 +23,7 @@ from quorate.language.base.stack import on_large_stack
 from quorate.language.ir.capacity import OutOfCapacity
 from quorate.support.errors import UsageError
 from quorate.support.limits import Limit, LimitReached
+from quorate.support.system import register_at_fork
 
 from .arguments import refusal
 from .catalog.imports import fresh_imports
@@ -159,4 +159,4 @@ def _forked() -> None:
     _turn = threading.RLock()
 
 
-os.register_at_fork(after_in_child=_forked)
+register_at_fork(after_in_child=_forked)
