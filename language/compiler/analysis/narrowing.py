@@ -8,6 +8,7 @@ from enum import EnumMeta
 from functools import lru_cache
 from typing import cast
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...ir import types
 from ...ir.nodes import Apply, Const, Expr, Key, Op, Path
@@ -55,15 +56,12 @@ def learn(body: Builder, test: ast.expr, outcome: bool) -> dict[str, types.Type]
 
 def _learn_each(body: Builder, tests: list[ast.expr], outcome: bool) -> dict[str, types.Type]:
     learnt: dict[str, types.Type] = {}
-    before = dict(body.narrowed)
-    try:
+    with replaced(body, "narrowed", dict(body.narrowed)):
         for test in tests:
             learnt.update(learn(body, test, outcome))
             if contradictory(learnt):
                 break
             body.narrowed = {**body.narrowed, **learnt}
-    finally:
-        body.narrowed = before
     return learnt
 
 

@@ -11,6 +11,7 @@ import ast
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ...base.attributes import replaced
 from ...ir.nodes import Apply, Bind, Binder, Expr, For, If, Local, Op, Stmt
 from ...ir.signatures import element_type
 from ...ir.types import BOOL, Type
@@ -102,11 +103,8 @@ def loop(
     earlier = frozenset(unit.names)
     errors = body.errors
     plain = _counted(body, node) if isinstance(node, ast.While) else node
-    body.loop = current
-    try:
+    with replaced(body, "loop", current):
         *before, made = body.statement(edited(plain, orelse=[]))
-    finally:
-        body.loop = outer
     if body.errors > errors:
         raise SkipStatement
     assert isinstance(made, For)

@@ -28,12 +28,19 @@ from ..values.comprehensions import as_set
 
 @EXPRESSIONS.entry(ast.UnaryOp)
 def unary(body: Builder, node: ast.UnaryOp, _: Type | None) -> Expr:
-    """not, minus."""
+    """`not x`, `-x`, `+x`, `~x`."""
     if symbols.infinity_sign(body, node):
         hooks.revise_infinity(body, node)
     if isinstance(node.op, ast.Not):
         return construct.negation(body.condition(node.operand), body.span(node))
-    return _signed(body, node)
+    value = none_checks.operand(body, node.operand)
+    if handler := tables.SIGNS.get((tables.operand_class(body, value), type(node.op))):
+        return handler(body, value, node)
+    number = body.require_int(value, node.operand)
+    steps = arithmetic.IntExprBuilder(body, node)
+    if isinstance(node.op, ast.Invert):
+        return steps.apply(Op.SUB, -1, number)
+    return steps.apply(Op.NEG, number) if isinstance(node.op, ast.USub) else number
 
 
 @EXPRESSIONS.entry(ast.BinOp)
@@ -181,15 +188,3 @@ def _item_by_item(
         items.append(construct.conditional(test, a, b, body.span(node)))
     made = construct.tuple_display(items, body.span(node))
     return eager_operands.after(body, [test] * all(a == b for a, b in pairs), made)
-
-
-def _signed(body: Builder, node: ast.UnaryOp) -> Expr:
-    """`-x`, `+x`, `~x`."""
-    value = none_checks.operand(body, node.operand)
-    if handler := tables.SIGNS.get((tables.operand_class(body, value), type(node.op))):
-        return handler(body, value, node)
-    number = body.require_int(value, node.operand)
-    steps = arithmetic.IntExprBuilder(body, node)
-    if isinstance(node.op, ast.Invert):
-        return steps.apply(Op.SUB, -1, number)
-    return steps.apply(Op.NEG, number) if isinstance(node.op, ast.USub) else number

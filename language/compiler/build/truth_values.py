@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Callable
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...ir import dicts, types
 from ...ir.nodes import Apply, Const, Do, Expr, Local, Op, Stmt, Var
@@ -159,15 +160,12 @@ def _operands(
     body: Builder, node: ast.BoolOp, operand: Callable[[ast.expr, list[Expr]], Expr]
 ) -> list[Expr]:
     """Translate the operands, each with the narrowing that the earlier ones establish."""
-    before = dict(body.narrowed)
     found: list[Expr] = []
-    try:
+    with replaced(body, "narrowed", dict(body.narrowed)):
         for value in node.values:
             found.append(operand(value, found))
             learnt = learn(body, value, isinstance(node.op, ast.And))
             if contradictory(learnt):
                 break
             body.narrowed = {**body.narrowed, **learnt}
-    finally:
-        body.narrowed = before
     return found

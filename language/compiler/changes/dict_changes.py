@@ -61,15 +61,12 @@ def statement(body: Builder, node: ast.stmt) -> list[Stmt] | None:
                 call = written("D.update(V)", node, D=target, V=value)
                 return _called(body, whole, call)
         case ast.Assign([ast.Name()], ast.Call(ast.Attribute(receiver, name), []) as view):
-            changing = body.effects or position_of(receiver).root in _changed(body)
+            root = position_of(receiver).root
+            changing = body.effects or any(one.root == root for one in effects_of(body, body.node))
             if name in VIEWS and changing and peek(body, receiver, optional=True):
                 advice = f"write `{'set' if name == 'keys' else 'list'}({ast.unparse(view)})`"
                 body.fail(Code.ALIAS, "a view follows later changes of its dict", view, advice)
     return None
-
-
-def _changed(body: Builder) -> set[object]:
-    return {one.root for one in effects_of(body, body.node)}
 
 
 def partial_type(body: Builder, whole: Expr, node: ast.expr) -> DictType:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...ir.dicts import KNOWN
 from ...ir.nodes import Apply, Expr, Local, Op, Var
@@ -30,12 +31,9 @@ NARROWINGS = SyntaxFact[dict[str, Type]]()
 
 def _arm(body: Builder, path: Expr, at: ast.expr) -> ast.expr:
     """One of two paths. It carries its narrowings, which hold only if it is taken."""
-    before = body.narrowed
-    body.narrowed = {}
-    made = written(body, path, at)
-    shown = body.narrowed
-    body.narrowed = before
-    return noted(made, NARROWINGS, shown)
+    with replaced(body, "narrowed", {}):
+        made = written(body, path, at)
+        return noted(made, NARROWINGS, body.narrowed)
 
 
 def written(body: Builder, path: Expr, at: ast.expr) -> ast.expr:

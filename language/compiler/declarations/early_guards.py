@@ -30,10 +30,10 @@ class _EarlyGuard(ast.Expr):
     """The place at which a late guard is repeated."""
 
 
-def _guard_of(
-    shape: SpecSchema, sources: SourceCache, method: DeclaredMethod, depth: int, kind: types.Type
-) -> LateGuard | None:
-    """The late guard of the parameter at a position."""
+def needed(
+    shape: SpecSchema, sources: SourceCache, method: DeclaredMethod, action: Action
+) -> Iterator[LateGuard]:
+    """The late guards of the parameters for which the engines would find no values."""
 
     def read(function: FunctionType) -> list[ast.stmt]:
         try:
@@ -41,17 +41,11 @@ def _guard_of(
         except SourceError:
             return []
 
-    name = sources.function(method.function)[0].args.args[depth + 1].arg
-    return late_guard(shape.spec, method.function, name, read, is_int=kind == types.INT)
-
-
-def needed(
-    shape: SpecSchema, sources: SourceCache, method: DeclaredMethod, action: Action
-) -> Iterator[LateGuard]:
-    """The late guards of the parameters for which the engines would find no values."""
     for depth, parameter in enumerate(action.parameters):
         if is_open(parameter.type) and drawn_from(action, depth) is None:
-            guard = _guard_of(shape, sources, method, depth, parameter.type)
+            name = sources.function(method.function)[0].args.args[depth + 1].arg
+            is_int = parameter.type == types.INT
+            guard = late_guard(shape.spec, method.function, name, read, is_int=is_int)
             if guard and not guard.follows_assertion:  # An early guard would hide its failure.
                 yield guard
 

@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 
 from quorate.support.annotations import type_parameters
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr, Stmt
 from ...syntax import imports
@@ -103,11 +104,7 @@ def call_lambda(body: Builder, closure: Closure, node: ast.Call) -> Expr:
     block = blocks.PureBlock(body, node)
     owner = closure.owner
     values = [block.let(body.expression(one)) for one in node.args]
-    known = owner.narrowed  # The helper may have changed the state since.
-    owner.narrowed = {key: kind for key, kind in known.items() if key.isidentifier()}
-    closure.running = True
-    try:
+    # The helper may have changed the state since.
+    known = {key: kind for key, kind in owner.narrowed.items() if key.isidentifier()}
+    with replaced(owner, "narrowed", known), replaced(closure, "running", True):
         return block.done(arguments.applied(owner, closure.node, *values))
-    finally:
-        owner.narrowed = known
-        closure.running = False

@@ -166,15 +166,12 @@ def _is_private(body: Builder, name: str) -> bool:
         return False
     inner = [n for n in parents_in(body.node) if isinstance(n, ast.FunctionDef | ast.Lambda)]
     own = aliases.itself(local.name)
+    others = {one.name for one in body.names.values() if isinstance(one, Local)} - {local.name}
     return not (
         any(name in names_read(one) for one in inner)
         or has_other_name(known.get(local.name, own))
-        or any(own & known.get(one.name, frozenset()) for one in _others(body, local))
+        or any(own & known.get(one, frozenset()) for one in others)
     )
-
-
-def _others(body: Builder, local: Local) -> list[Local]:
-    return [one for one in body.names.values() if isinstance(one, Local) and one.name != local.name]
 
 
 def _conjuncts(test: ast.expr, outcome: bool = True) -> list[ast.expr]:

@@ -11,6 +11,7 @@ from typing import Any
 
 from quorate.support.annotations import signature_of
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code, DiagnosticSink
 from ...ir.analysis.guarded_parameters import parameter_of
 from ...ir.dicts import is_needed
@@ -220,13 +221,9 @@ def inline_value(
 def value_of_call(body: Builder, child: Builder, target: InlineTarget, node: ast.Call) -> Expr:
     """Bind the arguments of a helper without effects, and translate it."""
     unit = body.unit
-    outside = unit.outside
-    unit.outside = len(unit.names)
-    try:
+    with replaced(unit, "outside", len(unit.names)):
         binds = bind_arguments(body, child, target, node, by_value=False)
         result = value_of(child)
-    finally:
-        unit.outside = outside
     aliases.unlink(unit, child.unlinked_at_return)
     if not binds and not isinstance(result, Do):
         return result

@@ -24,21 +24,18 @@ def as_search(loop: For, flag: str, outer: frozenset[str]) -> tuple[Expr, Block]
     endings: list[Block] = []
 
     def stops(body: Block, varying: frozenset[str]) -> Expr | None:
-        first = body
-        test = None
         match body:
             case (*before, Bind(name)) if name == flag:
                 count = next(i for i in range(len(body)) if _is_fixed(tuple(before), i, varying))
-                first = body[:count]
-                test = construct.truth(True)
                 endings.append(body[count:-1])
+                return _after(body[:count], construct.truth(True), outer | varying)
             case (*_, If(condition, then, orelse) as last) if flag in locals_bound(last):
                 first = body[:-1]
                 yes, no = (stops(arm, varying | locals_bound(first)) for arm in (then, orelse))
                 if yes is None or no is None:
                     return None
                 return _after(first, _either(condition, yes, no), outer | varying)
-        return _after(first, test or construct.truth(False), outer | varying)
+        return _after(body, construct.truth(False), outer | varying)
 
     test = stops(loop.body, frozenset({loop.binder.name}))
     if test is None or any(ending != endings[0] for ending in endings):

@@ -97,8 +97,7 @@ def _sum_from(body: Builder, node: ast.Call) -> Expr:
         return aliases.marked(body, made, node, facts)  # The sum of nothing is `start` itself.
     if is_counter(start) and aliases.is_new(body.unit, start):
         return hooks.sum_of_counters(body, start, found["iterable"], node)
-    if not isinstance(start.type, types.IntType):
-        start = body.require_int(start, found["start"])
+    start = body.require_int(start, found["start"])
     total = body.expression(edited(node, args=node.args[:1], keywords=[]))
     return body.binary(ast.Add(), start, total, node)
 

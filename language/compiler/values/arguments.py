@@ -6,6 +6,7 @@ import ast
 import functools
 import operator
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...ir.nodes import Expr
 from ...ir.signatures import element_type
@@ -47,9 +48,7 @@ def given(body: Builder, node: ast.Call, *parameters: str) -> dict[str, ast.expr
 
 def applied(body: Builder, function: ast.expr, *values: Expr, tested: bool = False) -> Expr:
     """The result of a function that is given as an argument, such as `key=`."""
-    names = dict(body.names)
-    narrowed = dict(body.narrowed)
-    try:
+    with replaced(body, "names", dict(body.names)), replaced(body, "narrowed", dict(body.narrowed)):
         if isinstance(function, ast.Lambda):
             result = _lambda(body, function, values)
         else:
@@ -58,9 +57,6 @@ def applied(body: Builder, function: ast.expr, *values: Expr, tested: bool = Fal
         made = (body.condition if tested else body.expression)(result)
         ordering.require_fixed(body, made, function)
         return made
-    finally:
-        body.names = names
-        body.narrowed = narrowed
 
 
 def _lambda(body: Builder, function: ast.Lambda, values: tuple[Expr, ...]) -> ast.expr:

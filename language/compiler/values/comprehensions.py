@@ -6,6 +6,7 @@ import ast
 import contextlib
 from collections.abc import Iterator
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...ir import types
 from ...ir.nodes import Apply, Binder, Comprehension, Const, Do, Expr, Fold, Local, Op, Stmt
@@ -70,20 +71,17 @@ def as_set(body: Builder, node: ast.expr) -> Expr:
 @contextlib.contextmanager
 def binders_of(body: Builder, generators: list[ast.comprehension]) -> Iterator[tuple[Binder, ...]]:
     """Binders for the `for ... in ... if ...` parts; the names are bound within the context."""
-    names = dict(body.names)
-    before = dict(body.narrowed)
-    defined = set(body.unit.defined)
     binders: list[Binder] = []
-    try:
+    with (
+        replaced(body, "names", dict(body.names)),
+        replaced(body, "narrowed", dict(body.narrowed)),
+        replaced(body.unit, "defined", set(body.unit.defined)),
+    ):
         for generator in generators:
             if generator.is_async:
                 body.fail(Code.SUBSET, "async is outside the language", generator.target)
             binders += _binders(body, generator)
         yield tuple(binders)
-    finally:
-        body.names = names
-        body.narrowed = before
-        body.unit.defined = defined
 
 
 def _binders(body: Builder, generator: ast.comprehension) -> list[Binder]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ...base.diagnostics import Code
@@ -22,18 +22,15 @@ from ..dispatch import hooks
 def note_objects(body: Builder, value: object, node: ast.expr) -> bool:
     """Make the classes of the objects in a constant known. True if there are any."""
     try:
-        classes = dict.fromkeys(map(type, _admitting(value)))
+        is_collection = isinstance(value, COLLECTIONS) and not isinstance(value, range)
+        parts = parts_of(value) if is_object(value) or is_collection else ()
+        classes = dict.fromkeys(type(one) for one in parts if is_object(one))
     except RecursionError:
         advice = "refer to the other object by its index or key"
         body.fail(Code.TYPE, "this constant contains itself", node, advice)
     found = [cls for cls in classes if has_identity(cls) or own_method(cls, "__call__")]
     body.unit[ClassesOfConstants].update(body.record(cls, node).name for cls in found)
     return bool(found)
-
-
-def _admitting(value: object) -> Iterator[object]:
-    walked = is_object(value) or (isinstance(value, COLLECTIONS) and not isinstance(value, range))
-    return filter(is_object, parts_of(value) if walked else ())
 
 
 def declaration(name: str, value: Any) -> str:

@@ -85,11 +85,7 @@ def _pop_item(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) ->
 
 @DICT_CHANGES.entry((OrderedDict, "move_to_end"))
 def _move_to_end(body: Builder, whole: Expr, receiver: ast.expr, node: ast.Call) -> Outcome:
-    moved = _moved(body, body.expression(receiver), node)
-    return stores.store(body, receiver, moved, node, gains=frozenset()), None
-
-
-def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
+    whole = body.expression(receiver)
     block = blocks.PureBlock(body, node)
     given = arguments.given(body, node, "key", "last=")
     key = block.let(dict_reads.key_for(body, dicts.type_of(whole), given["key"]))
@@ -99,7 +95,8 @@ def _moved(body: Builder, whole: Expr, node: ast.Call) -> Expr:
         Apply(whole.type, Op.WITH, (whole, key, value), name, span=block.span)
         for name in (dicts.BACK, dicts.FRONT)
     )
-    return block.done(dicts.copy(construct.conditional(last, back, front)))
+    moved = block.done(dicts.copy(construct.conditional(last, back, front)))
+    return stores.store(body, receiver, moved, node, gains=frozenset()), None
 
 
 def _end(body: Builder, whole: Expr, node: ast.Call) -> Expr:

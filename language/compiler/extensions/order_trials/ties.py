@@ -57,10 +57,6 @@ def lifted(unit: CompileUnit, root: N, found: set[LoopKey]) -> N:
     return cast(N, made) if found else root
 
 
-def _is_check(unit: CompileUnit, stmt: Stmt) -> bool:
-    return isinstance(stmt, Bind) and stmt.name in unit[OrderTracker].picks.values()
-
-
 def _has_tie(unit: CompileUnit, value: Expr) -> bool:
     match value:
         case Do(_, body, result):
@@ -83,8 +79,9 @@ def _flat(unit: CompileUnit, value: Expr, out: list[Stmt]) -> Expr:
 
     match value if _has_tie(unit, value) else None:
         case Do(_, body, last):
+            checks = unit[OrderTracker].picks.values()
+            body = tuple(one for one in body if not (isinstance(one, Bind) and one.name in checks))
             # The same expression may stand elsewhere too, so it gets new names.
-            body = tuple(one for one in body if not _is_check(unit, one))
             own = (one.name for one in statements_of(body) if isinstance(one, Bind))
             names = {name: unit.fresh(name) for name in dict.fromkeys(own)}
             block = (*body, *arm(last))
