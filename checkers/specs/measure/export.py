@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 
 import numpy as np
 
@@ -61,12 +62,10 @@ class _ExportedMarkovChain:
     def rows(self) -> Iterator[list[tuple[int, float]]]:
         """The edges of each state. Both tools want a loop in a state that has none."""
         rates = self.rates
-        first = rates.indptr.tolist()
         target = rates.indices.tolist()
         rate = rates.data.tolist()
-        for state in range(len(first) - 1):
-            at = slice(first[state], first[state + 1])
-            yield list(zip(target[at], rate[at], strict=True)) or [(state, 1.0)]
+        for state, (start, end) in enumerate(pairwise(rates.indptr.tolist())):
+            yield list(zip(target[start:end], rate[start:end], strict=True)) or [(state, 1.0)]
 
 
 def _require_start_forgotten(process: MarkovProcess, question: MarkovQuery) -> None:

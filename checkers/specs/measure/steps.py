@@ -179,11 +179,10 @@ class BatchStepper:
             binding = FirstSeenNumbering[Label]()
             found.sort(key=lambda one: binding(replace(one[0].label, choices=())))
         for step, target in found:
-            yield step._replace(label=self._plain(step.label)), target
-
-    def _plain(self, label: Label) -> Label:
-        detailed = label.choices or label.action in self._detailed
-        return label if detailed else Label(label.action, label.kind)
+            label = step.label
+            if not label.choices and label.action not in self._detailed:
+                label = Label(label.action, label.kind)
+            yield step._replace(label=label), target
 
 
 class NativeBatchStepper(BatchStepper):

@@ -6,7 +6,7 @@ import contextlib
 import logging
 import math
 import sys
-from dataclasses import replace
+from dataclasses import KW_ONLY, dataclass, replace
 
 from quorate.checkers.growing_parts import GrowingPart
 from quorate.language.ir.capacity import OutOfCapacity, cells, has_built_strings, is_open
@@ -42,6 +42,7 @@ def _unbounded(compiled: CompiledCheck) -> list[Variable]:
     return [one for one in compiled.instance.ir.variables if is_open(one.type)]
 
 
+@dataclass(eq=False)
 class UnboundedGrowthMonitor:
     """Measures the variables without bounds, and ends a search that cannot succeed.
 
@@ -50,26 +51,23 @@ class UnboundedGrowthMonitor:
     says that the user expects more states than memory holds.
     """
 
-    def __init__(
-        self,
-        compiled: CompiledCheck,
-        search: BreadthFirstSearch,
-        *,
-        measures: bool,
-        may_be_huge: bool,
-    ) -> None:
-        self.compiled = compiled
-        self.search = search
+    compiled: CompiledCheck
+    search: BreadthFirstSearch
+    _: KW_ONLY
+    measures: bool
+    may_be_huge: bool
+
+    def __post_init__(self) -> None:
         self.growing: tuple[GrowingPart, ...] = ()
         self._announced: dict[str, str] = {}
         self.proposed: dict[str, str] = {}
-        self._measures = measures
         self._next_check = CHECK_AFTER
-        functions = search.functions
+        functions = self.search.functions
         each = 8 * functions.words
-        budget = search.budget
-        unpacked = max(each, 8 * sum(cells(one.type) for one in _unbounded(compiled)))
-        self._endless_from = math.inf if may_be_huge else max(_ENDLESS, budget // (unpacked + 16))
+        budget = self.search.budget
+        unpacked = max(each, 8 * sum(cells(one.type) for one in _unbounded(self.compiled)))
+        fitting = budget // (unpacked + 16)
+        self._endless_from = math.inf if self.may_be_huge else max(_ENDLESS, fitting)
         self._graph_up_to = budget // (each + _GRAPH) if functions.conditions else math.inf
 
     def reason_to_stop(self, states: int) -> SearchEnd | None:
@@ -138,7 +136,7 @@ class UnboundedGrowthMonitor:
         types = [one.type for one in instance.ir.variables]
         has_strings = not complete and any(map(has_built_strings, types))
         unbounded = has_strings or _unbounded(self.compiled)
-        if not self._measures or instance.shape is None or not unbounded:
+        if not self.measures or instance.shape is None or not unbounded:
             return
         if self.search.figures.cut and "numpy" not in sys.modules and free_memory() < _NUMPY:
             return  # advice is not worth the verdict

@@ -115,7 +115,8 @@ class LivenessBatchCheck:
         cases = [1 << bit for bit in range(f.BATCH) if own >> bit & 1]
         for case in cases:
             if case & self._suspects and not found.lasso:
-                found.lasso = self._lasso(claim, case)
+                lassos, prefix = self._find_prefix(claim, case)
+                found.lasso = lassos.lasso(prefix) if prefix else None
         for case in cases:
             if not found.lasso and not found.cut:
                 found.cut = self._cut(claim, case)
@@ -194,10 +195,6 @@ class LivenessBatchCheck:
         if prefix and not lassos.may_stay(prefix[-1]):
             self._require_sharp(claim)
         return lassos, prefix
-
-    def _lasso(self, claim: Property, case: int) -> tuple[list[Words], int] | None:
-        lassos, prefix = self._find_prefix(claim, case)
-        return lassos.lasso(prefix) if prefix else None
 
     def _cut(self, claim: Property, case: int) -> str:
         """Describe the nearest cut that hides the answer; empty if there is none."""

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
 from quorate.language.ir import nodes, types
@@ -44,9 +45,7 @@ def narrowed(spec: SpecIR, widths: Widths) -> NarrowSpec:
         return NarrowSpec(spec)
     narrow = NarrowTypes(widths, _enumerated_records(spec))
     kinds = {one.name: narrow(one.type, one.name) for one in spec.variables}
-
-    def unit(root: object, parameters: Sequence[nodes.Parameter] = ()) -> _Retyper:
-        return _Retyper(narrow, kinds, root, parameters)
+    unit = partial(_Retyper, narrow, kinds)
 
     def mapped(item: nodes.Refinement) -> nodes.Refinement:
         pairs = zip(item.mapping, item.abstract.variables, strict=True)
@@ -105,6 +104,7 @@ def _source(action: nodes.Action, depth: int) -> Expr | None:
     return found.values
 
 
+@dataclass(eq=False)
 class _Retyper:
     """Retypes one action, property or initial value.
 
@@ -112,19 +112,16 @@ class _Retyper:
     Building the value in that type saves a conversion.
     """
 
-    def __init__(
-        self,
-        narrow: NarrowTypes,
-        variables: dict[str, Type],
-        root: object,
-        parameters: Sequence[nodes.Parameter],
-    ) -> None:
-        self._narrow = narrow
-        self._variables = variables
-        self._locals = {one.name: narrow(one.type) for one in parameters}
+    _narrow: NarrowTypes
+    _variables: dict[str, Type]
+    _root: object
+    _parameters: Sequence[nodes.Parameter] = ()
+
+    def __post_init__(self) -> None:
+        self._locals = {one.name: self._narrow(one.type) for one in self._parameters}
         self._assigned: set[str] = set()  # locals whose type a `Bind` has settled
-        chosen = [one.binder.name for one in parts_of(root) if type(one) is nodes.Choose]
-        times = Counter([*chosen, *(one.name for one in find(root, nodes.Bind))])
+        chosen = [one.binder.name for one in parts_of(self._root) if type(one) is nodes.Choose]
+        times = Counter([*chosen, *(one.name for one in find(self._root, nodes.Bind))])
         self._reassigned = {name for name, count in times.items() if count > 1}
         self._shared = self._reassigned.intersection(chosen)
 

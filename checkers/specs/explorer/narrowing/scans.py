@@ -25,23 +25,20 @@ _MANY = 1 << 22  # words of states from which on optimised code pays
 _LEAST = -(1 << 63)
 
 
-class _StateLoop:
-    """A function that runs a body on each state, with the address of a buffer for its results."""
+def _state_loop(
+    words: int, states: int, body: Callable[[LlvmFunction, Pointer, Word], None]
+) -> Callable[[bytes, int], int]:
+    """A function that runs a body on each state, with the address of a buffer for its results.
 
-    def __init__(
-        self, words: int, states: int, body: Callable[[LlvmFunction, Pointer, Word], None]
-    ) -> None:
-        """`states` says how many there will be in all."""
-        module = LlvmModule()
-        parameters = "ptr noalias %states, i64 %count, ptr noalias %out"
-        fn = module.function("each", parameters, "i64", internal=False)
-        fn.count(0, "%count", lambda at, _: body(fn, fn.offset("%states", fn.mul(at, words)), at))
-        fn.give(0)
-        self._size = 8 * words
-        self._code = _compiled(module.text(), FAST if states * words > _MANY else QUICK)
-
-    def __call__(self, states: bytes, out: int) -> int:
-        return call(self._code.addresses["each"], states, len(states) // self._size, out)
+    `states` says how many there will be in all.
+    """
+    module = LlvmModule()
+    parameters = "ptr noalias %states, i64 %count, ptr noalias %out"
+    fn = module.function("each", parameters, "i64", internal=False)
+    fn.count(0, "%count", lambda at, _: body(fn, fn.offset("%states", fn.mul(at, words)), at))
+    fn.give(0)
+    code = _compiled(module.text(), FAST if states * words > _MANY else QUICK)
+    return lambda packed, out: call(code.addresses["each"], packed, len(packed) // (8 * words), out)
 
 
 @lru_cache(maxsize=16)
@@ -64,7 +61,7 @@ class ExtremeStates:
                 if name in variables:
                     self._visit(fn, at, read(fn, place))
 
-        self._loop = _StateLoop(layout.words, states, body)
+        self._loop = _state_loop(layout.words, states, body)
         self._table = (ctypes.c_int64 * (2 * self._entries))(*[_LEAST, 0] * self._entries)
         self._best: dict[int, Words] = {}
 
@@ -124,7 +121,7 @@ def recoder(old: StateLayout, new: StateLayout, states: int) -> Callable[[bytes]
         for name, place in state_places(new, fn.offset("%out", fn.mul(at, new.words)), fn).items():
             write(fn, place, coerce(fn, read(fn, given[name]), place.layout, lambda: fn.give(1)))
 
-    loop = _StateLoop(old.words, states, body)
+    loop = _state_loop(old.words, states, body)
 
     def recode(packed: bytes) -> bytes:
         out = ctypes.create_string_buffer(len(packed) // old.words * new.words)

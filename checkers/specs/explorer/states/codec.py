@@ -21,7 +21,6 @@ from .layout import (
     BitLayout,
     FieldPosition,
     NullableLayout,
-    ScalarLayout,
     StateLayout,
     StructLayout,
     ValueLayout,
@@ -99,18 +98,25 @@ class ValuePacker:
 
     def code(self, layout: ValueLayout, value: Value) -> int:
         """The bit field of a value of a small type."""
-        match layout:
-            case ScalarLayout():
-                return self._position(layout.kind, value)
-            case NullableLayout(inner=inner):
-                return 0 if value is None else 1 + self.code(inner, value)
+        match layout.kind:
+            case types.IntType(low):
+                return int(value) - int(low)
+            case types.EnumType(_, members):
+                return members.index(name_of(value))
+            case types.NodeType():
+                return int(value.index)
+            case types.BoolType():
+                return int(value)
+        if isinstance(layout, NullableLayout):
+            return 0 if value is None else 1 + self.code(layout.inner, value)
         return self._words(layout, value)[0]
 
     def _words(self, layout: ValueLayout, value: Value) -> list[int]:
         words = [0] * layout.size
         match layout:
-            case BitLayout():
-                mask = self._mask(layout, value)
+            case BitLayout(kind=types.SetType(element)):
+                ranks = self._rank(element)
+                mask = sum(1 << ranks[member] for member in value)
                 return [mask >> (WORD * i) & (2**WORD - 1) for i in range(layout.size)]
             case StructLayout():
                 for part, item in self._filled(layout, value):
@@ -122,18 +128,6 @@ class ValuePacker:
                 for index, item in enumerate(items):
                     self.put(words, layout.position(index), item)
         return words
-
-    def _position(self, kind: types.Type, value: Value) -> int:
-        match kind:
-            case types.EnumType(_, members):
-                return members.index(name_of(value))
-            case types.NodeType():
-                index: int = value.index
-                return index
-            case types.BoolType():
-                return int(value)
-        assert hasattr(kind, "low")
-        return int(value) - int(kind.low)
 
     def _filled(self, layout: StructLayout, value: Value) -> list[tuple[FieldPosition, Value]]:
         """The parts that a value has, with their values."""
@@ -164,11 +158,6 @@ class ValuePacker:
                 return [value.get(item, 0) for item in self.domain(element)]
         return sorted(value.items(), key=lambda entry: order_key(entry[0]))
 
-    def _mask(self, layout: BitLayout, value: frozenset[Value]) -> int:
-        assert isinstance(layout.kind, types.SetType)
-        ranks = self._rank(layout.kind.element)
-        return sum(1 << ranks[element] for element in value)
-
     # From words
 
     def get(self, words: Sequence[int], part: FieldPosition) -> Value:
@@ -180,11 +169,17 @@ class ValuePacker:
 
     def value(self, layout: ValueLayout, code: int) -> Value:
         """The value of a bit field."""
-        match layout:
-            case ScalarLayout():
-                return self._scalar(layout, code)
-            case NullableLayout(inner=inner):
-                return None if code == 0 else self.value(inner, code - 1)
+        match layout.kind:
+            case types.IntType(low):
+                return code + low
+            case types.EnumType(name, members):
+                return self._universe.member(name, members[code])
+            case types.NodeType(sort):
+                return self._universe.nodes[sort.name][code]
+            case types.BoolType():
+                return bool(code)
+        if isinstance(layout, NullableLayout):
+            return None if code == 0 else self.value(layout.inner, code - 1)
         return self._wide(layout, [code])
 
     def _wide(self, layout: ValueLayout, words: Sequence[int]) -> Value:
@@ -197,9 +192,10 @@ class ValuePacker:
 
     def _decoded(self, layout: ValueLayout, words: Sequence[int]) -> Value:
         match layout:
-            case BitLayout():
+            case BitLayout(kind=types.SetType(element)):
                 mask = sum(word << (WORD * index) for index, word in enumerate(words))
-                return self._members(layout, mask)
+                domain = self.domain(element)
+                return frozenset(domain[i] for i in range(layout.count) if mask >> i & 1)
             case StructLayout():
                 return self._struct(layout, words)
             case ArrayLayout(header=header):
@@ -207,16 +203,6 @@ class ValuePacker:
                 items = [self.get(words, layout.position(index)) for index in range(count)]
                 return self._collected(layout, items)
         raise AssertionError(layout)
-
-    def _scalar(self, layout: ScalarLayout, code: int) -> Value:
-        match layout.kind:
-            case types.EnumType(name, members):
-                return self._universe.member(name, members[code])
-            case types.NodeType(sort):
-                return self._universe.nodes[sort.name][code]
-            case types.BoolType():
-                return bool(code)
-        return code + layout.low
 
     def _struct(self, layout: StructLayout, words: Sequence[int]) -> Value:
         parts = layout.parts
@@ -229,11 +215,6 @@ class ValuePacker:
             case types.UnionType(variants):
                 return self.get(words, parts[variants[self.get(words, parts[TAG])].name])
         raise AssertionError(layout)
-
-    def _members(self, layout: BitLayout, mask: int) -> frozenset[Value]:
-        assert isinstance(layout.kind, types.SetType)
-        domain = self.domain(layout.kind.element)
-        return frozenset(domain[i] for i in range(layout.count) if mask >> i & 1)
 
     def _collected(self, layout: ArrayLayout, items: list[Value]) -> Value:
         match layout.kind:

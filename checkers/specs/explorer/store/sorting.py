@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import functools
 from bisect import bisect_left
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from itertools import accumulate
@@ -57,17 +58,13 @@ class KeySorter:
     def __init__(self, pool: SearchThreadPool, most: int) -> None:
         self.most = most
         self._pool = pool
-        self._buffers: dict[int, AlignedBuffer] = {}
+        words = (64 // c.DIGIT + 2) << c.DIGIT
+        self._buffers = defaultdict[int, AlignedBuffer](lambda: AlignedBuffer(words))
 
     @functools.cached_property
     def kernels(self) -> dict[str, Kernel]:
         """The kernels, which small searches do without."""
         return kernels_of("runs", FAST)
-
-    def _buffer(self, worker: SearchWorker) -> int:
-        if worker.number not in self._buffers:
-            self._buffers[worker.number] = AlignedBuffer((64 // c.DIGIT + 2) << c.DIGIT)
-        return self._buffers[worker.number].address
 
     def sort(
         self, sources: Sequence[KeyArray], scratch: Callable[[int], int]
@@ -108,7 +105,7 @@ class KeySorter:
             keys = first + 8 * starts[part]
             count = counts[part]
             spare = keys + 8 * starts[-1]
-            done = self.kernels["sort"](keys, count, spare, self._buffer(worker))
+            done = self.kernels["sort"](keys, count, spare, self._buffers[worker.number].address)
             marks = keys + spare - done
             return SortedKeyRange(done, self.kernels["prepare"](done, count, marks), marks)
 
@@ -120,7 +117,7 @@ class KeySorter:
         """Remove the keys that are in some runs. Raises StateStoreError."""
         mark = self.kernels["mark"]
         view = keys.view()
-        buffer = self._buffer(worker)
+        buffer = self._buffers[worker.number].address
         for run in runs if keys.count else ():
             for segment in run[bisect_left(run, view[0], key=lambda one: one.last) :]:
                 if segment.first > view[-1]:

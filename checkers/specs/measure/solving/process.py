@@ -240,7 +240,8 @@ class _PolicyIteration:
                 return ratio
             before = ratio
             policy, ratio, worth, noise = self._judged(better)
-            if not sure.any() and not self._beats(ratio, before):
+            is_better = ratio.low > before.high if self.sign > 0 else ratio.high < before.low
+            if not sure.any() and not is_better:
                 return ValueBounds(min(ratio.low, before.low), max(ratio.high, before.high))
         raise UnsolvableChain("the search for the best schedule does not end")
 
@@ -253,9 +254,6 @@ class _PolicyIteration:
             if not undone.any():
                 return policy
             policy = np.where(undone, old, policy)
-
-    def _beats(self, one: ValueBounds, other: ValueBounds) -> bool:
-        return one.low > other.high if self.sign > 0 else one.high < other.low
 
 
 def is_point(interval: ValueBounds) -> bool:
