@@ -158,6 +158,8 @@ MOST_ARGUMENTS = 256
 """The number of values, at most, that `argument_values` gives for a parameter."""
 SAFETY = PropertyKind.ALWAYS, PropertyKind.STEP
 """The kinds of property that one state or one step can violate."""
+WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
+"""The kinds of property that one state or one step can fulfil."""
 
 
 @dataclass(frozen=True)

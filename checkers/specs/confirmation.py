@@ -13,8 +13,8 @@ from operator import eq
 
 from quorate.language.evaluation.traps import ASSERTIONS
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import Property, PropertyKind, Refinement, TrapKind
-from quorate.language.semantics import Semantics
+from quorate.language.ir.nodes import Property, Refinement, TrapKind
+from quorate.language.semantics import SAFETY, Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.support.limits import Limit, LimitReached
@@ -194,8 +194,7 @@ class TraceConfirmer:
         trace = self.trace(run, "bounds", "bounds")
         note = f"{name} cannot be evaluated: {trap.message}"
         if trap.kind is TrapKind.ASSERT:
-            claims = (PropertyKind.ALWAYS, PropertyKind.STEP)
-            own = any(one.name == name and one.kind in claims for one in self.properties)
+            own = any(one.name == name and one.kind in SAFETY for one in self.properties)
             trace = self.trace(run, name if own else ASSERTIONS, "assertion")
             note = f"{name} fails: {trap.message}"
         return replace(trace, meta=replace(trace.meta, note=note, failed_at=trap.place)), trap

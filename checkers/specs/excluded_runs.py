@@ -23,7 +23,7 @@ from quorate.language.outline import SpecOutline
 from quorate.language.semantics import TemporalSemantics
 from quorate.language.values.labels import Trapped
 from quorate.support.limits import LimitReached, Stop
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import OmissionKind
 from quorate.traces.claims.lassos import with_unassumed
 from quorate.traces.trace import OF_RUNS, Trace
 
@@ -60,25 +60,17 @@ def within_specification(
     excluding = [name for name, formula in assumed.items() if not ltl.is_liveness(formula)]
     if result.verdict is Verdict.HOLDS and not any(result.claims.fair_runs.values()):
         exists = _Behaviours(semantics, semantics.machine, seconds).exists()
-        if not exists:
-            names = ", ".join(assumed)
-            is_unknown = exists is None
-            result = result.omitting(
-                _no_known_behaviour(names, bool(excluding)) if is_unknown else _no_behaviour(names)
-            )
+        names = ", ".join(assumed)
+        if exists is None:
+            unknown = OmissionKind.NO_BEHAVIOUR.of(f"no run is known to satisfy {names}")
+            remedy = "check a smaller instance"
+            result = result.omitting(replace(unknown, is_doubt=bool(excluding), own_remedy=remedy))
+        elif not exists:
+            why = f"the specification has no behaviour, since no fair run satisfies {names}"
+            result = result.omitting(OmissionKind.NO_BEHAVIOUR.of(why))
     if excluding:
         result = _with_excluded_states(result, semantics.machine, ", ".join(excluding))
     return result
-
-
-def _no_behaviour(conjuncts: str) -> Omission:
-    why = f"no fair run satisfies {conjuncts}"
-    return OmissionKind.NO_BEHAVIOUR.of(f"the specification has no behaviour, since {why}")
-
-
-def _no_known_behaviour(conjuncts: str, is_doubt: bool) -> Omission:
-    unknown = OmissionKind.NO_BEHAVIOUR.of(f"no run is known to satisfy {conjuncts}")
-    return replace(unknown, is_doubt=is_doubt, own_remedy="check a smaller instance")
 
 
 def _with_excluded_states(result: CheckResult, machine: Machine, conjuncts: str) -> CheckResult:

@@ -9,6 +9,7 @@ from itertools import accumulate
 
 from quorate.language.base.kinds import ASSERTIONS, PropertyKind, TrapKind
 from quorate.language.machine import Machine, PropertyRule, SearchFigures
+from quorate.language.semantics import SAFETY, WITNESSES
 from quorate.support.errors import UsageError
 from quorate.support.limits import (
     CANCELLATIONS,
@@ -52,8 +53,6 @@ from .search_claims import SearchClaims
 DEEPEST = 10_000
 """The default limit of depth: a lone counter would otherwise run until the memory is full."""
 
-_WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
-_CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 _SAMPLE = 200  # states of each third of the depth, in which growth is looked for
 _FOR_RUNS = 0.2  # of the time so far, for the runs that tell what is bounded
 _RARITY = 20  # A look for growth is followed by a search that takes so many times as long.
@@ -195,6 +194,7 @@ class _CPythonModelCheck:
             states = (dict(zip(run.variables, state, strict=True)) for state in run.states)
             parts = growth.admitting(parts, states)
         growing = growth.limits_of(parts)
+        untaken = (name for name, steps in search.coverage.items() if not steps)
         return CheckResult(
             engine=PYTHON,
             verdict=verdict,
@@ -215,7 +215,7 @@ class _CPythonModelCheck:
                 levels=tuple(search.levels),
                 coverage=search.coverage,
                 found_by=search.found_by(),
-                switched_off=tuple(self._switched_off()),
+                switched_off=tuple(filter(self._machine.is_switched_off, untaken)),
             ),
             claims=ClaimDetails(
                 witnesses={name: len(trace.states) for name, trace in runs.items()},
@@ -235,11 +235,6 @@ class _CPythonModelCheck:
             ),
         )
 
-    def _switched_off(self) -> Iterator[str]:
-        for name, steps in self._search.coverage.items():
-            if not steps and self._machine.is_switched_off(name):
-                yield name
-
     def _decide(self) -> None:
         """Judge what needs a complete search."""
         search = self._search
@@ -247,14 +242,14 @@ class _CPythonModelCheck:
         claims = {one.name: one for one in search.claims}
         for name in verdicts:
             kind = claims[name].kind if name in claims else PropertyKind.ALWAYS
-            if kind in _CLAIMS:
+            if kind in SAFETY:
                 verdicts[name] = PropertyVerdict.HOLDS
-            elif kind in _WITNESSES and name not in search.witnesses and search.outside:
+            elif kind in WITNESSES and name not in search.witnesses and search.outside:
                 self._open[name] = NOT_EXPANDED
-            elif kind in _WITNESSES and name not in search.witnesses:
+            elif kind in WITNESSES and name not in search.witnesses:
                 verdicts[name] = PropertyVerdict.UNREACHED
                 self._violations.append(unreached(name, of_steps=kind.of_steps))
-        for claim in (one for one in search.claims if one.kind not in (*_CLAIMS, *_WITNESSES)):
+        for claim in (one for one in search.claims if one.kind not in (*SAFETY, *WITNESSES)):
             try:
                 found = self._answer(claim)
             except (LimitReached, MemoryError) as stop:
@@ -322,7 +317,7 @@ class _CPythonModelCheck:
             fails = "fails" if asserted else "cannot be evaluated"
             note = trap.message if label else f"{name or 'the start'} {fails}: {trap.message}"
             claim = self._machine.rules.claims.get(name)
-            name = name if claim is not None and claim.kind in _CLAIMS else ASSERTIONS
+            name = name if claim is not None and claim.kind in SAFETY else ASSERTIONS
             name, kind = (name, "assertion") if asserted else ("bounds", "bounds")
         trace = None
         if path is not None:

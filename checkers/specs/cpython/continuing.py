@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from quorate.language.base.kinds import PropertyKind
 from quorate.language.machine import MachineState, Predicate, PropertyRule
+from quorate.language.semantics import SAFETY
 
 from .search import CPythonStateSearch, EvidenceRun, PathToState
 from .uniform_runs import UniformRuns
-
-_SAFETY = PropertyKind.ALWAYS, PropertyKind.STEP
 
 
 class ContinuingSearch(CPythonStateSearch):
@@ -36,7 +34,7 @@ class ContinuingSearch(CPythonStateSearch):
             return
         super()._judge(claim, states, path, part)
         finding = self.failures.get(claim.name)
-        if finding and claim.kind in _SAFETY and self.passes(finding):
+        if finding and claim.kind in SAFETY and self.passes(finding):
             self._last = self.failures.pop(claim.name)
 
 

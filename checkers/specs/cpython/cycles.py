@@ -125,6 +125,7 @@ class _LivenessCheck:
         has_formulas = any(rule.formula for rule in self._fairness)
         self._formulas = search.step_fairness if has_formulas else None
         self._obligations = cache(partial(obligations_of, rules=self._fairness))
+        self._is_budget = partial(is_budget, search.machine, claim)
         self._settled = _where(search, claim, claim.once, ())
         self._enabled: list[frozenset[Obligation]] = []
         self._repeatable: list[dict[int, tuple[Label, frozenset[Obligation]]]] = []
@@ -167,9 +168,6 @@ class _LivenessCheck:
                 self._search.require_limits()
                 met = met.union(self._formulas.met(at, self._search.states[to], met))
         return met
-
-    def _is_budget(self, name: str) -> bool:
-        return is_budget(self._search.machine, self._claim, name)
 
     def answer(self) -> LivenessVerdict:
         """The verdict for all values of the parameters."""

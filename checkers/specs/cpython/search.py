@@ -21,6 +21,7 @@ from quorate.language.machine import (
     Reduction,
     SearchFigures,
 )
+from quorate.language.semantics import WITNESSES
 from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.support.limits import (
     NO_MEMORY,
@@ -39,7 +40,6 @@ from .step_fairness import StepFairness
 OUTSIDE = -1
 """The number of a state outside the constraint."""
 
-_WANTED = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 _RESERVE = 128 << 20  # bytes that are left for the result
 _CHECK_EVERY = 0.2  # seconds between looks at the memory
 _MANY_STARTS = 10_000  # initial states between looks at the limits
@@ -318,7 +318,7 @@ class CPythonStateSearch:
         path: PathToState,
         part: Predicate | None = None,
     ) -> None:
-        wanted = claim.kind in _WANTED
+        wanted = claim.kind in WITNESSES
         try:
             if self.machine.is_true(part or claim.function, states) is wanted:
                 found = self.witnesses if wanted else self.failures

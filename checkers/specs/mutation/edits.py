@@ -9,10 +9,10 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple, TypeVar
 
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.base.kinds import PropertyKind
 from quorate.language.inspection import ChangedParts, MutantName, SourceEditor, SourceMutation
 from quorate.language.instance import Instance
 from quorate.language.machine import Machine, MachineState
+from quorate.language.semantics import WITNESSES
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
@@ -33,7 +33,6 @@ QUICK_STATES = 1_000
 """Under a time limit, all mutants are first searched so far, since most fail early."""
 
 _LEAST_DEPTH = 100
-_WITNESSES = PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP
 
 _Task = TypeVar("_Task")
 _Answer = TypeVar("_Answer")
@@ -265,7 +264,7 @@ def _claims_of(one: EditedInstance) -> list[str]:
     rules = machine_of(one.expected.instance).rules.claims
     decided = (name for name in one.expected.properties if name not in one.result.claims.undecided)
     names = (name for name in decided if name in rules)
-    return [name for name in names if rules[name].kind not in _WITNESSES]
+    return [name for name in names if rules[name].kind not in WITNESSES]
 
 
 def _probe_in(one: EditedInstance, probe: SourceMutation | MutantName) -> Instance | None:

@@ -6,9 +6,8 @@ import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-from quorate.language.base.kinds import PropertyKind
 from quorate.language.ir.nodes import Property
-from quorate.language.semantics import Semantics
+from quorate.language.semantics import WITNESSES, Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
 
@@ -16,7 +15,6 @@ from .graph import Edge, SampledGraph
 
 MOST_STEPS = 14
 """The steps of a run that is still taken in at a glance."""
-_WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 
 _Path = tuple[Edge, ...]
 
@@ -56,7 +54,7 @@ def typical_run(graph: SampledGraph, claims: Sequence[Property]) -> TypicalRun |
     runs = [
         run
         for claim in claims
-        if claim.kind in _WITNESSES
+        if claim.kind in WITNESSES
         and (run := _witness_run(graph, paths, claim))
         and 2 * len(run.actions) >= len(widest.actions)
     ]

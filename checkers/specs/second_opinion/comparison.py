@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any
 
-from quorate.language.base.kinds import PropertyKind
 from quorate.language.cpython.machine import SpecMachine
 from quorate.language.cpython.rules import Function
 from quorate.language.cpython.runner import GlobalMutationError
@@ -20,6 +19,7 @@ from quorate.language.ltl.formulas import Operator, atoms_of
 from quorate.language.machine import Predicate, PropertyRule
 from quorate.language.reference import same_failure
 from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.semantics import SAFETY
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.support.limits import LimitReached
@@ -30,8 +30,6 @@ from .aliasing import cause_of
 from .compiled import MemoizedEvaluator
 from .sampling import CrossCheck, CrossCheckUnavailable, SemanticsMismatch, StatePair
 from .steps import AbstractCrossChecker, StepCrossChecker
-
-_CLAIMS = PropertyKind.ALWAYS, PropertyKind.STEP
 
 
 class CompilerCrossCheck(CrossCheck):
@@ -135,7 +133,7 @@ class CompilerCrossCheck(CrossCheck):
         if function is not None:
             own = partial(self._machine.is_true, function, [one.snapshot for one in at], case)
             theirs = self._compiled.value(method, claim.name, [one.state for one in at], case)
-            self._failed |= self._agreed(claim.name, own, theirs) is False and claim.kind in _CLAIMS
+            self._failed |= self._agreed(claim.name, own, theirs) is False and claim.kind in SAFETY
 
     def _compare_atoms(self, kind: Operator, at: Sequence[StatePair]) -> None:
         """Compare the predicates of the formulas in a state, or their actions on a step."""

@@ -18,6 +18,7 @@ import z3
 
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Property, PropertyKind
+from quorate.language.semantics import SAFETY, WITNESSES
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition
@@ -64,13 +65,10 @@ SECONDS = 60.0
 """The time limit where neither a depth nor a time is given."""
 
 _KINDS = (
-    PropertyKind.ALWAYS,
-    PropertyKind.STEP,
-    PropertyKind.SOMETIMES,
-    PropertyKind.SOMETIMES_STEP,
+    *SAFETY,
+    *WITNESSES,
     *(kind for kind in PropertyKind if kind.of_runs and kind is not PropertyKind.TEMPORAL),
 )
-_WITNESSES = (PropertyKind.SOMETIMES, PropertyKind.SOMETIMES_STEP)
 
 
 @entry_point
@@ -136,7 +134,7 @@ class _BmcGoal:
 
     @property
     def is_witness(self) -> bool:
-        return self.item is not None and self.item.kind in _WITNESSES and not self.valueless
+        return self.item is not None and self.item.kind in WITNESSES and not self.valueless
 
 
 @dataclass
@@ -272,7 +270,7 @@ class _BoundedModelChecker:
             if item.kind.of_steps != of_steps:
                 continue
             if item.name not in self.lengths:
-                wanted = bits.same(predicate.holds, item.kind in _WITNESSES)
+                wanted = bits.same(predicate.holds, item.kind in WITNESSES)
                 shown = with_value(SmtPredicate(wanted, predicate.traps))
                 yield from self._goal(item, False, level, shown, given)
             yield from self._goal(item, True, level, any_trap(predicate.traps), given)
@@ -335,7 +333,7 @@ class _BoundedModelChecker:
         """The run to a goal that the last model has, confirmed by the reference."""
         assert goal.item is not None
         run = self._run(goal.length)
-        holds = goal.item.kind in _WITNESSES
+        holds = goal.item.kind in WITNESSES
         if goal.item.kind.of_steps:
             return self.confirmed.step(run, goal.item, holds=holds)
         return self.confirmed.state(run, goal.item, holds=holds)
@@ -410,7 +408,7 @@ class _BoundedModelChecker:
             verdict = PropertyVerdict.INCONCLUSIVE
             if not self.depth or item.kind.of_runs:
                 pass  # anything holds of no state, and a claim of progress may be empty or cut
-            elif self.covered and item.kind not in _WITNESSES:
+            elif self.covered and item.kind not in WITNESSES:
                 verdict = PropertyVerdict.HOLDS
             elif self.trapped:
                 pass  # the state after a trap is unknown

@@ -173,14 +173,12 @@ class InductiveClauseFilter:
     def _atom(self, atom: int, level: int) -> Bit:
         """A name for a ground atom on a level, so that clauses stay small. `~atom` negates it."""
         if (atom, level) not in self._atoms:
-            if atom < 0:
-                meaning = bits.negation(self._atom(~atom, level))
-            else:
-                meaning = self._defined(atom, level)
-            self._atoms[atom, level] = meaning
+            self._atoms[atom, level] = self._defined(atom, level)
         return self._atoms[atom, level]
 
     def _defined(self, atom: int, level: int) -> Bit:
+        if atom < 0:
+            return bits.negation(self._atom(~atom, level))
         grammar = self.grammar
         number = bisect.bisect_right(grammar.offsets, atom) - 1
         place = atom - grammar.offsets[number]

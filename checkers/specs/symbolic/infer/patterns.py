@@ -582,7 +582,9 @@ def _comparison(left: _PatternTerm, relation: str, right: _PatternTerm) -> AtomT
     elif left.expr.type == right.expr.type:
         test = Apply(types.BOOL, Op.EQ, pair)
     else:
-        test = _same_number(*pair)
+        # The IR has equality for one type only.
+        both_ways = Apply(types.BOOL, Op.LE, pair), Apply(types.BOOL, Op.LE, pair[::-1])
+        test = Apply(types.BOOL, Op.AND, both_ways)
     if relation == "!=":
         test = construct.negation(test)
     return AtomTemplate(f"{left.text} {relation} {right.text}", test, (*left.holes, *right.holes))
@@ -624,12 +626,6 @@ def _fields(record: _PatternTerm) -> Iterator[_PatternTerm]:
 
 def _is_small(kind: Any) -> bool:
     return isinstance(kind, types.IntType) and kind.high - kind.low < SMALL
-
-
-def _same_number(one: Expr, other: Expr) -> Expr:
-    """Equality of integers of different types, which the IR has for one type only."""
-    least = Apply(types.BOOL, Op.LE, (one, other)), Apply(types.BOOL, Op.LE, (other, one))
-    return Apply(types.BOOL, Op.AND, least)
 
 
 def _range_of(kind: Any) -> str | None:
