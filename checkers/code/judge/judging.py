@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
+from functools import cache, partial
 from typing import NamedTuple
 
 from quorate.harness.designs import state_like
@@ -79,7 +80,7 @@ class Judge:
         self._spec = SpecSteps(semantics, forced)
         _ = semantics.roles  # They may be read from files, which a run would intercept.
         self._harmless: dict[State, list[State]] = {}
-        self._followers: dict[frozenset[str], ProcessFollower] = {}
+        self._follower = cache(partial(ProcessFollower, self._spec))
 
     def returns(self, action: str) -> bool:
         """True if an action has a result."""
@@ -114,7 +115,9 @@ class Judge:
             return Judgement(is_explained=False, is_undecided=True)
         match history.events:
             case [FreeRun() as run]:
-                return self._of_free_run(search.starts, run)
+                follows = self._follower(run.actions).follows(search.starts, run)
+                is_explained = bool(follows)
+                return Judgement(is_explained, is_exact=is_explained, is_undecided=follows is None)
         found = self._judged(history, search)
         has_parts = any(call.has_parts for call in search.calls)
         if (search.interrupted or has_parts) and (found.excused or not found):
@@ -201,12 +204,6 @@ class Judge:
         states = [self._half(history) for history in halves]
         found = [state for state in states if state is not None]
         return None in states or finds_harm(self._spec, found, self._harmless, deadline)
-
-    def _of_free_run(self, starts: Iterable[State], run: FreeRun) -> Judgement:
-        if run.actions not in self._followers:
-            self._followers[run.actions] = ProcessFollower(self._spec, run.actions)
-        follows = self._followers[run.actions].follows(starts, run)
-        return Judgement(bool(follows), is_exact=bool(follows), is_undecided=follows is None)
 
     def _judged(self, history: History, search: OrderSearch) -> Judgement:
         explanations = list(map(Explanation, search.starts))

@@ -73,7 +73,10 @@ class Workload:
         if self._has_reads and random.random() < _READ_SHARE:
             return reading(run, random.choice(self._hosts[action]))
         for draw in range(2 * _DRAWS):
-            step = self._with_arguments(run, random, preferred, action)
+            values = self._any_values(random, action)
+            hosts = self._hosts[action]
+            host = preferred if preferred in hosts else random.choice(hosts)
+            step = self.step(run, host, action, values)
             if self.permits(step):
                 return step
             action = random.choice(actions if draw < _DRAWS else self.actions)
@@ -84,14 +87,6 @@ class Workload:
             return self.actions
         share = _ADMINISTRATIVE_SHARES[run.setup.seed % len(_ADMINISTRATIVE_SHARES)]
         return self._administrative if random.random() < share else self._ordinary
-
-    def _with_arguments(
-        self, run: NodeRun, random: Random, preferred: str, action: str
-    ) -> NodeStep:
-        values = self._any_values(random, action)
-        hosts = self._hosts[action]
-        host = preferred if preferred in hosts else random.choice(hosts)
-        return self.step(run, host, action, values)
 
     def _any_values(self, random: Random, action: str) -> dict[str, Value]:
         return {name: random.choice(domain) for name, domain in self._domains[action].items()}

@@ -17,6 +17,7 @@ from quorate.harness.nodes.run import Envelope, NodeRun, delivery, reading
 from quorate.harness.nodes.schedule import NodeStep
 from quorate.harness.nodes.simulator import CLOCK_JUMPS, CRASHES_WITHIN
 from quorate.harness.simulation.steps import CrashPoint
+from quorate.language.base.attributes import replaced
 
 from .tester import NodeTester
 
@@ -338,17 +339,13 @@ class Rounds:
         if self._random.random() < 0.5:
             sent = self._random.sample(sent, min(len(sent), 1))
             self._fresh = [each for each in self._fresh if each.sender != node]
-        slow = self._slow
-        self._slow = set()
-        self._is_aiming = False
-        self._restart(node)
-        for envelope in sent:
-            self._deliver(envelope)
-            while self._run.nodes[envelope.to].work:
-                if not self._take(NodeStep(EventKind.TIMEOUT, envelope.to)):
-                    break
-        self._is_aiming = True
-        self._slow = slow
+        with replaced(self, "_slow", set()), replaced(self, "_is_aiming", False):
+            self._restart(node)
+            for envelope in sent:
+                self._deliver(envelope)
+                while self._run.nodes[envelope.to].work:
+                    if not self._take(NodeStep(EventKind.TIMEOUT, envelope.to)):
+                        break
         if self._random.random() < 0.5 and not self._planned:
             self._planned.append(partial(self._change_sides, node))
 
