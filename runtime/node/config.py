@@ -6,6 +6,7 @@ import ipaddress
 import json
 import re
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, fields
 from enum import Enum
 from pathlib import Path
@@ -181,10 +182,8 @@ def _value(name: str, text: str, default: object) -> object:
         return known[text.lower()]
     if not isinstance(default, int | float):
         return text
-    try:
+    with suppress(ValueError):
         if 0 < (number := type(default)(text)) < 1 << 31:
             return number
-    except ValueError:
-        pass
     kind = "whole number" if isinstance(default, int) else "number"
     raise ConfigError(f"{name}={text[:80]}: give a {kind} above 0 and below {1 << 31}")

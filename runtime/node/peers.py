@@ -542,7 +542,7 @@ class PeerStreams:
                 link.waiting.clear()
                 await link.waiting.wait()
             while True:
-                while not self._has_news(link):
+                while not (link.queue or self._owes_greeting(link) or self._owes_mark(link)):
                     link.waiting.clear()
                     await link.waiting.wait()
                 await write(self._next_frame(link))
@@ -555,9 +555,6 @@ class PeerStreams:
         writer.add_done_callback(lambda _: self._reset(link) if link.writer is writer else None)
         self._note(link)
         return writer
-
-    def _has_news(self, link: _PeerLink) -> bool:
-        return bool(link.queue) or self._owes_greeting(link) or self._owes_mark(link)
 
     def _owes_greeting(self, link: _PeerLink) -> bool:
         return link.told != (self._me.cluster, self._me.generation)

@@ -202,22 +202,20 @@ class History:
                 one.value, one.result = map(_without_keywords, (one.value, one.result))
 
 
+@dataclass
 class _Pairing:
     """Puts events in order, and adds their operations and faults to a history."""
 
-    def __init__(
-        self, history: History, reading: HistoryReading, events: EventColumns, budget: HistoryBudget
-    ) -> None:
-        self._history = history
-        self._reading = reading
-        self._events = events
-        self._budget = budget
+    history: History
+    reading: HistoryReading
+    events: EventColumns
+    budget: HistoryBudget
 
     def run(self, order: str | None) -> None:
         """Raises BadLineError."""
-        events = self._events
-        history = self._history
-        fields = self._reading.fields
+        events = self.events
+        history = self.history
+        fields = self.reading.fields
         if "return" in fields and order == "lines":
             raise UsageError(f"{history.name}: whole operations have no order but that of time")
         if order == "time" and not fields.keys() & {"time", "return"}:
@@ -228,10 +226,10 @@ class _Pairing:
         if order == "lines" or not fields.keys() & {"time", "return"}:
             self._in_any_files(range(len(events.line)), has_ties=False)
             return
-        self._reading.order = "time"
+        self.reading.order = "time"
         if "return" not in fields:
-            times = with_decimal_points(events.time, events.line, self._reading, history.omissions)
-            events.time = parsed_times(times, events.line, self._budget, history.omissions)
+            times = with_decimal_points(events.time, events.line, self.reading, history.omissions)
+            events.time = parsed_times(times, events.line, self.budget, history.omissions)
         rows = self._by_time(order)
         has_ties = len(set(events.time)) < len(events.time)
         rows = self._in_any_files(rows, has_ties=has_ties)
@@ -250,15 +248,15 @@ class _Pairing:
             }
 
     def _by_time(self, order: str | None) -> Sequence[int]:
-        events = self._events
-        history = self._history
-        rows = range(len(self._events.line))
+        events = self.events
+        history = self.history
+        rows = range(len(self.events.line))
         times = events.time
         kinds = events.type
         own = [x for x, kind in zip(times, kinds, strict=True) if x is not None and kind != "fault"]
         untimed = [row for row in rows if times[row] is None]
         needed = next((row for row in untimed if kinds[row] in ("invoke", "ok")), None)
-        is_whole = "return" in self._reading.fields
+        is_whole = "return" in self.reading.fields
         if order is None and not is_whole and all(map(le, own, islice(own, 1, None))):
             if needed is not None:
                 history.omissions.append(
@@ -278,14 +276,14 @@ class _Pairing:
         if not is_whole and not (history.files and order):
             guess = OmissionKind.GUESSED_ORDER.of()
             history.omissions.append(replace(guess, is_doubt=order is None))
-        self._budget.check(100 * len(times))
+        self.budget.check(100 * len(times))
         return sorted(rows, key=times.__getitem__)
 
     def _in_any_files(self, rows: Sequence[int], *, has_ties: bool) -> Sequence[int]:
         """Pair the rows. If that fails, each file may have numbered its own processes."""
-        events = self._events
-        files = self._history.files
-        is_named = bool(self._reading.fields.keys() & {"process", "return"})
+        events = self.events
+        files = self.history.files
+        is_named = bool(self.reading.fields.keys() & {"process", "return"})
         if is_named or not files:
             try:
                 paired = self._paired(rows, has_ties=has_ties)
@@ -293,10 +291,10 @@ class _Pairing:
                 if not files:
                     raise
             else:
-                if files and "process" in self._reading.fields:
-                    self._reading.remarks.append("a process is the same in all files")
+                if files and "process" in self.reading.fields:
+                    self.reading.remarks.append("a process is the same in all files")
                 return paired
-        self._reading.remarks.append("each file has its own processes")
+        self.reading.remarks.append("each file has its own processes")
         events.process = [
             files[line // NEXT_FILE] + ("" if one is None else f"/{named(one)}")
             for line, one in zip(events.line, events.process, strict=True)
@@ -304,12 +302,12 @@ class _Pairing:
         return self._paired(rows, has_ties=has_ties)
 
     def _paired(self, rows: Sequence[int], *, has_ties: bool) -> Sequence[int]:
-        events = self._events
-        history = self._history
+        events = self.events
+        history = self.history
         if has_ties:
             columns = events.time, events.process, events.type
-            rows = list(in_turn(self._budget.each(rows), *columns))
-            if (row := ambiguous_row(self._budget.each(rows), *columns)) is not None:
+            rows = list(in_turn(self.budget.each(rows), *columns))
+            if (row := ambiguous_row(self.budget.each(rows), *columns)) is not None:
                 raise BadLineError(events.line[row], AMBIGUOUS)
         self._place(events.line if isinstance(rows, range) else map(events.line.__getitem__, rows))
         history.operations = []
@@ -320,7 +318,7 @@ class _Pairing:
         ordered = (x if isinstance(rows, range) else map(x.__getitem__, rows) for x in roles)
         for at, (process, kind, given, key, value, node) in enumerate(zip(*ordered, strict=True)):
             if not at & 4095:
-                self._budget.check()
+                self.budget.check()
             f = names[given]
             if kind == "fault":
                 history.faults.append(
@@ -351,7 +349,7 @@ class _Pairing:
         return rows
 
     def _place(self, places: Iterable[int]) -> None:
-        history = self._history
+        history = self.history
         history.lines = array("q", places)
         if history.files:
             history.places = history.lines
@@ -359,14 +357,14 @@ class _Pairing:
 
     def _name(self, f: Any) -> str:
         if not isinstance(f, str | None):
-            line = self._events.line[self._events.f.index(f)]
+            line = self.events.line[self.events.f.index(f)]
             raise BadLineError(line, f"f is the name of an operation, not {shown(f)}")
         return (f or "").removeprefix(":")
 
     def _unpaired(self, one: Operation | None, process: Any, kind: str, f: str, key: Any) -> str:
-        fields = self._reading.fields
+        fields = self.reading.fields
         who = f"process {named(process)}"
-        earlier = one and f"{one} of {self._history.where(one.call)}"
+        earlier = one and f"{one} of {self.history.where(one.call)}"
         if process is None:
             return (
                 "no process, and calls and answers do not alternate: --field process=NAME names it"
@@ -374,7 +372,7 @@ class _Pairing:
         if "return" in fields:
             advice = f"if it may, add --field ignore={named(fields['process'][0])}"
             return f"{who} calls before {earlier} has returned; {advice}"
-        hint = f" (in the order of time; {_BY_LINES})" * self._history.by_time
+        hint = f" (in the order of time; {_BY_LINES})" * self.history.by_time
         if one is None:
             return f"an answer without a call: {who} has no open operation{hint}"
         if kind == "invoke":
@@ -384,13 +382,13 @@ class _Pairing:
 
     def _move(self, listed: list[int]) -> None:
         """Give the events new positions. `listed` has the old one for each."""
-        history = self._history
+        history = self.history
         if all(map(le, listed, islice(listed, 1, None))):
             return
         moved = array("q", history.lines)
-        for new, old in enumerate(self._budget.each(listed)):
+        for new, old in enumerate(self.budget.each(listed)):
             moved[old] = new
-        history.operations = with_positions(history.operations, moved, self._budget)
+        history.operations = with_positions(history.operations, moved, self.budget)
         history.faults = sorted((moved[at], text) for at, text in history.faults)
         history.listed = array("q", listed)
         self._place(map((history.places or history.lines).__getitem__, listed))

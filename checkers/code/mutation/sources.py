@@ -13,30 +13,19 @@ from quorate.support.files import lines_of
 
 from ...specs.mutation.sites import MutationSite, place_of
 
-_OTHER: dict[type[ast.cmpop], type[ast.cmpop]] = {
-    ast.Lt: ast.LtE,
-    ast.LtE: ast.Lt,
-    ast.Gt: ast.GtE,
-    ast.GtE: ast.Gt,
-    ast.Eq: ast.NotEq,
-    ast.NotEq: ast.Eq,
-    ast.Is: ast.IsNot,
-    ast.IsNot: ast.Is,
-    ast.In: ast.NotIn,
-    ast.NotIn: ast.In,
+_COMPARISONS: dict[type[ast.cmpop], tuple[str, type[ast.cmpop]]] = {
+    ast.Lt: ("<", ast.LtE),
+    ast.LtE: ("<=", ast.Lt),
+    ast.Gt: (">", ast.GtE),
+    ast.GtE: (">=", ast.Gt),
+    ast.Eq: ("==", ast.NotEq),
+    ast.NotEq: ("!=", ast.Eq),
+    ast.Is: ("is", ast.IsNot),
+    ast.IsNot: ("is not", ast.Is),
+    ast.In: ("in", ast.NotIn),
+    ast.NotIn: ("not in", ast.In),
 }
-_SIGN = {
-    ast.Lt: "<",
-    ast.LtE: "<=",
-    ast.Gt: ">",
-    ast.GtE: ">=",
-    ast.Eq: "==",
-    ast.NotEq: "!=",
-    ast.Is: "is",
-    ast.IsNot: "is not",
-    ast.In: "in",
-    ast.NotIn: "not in",
-}
+"""The sign of each comparison, and the one that a mutant has in its place."""
 
 
 @dataclass(frozen=True)
@@ -71,8 +60,8 @@ def _changes(node: ast.AST) -> Iterator[tuple[ast.expr | ast.stmt, str, str, obj
                 without = [nothing if one is statement else one for one in body]
                 yield statement, "an update is left out", "body", without
         case ast.Compare(ops=[op]):
-            other = _OTHER[type(op)]
-            yield node, f"`{_SIGN[other]}`, not `{_SIGN[type(op)]}`", "ops", [other()]
+            sign, other = _COMPARISONS[type(op)]
+            yield node, f"`{_COMPARISONS[other][0]}`, not `{sign}`", "ops", [other()]
         case ast.BoolOp(op=ast.And()):
             yield node, "`or`, not `and`", "op", ast.Or()
         case ast.BoolOp(op=ast.Or()):

@@ -27,6 +27,7 @@ from quorate.harness.evidence.modules import (
     imported_by,
     is_code,
 )
+from quorate.language.base.graphs import depth_first
 from quorate.support.limits import Limit
 from quorate.support.processes import ProcessDied, ProcessPool, shared
 
@@ -73,10 +74,7 @@ def _defines_values(name: str) -> bool:
 def with_importers(modules: Sequence[str]) -> set[str]:
     """Add all transitive importers, which would otherwise keep using the unmutated code."""
     others = {name: set(imported_by(name)) for name in list(sys.modules) if is_code(name)}
-    found = set(modules)
-    while more := {name for name, imported in others.items() if imported & found} - found:
-        found |= more
-    return found
+    return set(depth_first(modules, lambda module: (x for x in others if module in others[x])))
 
 
 def judge_code_mutants(

@@ -253,9 +253,8 @@ class _ReceiptFinder:
             return self._needs.variables(steps, self.known)
         possible = {*self._named, *self.known, *self._holding(steps)}
         possible.update(filter(self._has_messages, self._names))
-        possible.update(
-            x for x in self._names if POSSIBLE_NETWORK.fullmatch(x) and self._records(x)
-        )
+        likely = filter(POSSIBLE_NETWORK.fullmatch, self._names)
+        possible.update(name for name in likely if any(map(is_compound, self._sent[name])))
         return self._needs.variables(steps, possible)
 
     def _holding(self, steps: list[SampledStep]) -> frozenset[str]:
@@ -266,9 +265,6 @@ class _ReceiptFinder:
             for at, name in enumerate(self._names)
             if all(x is not None and x in messages_in(state[at]) for state, x in pairs)
         )
-
-    def _records(self, name: str) -> list[Value]:
-        return list(filter(is_compound, self._sent[name]))
 
     def _has_messages(self, name: str) -> bool:
         return any(looks_like_message(message, self._roles) for message in self._sent[name])

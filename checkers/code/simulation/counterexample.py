@@ -36,17 +36,15 @@ class CounterexampleShrinker:
     def of(self, labels: Sequence[Label]) -> Trace | None:
         """Shrink the labels to a trace; None if they violate nothing."""
         run, violated = self._follow(labels)
-        if not violated:
-            later = self._later(run)
-            if later is None:
-                return None
-            run = later
+        failing = run if violated else self._later(run)
+        if failing is None:
+            return None
 
         def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
             shorter, violated = self._follow(labels)
             return shorter.labels if violated else None
 
-        run, _ = self._follow(shrink(run.labels, tried))
+        run, _ = self._follow(shrink(failing.labels, tried))
         return self._trace(run)
 
     def _trace(self, run: ReferenceRun) -> Trace:

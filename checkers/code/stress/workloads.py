@@ -244,11 +244,8 @@ class CounterWorkload(_WritingWorkload):
     def calls(self, client: int, random: Random) -> Calls:
         """Additions of 1 to 5, and reads."""
         while True:
-            yield (
-                ClientCall("read")
-                if random.random() < 0.3
-                else ClientCall("add", value=random.randint(1, 5))
-            )
+            reads = random.random() < 0.3
+            yield ClientCall("read") if reads else ClientCall("add", value=random.randint(1, 5))
 
     def answer(self, call: ClientCall, result: Any) -> Any:
         """A counter may be missing until something is added."""
