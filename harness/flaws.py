@@ -220,7 +220,7 @@ class FlawTester:
         for flaws in dict.fromkeys([every, needed | {name}, frozenset([name])]):
             run = trace if flaws == every else self._in_design(trace, flaws)
             pair = self._pair(run, flaws, flaws - {name})
-            if not pair.designs_differ():
+            if not lacks(pair.correct, run):
                 finding = None
                 continue
             followed = result if run is trace else self.follow(run, pair.flawed)
@@ -319,10 +319,6 @@ class _DesignPair:
     trace: Trace
     flawed: Instance
     correct: Instance
-
-    def designs_differ(self) -> bool:
-        """True if the correct design lacks a step of the trace, or its violation."""
-        return lacks(self.correct, self.trace)
 
     def judged(self, result: ReplayResult) -> ReplayResult:
         """Add the finding to a replay of the trace. There is none if the replay has broken off."""

@@ -10,13 +10,14 @@ import threading
 import traceback
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, suppress
 from enum import StrEnum
 from functools import cache
 from importlib.machinery import SourceFileLoader
 from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any
 
+from quorate.language.base.attributes import replaced
 from quorate.language.base.diagnostics import read_source
 from quorate.language.base.sources import nested
 from quorate.support.files import from_here
@@ -131,8 +132,7 @@ class LineRecorder:
                 self.table.add(topic if site.function.is_expected else f"other {topic}", file, line)
         return sites
 
-    @contextmanager
-    def following_reloads(self) -> Iterator[None]:
+    def following_reloads(self) -> AbstractContextManager[None]:
         """Give a watched file its probes whenever it is imported again."""
         load = SourceFileLoader.get_code
 
@@ -140,13 +140,9 @@ class LineRecorder:
             code = load(loader, fullname)
             if code is None or code.co_filename not in self._copies:
                 return code
-            return _replaced(code, self._copies[code.co_filename])
+            return _with_copies(code, self._copies[code.co_filename])
 
-        SourceFileLoader.get_code = get_code  # type: ignore[method-assign, assignment]
-        try:
-            yield
-        finally:
-            SourceFileLoader.get_code = load  # type: ignore[method-assign]
+        return replaced(SourceFileLoader, "get_code", get_code)
 
     def note_gap(self, gap: Gap, file: str) -> None:
         """Note that lines of the project may run unseen."""
@@ -194,8 +190,8 @@ def _is_unwound(error: BaseException | None) -> bool:
     return not isinstance(error, Exception) and type(error).__module__.startswith(OURS)
 
 
-def _replaced(code: CodeType, copies: dict[CodeType, CodeType]) -> CodeType:
-    constants = (_replaced(x, copies) if isinstance(x, CodeType) else x for x in code.co_consts)
+def _with_copies(code: CodeType, copies: dict[CodeType, CodeType]) -> CodeType:
+    constants = (_with_copies(x, copies) if isinstance(x, CodeType) else x for x in code.co_consts)
     return copies.get(code) or code.replace(co_consts=tuple(constants))
 
 

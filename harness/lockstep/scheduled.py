@@ -400,19 +400,16 @@ class ScheduledSession:
     def apply(self, label: Label, before: Named, after: Named) -> None:
         """See `Session`. A step that does not agree is noticed by the caller."""
         with watching_first(label.action):
-            self._apply(label, before, after)
-
-    def _apply(self, label: Label, before: Named, after: Named) -> None:
-        if label.action == ALL_ENDED:
-            return
-        if not self._tables:
-            self._now.run(partial(self._now.step, label, before, after))
-            return
-        step = _ReplayedSpecStep(label, before, after, move_of(self._tables, label, after))
-        if self._extended(step) or step.move is None:
-            return
-        if not state_differences(after, self.project()):
-            raise StepRefused(f"the process does not end{self.driver.pending()}")
+            if label.action == ALL_ENDED:
+                return
+            if not self._tables:
+                self._now.run(partial(self._now.step, label, before, after))
+                return
+            step = _ReplayedSpecStep(label, before, after, move_of(self._tables, label, after))
+            if self._extended(step) or step.move is None:
+                return
+            if not state_differences(after, self.project()):
+                raise StepRefused(f"the process does not end{self.driver.pending()}")
 
     def _take(self, step: _ReplayedSpecStep, extra: int) -> bool:
         now = self._now

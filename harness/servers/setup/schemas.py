@@ -10,7 +10,7 @@ import os
 import re
 import secrets
 import sys
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from dataclasses import dataclass
@@ -108,7 +108,7 @@ class Migration:
         try:
             if inspect.isawaitable(result := self._function(url)):
                 with ThreadPoolExecutor(1) as thread:  # This one may have a running loop.
-                    thread.submit(asyncio.run, _awaited(result)).result()
+                    thread.submit(asyncio.run, asyncio.wait_for(result, timeout=None)).result()
         except Exception as error:
             if not succeeded.exists():
                 raise
@@ -260,10 +260,6 @@ def _identity(value: object, by_text: bool, depth: int = 4) -> object:
     else:
         return id(value)
     return [_identity(part, by_text, max(depth - 1, 0)) for part in parts]
-
-
-async def _awaited(result: Awaitable[object]) -> None:
-    await result
 
 
 def close_pools(database: str) -> None:
