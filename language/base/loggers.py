@@ -10,6 +10,8 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, Literal
 
+from .attributes import replaced
+
 LEVELS = "debug", "info", "warning", "error", "critical", "exception"
 LOGGERS = logging.Logger, logging.RootLogger
 
@@ -52,11 +54,8 @@ def _overridden(name: str, method: Callable[..., object]) -> Iterator[None]:
     def routed(*args: object, **kwargs: object) -> object:
         return (method if threading.get_ident() == thread else usual)(*args, **kwargs)
 
-    setattr(logging.Logger, name, routed)
-    try:
+    with replaced(logging.Logger, name, routed):
         yield
-    finally:
-        setattr(logging.Logger, name, usual)
 
 
 class _ThreadStream:
@@ -78,11 +77,7 @@ _replaced: deque[_ThreadStream] = deque(maxlen=1024)
 @contextlib.contextmanager
 def redirected(stream: Literal["stdout", "stderr"], target: object) -> Iterator[None]:
     """Redirect what this thread writes to a standard stream."""
-    usual = getattr(sys, stream)
-    routed = _ThreadStream(target, usual)
+    routed = _ThreadStream(target, getattr(sys, stream))
     _replaced.append(routed)
-    setattr(sys, stream, routed)
-    try:
+    with replaced(sys, stream, routed):
         yield
-    finally:
-        setattr(sys, stream, usual)

@@ -178,6 +178,13 @@ def _last_cell_with_class(name: str) -> str:
     )
 
 
+def root_of(node: ast.expr) -> ast.expr:
+    """The start of a chain of subscripts and attributes."""
+    while isinstance(node, ast.Subscript | ast.Attribute):
+        node = node.value
+    return node
+
+
 def names_in(code: CodeType) -> set[str]:
     """The globals and attributes that some code names, in inner functions too."""
     return {name for one in nested(code) for name in one.co_names}

@@ -35,9 +35,8 @@ class RefinementTracker:
         abstract, mapped = self._machine.abstract(self._name, state)
         if (before, mapped) not in self._images:
             values = abstract.objects.state(mapped)
-            found = set[Snapshot]()
             todo: list[Snapshot | None] = [None] if before is None else list(before)
-            found.update(one for one in before or () if abstract.objects.state(one) == values)
+            found = {one for one in before or () if abstract.objects.state(one) == values}
             while todo:
                 new = self._successors(abstract, todo.pop()).get(values, set()) - found
                 found |= new

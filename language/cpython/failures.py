@@ -29,7 +29,6 @@ _KINDS: dict[type[BaseException], TrapKind] = {
     IndexError: TrapKind.INDEX,
     RecursionError: TrapKind.LIMIT,
 }
-_RAISING = {dis.opmap["RAISE_VARARGS"]}
 
 
 class NonTerminatingStep(BaseException):
@@ -79,7 +78,7 @@ def _frames(traceback: TracebackType | None) -> Iterator[TracebackType]:
 
 
 def _is_raise(at: TracebackType) -> bool:
-    return at.tb_frame.f_code.co_code[at.tb_lasti] in _RAISING
+    return at.tb_frame.f_code.co_code[at.tb_lasti] == dis.opmap["RAISE_VARARGS"]
 
 
 def _claim(at: TracebackType, error: BaseException) -> str:

@@ -15,6 +15,7 @@ from typing import Any
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind
 
+from ..base.attributes import replaced
 from ..base.failures import UNDECLARED, UNFOLLOWED, ActionDisabled, BeyondBound
 from ..base.kinds import TrapKind
 from ..declare.formulas import ClassAtom
@@ -272,13 +273,9 @@ class SpecMachine(PropertyEvaluator):
             found = options(self._run.chosen)
             return found if found and passes(frame) else []
 
-        self._run.passes_guard = passes
-        self._run.substitutes = substitutes
-        try:
+        run = self._run
+        with replaced(run, "passes_guard", passes), replaced(run, "substitutes", substitutes):
             yield
-        finally:
-            self._run.passes_guard = None
-            self._run.substitutes = None
 
     @contextlib.contextmanager
     def until(self, deadline: Deadline) -> Iterator[None]:
@@ -403,15 +400,11 @@ class SpecMachine(PropertyEvaluator):
             if step.label.is_told_as(label):
                 found.append((step, self.result()))
 
-        self.on_end = note
-        try:
-            with self.entered():
-                for rule, binding in self._known_calls(label):
-                    self.taken(rule, state, binding)
-                if not found:  # Finding all arguments in a state takes many runs of the action.
-                    self.labelled(state, label)
-        finally:
-            self.on_end = None
+        with replaced(self, "on_end", note), self.entered():
+            for rule, binding in self._known_calls(label):
+                self.taken(rule, state, binding)
+            if not found:  # Finding all arguments in a state takes many runs of the action.
+                self.labelled(state, label)
         return found
 
     def _known_calls(self, label: Label) -> list[tuple[ActionRule, Binding]]:

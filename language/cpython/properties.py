@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, S
 from functools import cached_property, partial
 from typing import Any, Self, TypeVar
 
+from ..base.attributes import replaced
 from ..base.kinds import TrapKind
 from ..values.labels import Trap, Trapped
 from .failures import trap_of
@@ -65,11 +66,8 @@ class PropertyEvaluator(SpecCodeRunner):
         if program not in self._abstract:
             self._abstract[program] = type(self)(program, {}, ordering=self.ordering)
         other = self._abstract[program]
-        other.objects.store.apart = True  # A mapping gives values.
-        try:
+        with replaced(other.objects.store, "apart", True):  # A mapping gives values.
             return other, other.objects.snapshot(live)
-        finally:
-            other.objects.store.apart = False
 
     def _value(
         self,

@@ -10,6 +10,7 @@ from typing import TypeVar
 
 from quorate.support.errors import UsageError
 
+from ..base.attributes import replaced
 from ..base.kinds import TrapKind
 from ..base.loggers import printing, redirected, silenced
 from ..declare.declarations import running
@@ -76,21 +77,18 @@ class SpecCodeRunner:
                 yield
             return
         with contextlib.ExitStack() as stack:
-            self._enter(stack)
+            stack.enter_context(watching(lambda: self._runs if self._runs % 2 else None))
+            stack.enter_context(running(self._run))
+            stack.enter_context(redirected("stdout", self.output or _NullOutput()))
+            stack.enter_context(silenced())
+            if self.output is not None:
+                stack.enter_context(redirected("stderr", self.output))
+                stack.enter_context(printing())
+            stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
+            sys.setrecursionlimit(max(sys.getrecursionlimit(), _FRAMES))
+            stack.callback(setattr, self, "_outside", None)
+            self._outside = GlobalStateWatch(self.reach, self.objects.cls)
             yield
-
-    def _enter(self, stack: contextlib.ExitStack) -> None:
-        stack.enter_context(watching(lambda: self._runs if self._runs % 2 else None))
-        stack.enter_context(running(self._run))
-        stack.enter_context(redirected("stdout", self.output or _NullOutput()))
-        stack.enter_context(silenced())
-        if self.output is not None:
-            stack.enter_context(redirected("stderr", self.output))
-            stack.enter_context(printing())
-        stack.callback(sys.setrecursionlimit, sys.getrecursionlimit())
-        sys.setrecursionlimit(max(sys.getrecursionlimit(), _FRAMES))
-        stack.callback(setattr, self, "_outside", None)
-        self._outside = GlobalStateWatch(self.reach, self.objects.cls)
 
     def _remembers(self, state: Snapshot) -> bool:
         """True if results in a state, or in two joined ones, may use the memo."""
@@ -130,15 +128,13 @@ class SpecCodeRunner:
 
     def sees_order(self, work: Callable[[], object]) -> bool:
         """True if some work with this machine runs over a set that has several elements."""
-        outer = (self.ordering, self.remembering)
         self.objects.trials.line = 0
-        self.ordering = True
-        self.remembering = False
-        try:
-            with contextlib.suppress(Trapped):
-                work()
-        finally:
-            self.ordering, self.remembering = outer
+        with (
+            replaced(self, "ordering", True),
+            replaced(self, "remembering", False),
+            contextlib.suppress(Trapped),
+        ):
+            work()
         return bool(self.objects.trials.line)
 
     def _order_trap(self) -> Trap:

@@ -31,6 +31,7 @@ from typing import Any, NamedTuple
 
 from quorate.support.annotations import annotations_of
 
+from ..base.sources import root_of
 from .declarations import choose, is_quorum, require, within
 from .parts import members_of
 
@@ -474,7 +475,7 @@ class _GuardSearch:
             case ast.Compare(subject, [ast.Eq()], ends):
                 pass
             case ast.Compare(subject, [ast.In()], [collection]):
-                ends = [_root(collection)]
+                ends = [root_of(collection)]
             case ast.Compare(_, [_, _, _, *_]):
                 return self._outer_ends(condition)
             case ast.Compare(low, [ast.Lt() | ast.LtE(), ast.Lt() | ast.LtE()], [subject, high]):
@@ -595,7 +596,7 @@ class _GuardSearch:
                     method = inspect.getattr_static(self._spec, member, None)
                     if isinstance(method, staticmethod):
                         return method.__func__, []
-                    return method, [_root(node)]
+                    return method, [root_of(node)]
                 scope = self._callee(frame, owner)[0]
                 if inspect.ismodule(scope) or isinstance(scope, type):
                     return getattr(scope, name, None), []
@@ -696,12 +697,6 @@ def _assigned(node: ast.AST) -> set[str]:
 
 def _forget(frame: _Frame, node: ast.AST) -> None:
     frame.values |= dict.fromkeys(_assigned(node), _name(_UNKNOWN))
-
-
-def _root(node: ast.expr) -> ast.expr:
-    while isinstance(node, ast.Attribute | ast.Subscript):
-        node = node.value
-    return node
 
 
 def conjuncts(test: ast.expr) -> Iterator[ast.expr]:

@@ -8,6 +8,7 @@ from functools import cached_property
 from itertools import islice
 from typing import Any
 
+from ..base.attributes import replaced
 from ..base.kinds import Kind
 from ..collections.collections import Nodes
 from ..collections.frozen import freeze
@@ -78,11 +79,8 @@ class ObservableClass(CPythonSemantics):
             snapshot = self._snapshot(state)
             values = [value for _, value in label.parameters]
             bindings = machine.arguments(rule).binding_of(values)
-            machine.on_end = lambda step: ends.append((step, machine.result()))
-            try:
+            with replaced(machine, "on_end", lambda step: ends.append((step, machine.result()))):
                 steps = [step for row in bindings for step in machine.taken(rule, snapshot, row)]
-            finally:
-                machine.on_end = None
             ends += [(step, None) for step in steps if isinstance(step.target, Trap)]
             return [StepOutcome(step.label, self._outcome(step.target), x) for step, x in ends]
 

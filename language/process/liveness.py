@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Callable, Iterable, Iterator
 
+from ..base.attributes import replaced
 from .nodes import AwaitNode, BasicBlock, BranchNode, FlowNode, reachable
 from .source import (
     COMPREHENSIONS,
@@ -70,12 +71,10 @@ class _LiveLocalsScan:
     def _compound(self, node: ast.AST, known: Known) -> Known:
         match node:
             case ast.For(first, head) | ast.While(first as head):
-                outer = self._breaks
-                self._breaks = []
-                known = self._one(head, known)
-                self.block([first, *node.body], known)
-                breaks = self._breaks
-                self._breaks = outer
+                breaks: list[Known] = []
+                with replaced(self, "_breaks", breaks):
+                    known = self._one(head, known)
+                    self.block([first, *node.body], known)
                 endless = isinstance(node, ast.While) and getattr(head, "value", None) is True
                 ends = self.every if endless else self.block(node.orelse, known)
                 return ends.intersection(*breaks)

@@ -14,6 +14,7 @@ from functools import cached_property
 from graphlib import TopologicalSorter
 from typing import Any
 
+from ..base.attributes import replaced
 from .loops import ADD_POINT, NO_POINT
 from .nodes import AwaitNode, BasicBlock, BranchNode, ExceptHandler, FlowNode, LoopHeader, reachable
 from .source import ProcessScope, Untranslatable, code, expression, rebuilt, standing_for
@@ -115,10 +116,8 @@ class _AcyclicRegion:
         if node is self._head:
             return [ast.Continue()]
         if not (node in self._shared or self._is_outside(node) or self._depth > DEEPEST):
-            self._depth += 1
-            found = self._from(node, used)
-            self._depth -= 1
-            return found
+            with replaced(self, "_depth", self._depth + 1):
+                return self._from(node, used)
         jump = code(f"{self._step.next} = {self._step.number(node)}")
         if self._is_outside(node):
             return [*jump, ast.Break()]

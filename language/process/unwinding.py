@@ -8,8 +8,7 @@ keep their iterators, and a change under a loop that cannot be followed.
 from __future__ import annotations
 
 import traceback
-from collections.abc import Callable
-from typing import Any, TypeVar, cast
+from typing import TypeVar, cast
 
 from ..base.kinds import TrapKind
 from ..base.origin import LANGUAGE_FOLDER
@@ -27,13 +26,9 @@ Failure = tuple[str, str, str, int | None]
 def unwinding(spec: S, *, cursors: bool = False) -> S:
     """The variant of a spec class."""
     same = {name: getattr(spec, name) for name in ("__module__", "__qualname__", "__doc__")}
-    own = {GENERATED: True, UNWINDING: staticmethod(_functions)}
+    own = {GENERATED: True, UNWINDING: staticmethod(lambda: (_failure_of, _error_of))}
     own |= {CURSOR: staticmethod(Cursor)} if cursors else {}
     return cast(S, type(spec.__name__, (spec,), same | own))
-
-
-def _functions() -> tuple[Callable[..., Any], Callable[..., Any]]:
-    return _failure_of, _error_of
 
 
 def _failure_of(error: BaseException) -> Failure:

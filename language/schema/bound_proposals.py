@@ -5,6 +5,7 @@ from __future__ import annotations
 import types
 import typing
 from collections.abc import Iterable, Iterator, Mapping
+from functools import cache, partial
 from typing import Annotated, Any
 
 from ..base.origin import ENVIRONMENT
@@ -35,7 +36,7 @@ class ObservedValueRanges:
         generated = variables_of(with_flaws(shape.spec))  # The class body cannot annotate these.
         own = (one for one in variable_attributes(shape.spec) if one.name not in generated)
         self._written = {one.name: one.annotation for one in own}
-        self._fields: dict[type, dict[str, Any]] = {}
+        self._fields = cache(partial(field_hints, include_extras=True))
         self.ranges: dict[Site, tuple[int, int]] = {}
         for state in states:
             for variable, value in zip(shape.variables.values(), state, strict=True):
@@ -93,11 +94,9 @@ class ObservedValueRanges:
             return
         if record.__module__.startswith(ENVIRONMENT):  # The author cannot annotate it.
             return
-        if record not in self._fields:
-            self._fields[record] = field_hints(record, include_extras=True)
         for field, _ in self._resolver.record_types[record.__name__].fields:
             name = f"{record.__name__}.{field}"
-            self._written[name] = self._fields[record].get(field)
+            self._written[name] = self._fields(record).get(field)
             self._visit(self._written[name], getattr(value, field), (name,))
 
     def _text(self, hint: Any, site: Site) -> str:

@@ -69,9 +69,8 @@ def _paths(resolver: TypeTables, kind: types.Type) -> Iterator[Path]:
     match kind:
         case types.OptionType(inner):
             yield ("None",)
-            yield from (
-                _paths(resolver, inner) if inner != types.BOOL else ()
-            )  # That is a bare None.
+            if inner != types.BOOL:  # That is a bare None.
+                yield from _paths(resolver, inner)
         case types.UnionType(variants):  # With its collections, `(m[1],)` would nest without end.
             yield from ((word(resolver, one),) for one in map(content, variants) if not family(one))
         case _:

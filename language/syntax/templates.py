@@ -7,6 +7,7 @@ import builtins
 from functools import lru_cache
 from typing import Any, TypeVar, cast
 
+from ..base.sources import root_of as root_of
 from .facts import SyntaxFact, inherit
 from .nodes import WANT
 
@@ -99,13 +100,6 @@ def written(template: str, at: ast.AST, **holes: ast.expr) -> Any:
         if isinstance(part, ast.Call) and hasattr(builtins, name := getattr(part.func, "id", "")):
             BUILTIN.set(part.func, getattr(builtins, name))
     return Filler().visit(tree.value if isinstance(tree, ast.Expr) else tree)
-
-
-def root_of(node: ast.expr) -> ast.expr:
-    """The start of a chain of subscripts and attributes."""
-    while isinstance(node, ast.Subscript | ast.Attribute):
-        node = node.value
-    return node
 
 
 def with_root(node: ast.expr, root: ast.expr) -> ast.expr:
