@@ -101,11 +101,7 @@ def assignments_of(parameters: Parameters | None) -> list[str]:
 
 def names_of(option: str, names: Iterable[str] | None) -> tuple[str, ...]:
     """The names that an option lists. A single string is one name. Raises UsageError."""
-    if names is None:
-        return ()
-    if isinstance(names, str):
-        return (names,)
-    listed = tuple(names) if isinstance(names, Iterable) else (names,)
+    listed = tuple(one_or_many(names))
     # The keys of `{"forgetful": False}` would switch that flaw on.
     if isinstance(names, Mapping) or not all(isinstance(name, str) for name in listed):
         raise refusal(option, names, "a list of strings")

@@ -6,6 +6,7 @@ import re
 import shlex
 import shutil
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import count
 from pathlib import Path
@@ -189,11 +190,9 @@ def _new_folder(parent: Path | None, names: list[str], seed: int) -> Path:
     name = re.sub(r"[^\w.-]", "_", ".".join(["stress", *names]))[:150] + f".seed-{seed}"
     for number in count(1):
         folder = parent / (name if number == 1 else f"{name}.{number}")
-        try:
+        with suppress(FileExistsError):
             folder.mkdir(parents=True)
-        except FileExistsError:
-            continue
-        break
+            break
     return folder
 
 

@@ -107,8 +107,7 @@ def _halving(low: int, high: int) -> Iterator[int]:
     """Yield `high`, then the rest of the range in bisection order."""
     yield high
     waiting = [(low, high)]
-    while waiting:
-        first, behind = waiting.pop(0)
+    for first, behind in waiting:  # It grows on the way.
         if first < behind:
             middle = (first + behind) // 2
             yield middle

@@ -281,7 +281,7 @@ def _python(job: _EngineInputs) -> CheckResult:
 
     limits = job.limits
     if limits.at_random:
-        return _swarm(job)
+        return _for_each_seed(job, _swarm)
     settings = job.settings
     result = search_under_cpython(
         job.instance,
@@ -317,10 +317,6 @@ def _count_with_advice(meter: ProgressMeter, figures: SearchFigures) -> None:
 
 
 def _swarm(job: _EngineInputs) -> CheckResult:
-    return _for_each_seed(job, _one_swarm)
-
-
-def _one_swarm(job: _EngineInputs) -> CheckResult:
     from quorate.checkers.specs.stateful.swarm.limits import DEPTH, SECONDS, SwarmLimits
     from quorate.checkers.specs.stateful.swarm.plain import swarm_under_cpython
     from quorate.checkers.specs.stateful.swarm.search import swarm
@@ -338,10 +334,6 @@ def _one_swarm(job: _EngineInputs) -> CheckResult:
 
 
 def _stateful(job: _EngineInputs) -> CheckResult:
-    return _for_each_seed(job, _guided)
-
-
-def _guided(job: _EngineInputs) -> CheckResult:
     from quorate.checkers.specs.stateful.findings import ImplementationUnderTest
     from quorate.checkers.specs.stateful.search import RandomSearchLimits, search
 
@@ -536,6 +528,7 @@ class _EngineEntry(NamedTuple):
 
 
 _SEEDS = "--seed --seeds --workers --cluster"
+_RUNS = f"--runs --max-depth --time-limit {_SEEDS}"
 _SEARCH = "--max-states --max-depth --time-limit --max-memory"
 _REDUCTIONS = "--symmetry --partial-order --reduce"
 _STORES = "--checkpoint --checkpoint-every --resume --cluster --actors"
@@ -543,8 +536,8 @@ _ENGINES = {
     EXPLORE: _EngineEntry(_explore, f"--workers {_REDUCTIONS} {_SEARCH} {_STORES}"),
     PYTHON: _EngineEntry(_python, _SEARCH),
     "simulate": _EngineEntry(_simulate, f"--against {_SEEDS} --max-depth --time-limit --operator"),
-    "stateful": _EngineEntry(_stateful, f"--runs --max-depth --time-limit {_SEEDS} --against"),
-    SWARM: _EngineEntry(_swarm, f"--runs --max-depth --time-limit {_SEEDS}"),
+    "stateful": _EngineEntry(partial(_for_each_seed, search=_stateful), f"{_RUNS} --against"),
+    SWARM: _EngineEntry(partial(_for_each_seed, search=_swarm), _RUNS),
     "bmc": _EngineEntry(_bmc, "--max-depth --time-limit"),
     INDUCTION: _EngineEntry(_induction, "--k --time-limit"),
     PROVE: _EngineEntry(_prove, "--time-limit"),

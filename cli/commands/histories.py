@@ -34,12 +34,11 @@ _FILES = "JSON, EDN, CSV or Jepsen's log, also in gzip; - for stdin."
 _FIELD = f"Read a field in a role: {', '.join(USUAL_NAMES)}; or ignore. Repeatable."
 _MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]. Transactions need none."
 _ISOLATION = f"Judge transactions at a level: {', '.join(LEVELS)}."
+_SEQUENTIAL = "Check sequential consistency."
+_INDEPENDENT = "Each value is [key, value], as in Jepsen."
+_ONE_RUN = "The files are parts of one history."
 _CUT = "Leave out a last line that is cut off."
 _ORDER = "lines or time. Default: time, if the events have times."
-
-
-def _flag(name: str, text: str) -> Any:
-    return typer.Option(name, help=text)
 
 
 def _on_interrupt(json: str | None = None, **_: Any) -> None:
@@ -52,17 +51,15 @@ def command(
     files: Annotated[list[str], typer.Argument(metavar="FILE...", help=_FILES)],
     model: Annotated[str | None, options.text_option("MODEL", _MODEL, "--model")] = None,
     isolation: Annotated[str | None, options.text_option("LEVEL", _ISOLATION)] = None,
-    sequential: Annotated[bool, _flag("--sequential", "Check sequential consistency.")] = False,
+    sequential: Annotated[bool, typer.Option("--sequential", help=_SEQUENTIAL)] = False,
     initial: Annotated[
         str | None, options.text_option("JSON", "First value of a register, key or counter.")
     ] = None,
-    independent: Annotated[
-        bool, _flag("--independent", "Each value is [key, value], as in Jepsen.")
-    ] = False,
+    independent: Annotated[bool, typer.Option("--independent", help=_INDEPENDENT)] = False,
     order: Annotated[str | None, options.text_option("ORDER", _ORDER, "--order")] = None,
     field: Annotated[list[str] | None, options.text_option("ROLE=NAME", _FIELD)] = None,
-    one_run: Annotated[bool, _flag("--one-run", "The files are parts of one history.")] = False,
-    drop_cut_line: Annotated[bool, _flag("--drop-cut-line", _CUT)] = False,
+    one_run: Annotated[bool, typer.Option("--one-run", help=_ONE_RUN)] = False,
+    drop_cut_line: Annotated[bool, typer.Option("--drop-cut-line", help=_CUT)] = False,
     instance: options.InstanceOption = None,
     set_: options.SetOption = None,
     flaw: options.FlawOption = None,

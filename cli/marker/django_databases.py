@@ -6,14 +6,13 @@ import sys
 import warnings
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager
 from importlib import import_module
 from typing import Any
 from urllib.parse import quote, urlencode
 
-import pytest
-
 from quorate.harness.servers.setup.copies import lending_copies
+from quorate.language.base.attributes import replaced
 from quorate.support.errors import UsageError
 
 SET_UP = "django_db_setup"
@@ -50,8 +49,7 @@ def copied_databases(test: str) -> Iterator[None]:
         yield
 
 
-@contextmanager
-def _without_flush(databases: set[str]) -> Iterator[None]:
+def _without_flush(databases: set[str]) -> AbstractContextManager[None]:
     """Leave the clean-up of some databases to the reset.
 
     Django's own would give its content types new ids, which the next run would find in the cache.
@@ -66,9 +64,7 @@ def _without_flush(databases: set[str]) -> Iterator[None]:
                 return None
         return real(command, *args, **options)
 
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(testcases, "call_command", call_command)
-        yield
+    return replaced(testcases, "call_command", call_command)
 
 
 def _test_databases() -> list[tuple[str, Any]]:

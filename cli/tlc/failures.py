@@ -25,6 +25,10 @@ STATUSES = {
     FailureKind.CONFIGURATION: 151,
     FailureKind.UNSUPPORTED: OTHER_FAILURE,
 }
+_AT_START = {
+    FailureKind.INVARIANT: (Message.INITIAL_INVARIANT, "Invariant"),
+    FailureKind.INITIAL_PROPERTY: (Message.INITIAL_PROPERTY, "Property"),
+}
 
 
 def status_of(failure: ModuleFailure) -> int:
@@ -43,11 +47,10 @@ def report_failure(
 ) -> None:
     """Write a failure and its trace. With `names_start`, that begins with the name of `Init`."""
     run = failure.run
-    if run and len(run.states) == 1 and (initial := _at_start(failure)):
-        message, words = initial
-        console.error(
-            f"{words} is violated by the initial state:\n{state_text(run.states[0])}\n", message
-        )
+    if run and len(run.states) == 1 and failure.kind in _AT_START:
+        message, noun = _AT_START[failure.kind]
+        text = f"{noun} {failure.name} is violated by the initial state:"
+        console.error(f"{text}\n{state_text(run.states[0])}\n", message)
         return
     message, text = _headline(failure)
     if _is_within_invariant(failure):
@@ -65,14 +68,6 @@ def report_failure(
     else:
         console.error("The behavior up to this point is:", Message.BEHAVIOUR)
     _write_run(console, run, only_changes=only_changes, names_start=names_start)
-
-
-def _at_start(failure: ModuleFailure) -> tuple[Message, str] | None:
-    if failure.kind is FailureKind.INVARIANT:
-        return Message.INITIAL_INVARIANT, f"Invariant {failure.name}"
-    if failure.kind is FailureKind.INITIAL_PROPERTY:
-        return Message.INITIAL_PROPERTY, f"Property {failure.name}"
-    return None
 
 
 def _headline(failure: ModuleFailure) -> tuple[Message, str]:

@@ -6,8 +6,10 @@ import ast
 import inspect
 import textwrap
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import Any
 
+from quorate.language.base.graphs import depth_first
 from quorate.language.base.sources import nested
 from quorate.language.declare.flaws import with_flaws
 from quorate.language.instance import Instance
@@ -66,20 +68,12 @@ def _about(spec: type[Spec]) -> tuple[str, ...]:
 
 def fault_steps(spec: type) -> dict[str, set[str]]:
     """The names that each fault of a spec mentions, also in the methods that it calls."""
-    found = {name: {name} for name, kind in step_kinds(spec).items() if kind and kind.is_fault}
-    for names in found.values():
-        todo = list(names)
-        for name in todo:
-            members = (vars(owner).get(name) for owner in spec.__mro__)
-            functions = (
-                member.fget if isinstance(member, property) else member for member in members
-            )
-            codes = (
-                inspect.unwrap(member).__code__
-                for member in functions
-                if inspect.isfunction(member)
-            )
-            new = {used for code in codes for part in nested(code) for used in part.co_names}
-            todo += new - names
-            names |= new
-    return found
+    faults = [name for name, kind in step_kinds(spec).items() if kind and kind.is_fault]
+    return {name: set(depth_first([name], partial(_names_in, spec))) for name in faults}
+
+
+def _names_in(spec: type, method: str) -> set[str]:
+    members = (vars(owner).get(method) for owner in spec.__mro__)
+    functions = (member.fget if isinstance(member, property) else member for member in members)
+    codes = (inspect.unwrap(member).__code__ for member in functions if inspect.isfunction(member))
+    return {name for code in codes for part in nested(code) for name in part.co_names}

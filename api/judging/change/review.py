@@ -83,17 +83,11 @@ def review_change(
     changes = [
         ReportChange(new.name, "Model", new.name, None, new.title, new.name) for new in added
     ]
-    for outline in earlier.outlines:
-        if all(outline is not paired for paired, _ in pairs):
-            old = outline.manifest
-            changes.append(
-                ReportChange(old.name, "Model", old.name, old.title or old.name, None, "")
-            )
-            promises.append(
-                PromiseChange(
-                    old.name, "model", old.name, "is no longer checked, nor are its claims"
-                )
-            )
+    gone = [old for old in earlier.outlines if all(old is not outline for outline, _ in pairs)]
+    for old in (outline.manifest for outline in gone):
+        changes.append(ReportChange(old.name, "Model", old.name, old.title or old.name, None, ""))
+        happened = "is no longer checked, nor are its claims"
+        promises.append(PromiseChange(old.name, "model", old.name, happened))
     deadline = Deadline(configuration.total_time or None, spent=time.perf_counter() - began)
     work = partial(_reviewed, configuration=configuration, deadline=deadline)
     with progress_meter() as progress:
@@ -116,11 +110,8 @@ def _paired(earlier: Sequence[DesignOutline], manifests: Sequence[Manifest]) -> 
     new = list(manifests)
     for key in ("name", "path", "spec"):
         for manifest in list(new):
-            same = (
-                outline
-                for outline in old
-                if getattr(outline.manifest, key) == getattr(manifest, key)
-            )
+            wanted = getattr(manifest, key)
+            same = (outline for outline in old if getattr(outline.manifest, key) == wanted)
             if outline := next(same, None):
                 old.remove(outline)
                 new.remove(manifest)
