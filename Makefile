@@ -97,6 +97,7 @@ $(UV): | $(STAMP)
 test-deep: $(if $(filter --list --help -h,$(OPTIONS)),install,bytecode deep-programs)
 	@if command -v java >/dev/null; then export QUORATE_TLC="$${QUORATE_TLC:-$(CURDIR)/$(TLC)}"; fi; \
 		QUORATE_ARM="$(CURDIR)/$(VENV)/arm/python" QUORATE_NEWEST_SERVERS="$(SERVERS)" \
+		QUORATE_WINDOWS="$(CURDIR)/$(VENV)/windows/python" \
 		$(BIN)/python -m quorate.tests.tiers.deep $(OPTIONS)
 
 deep-programs: browser newest-servers $(UV) $(if $(QUORATE_TLC),,$(TLC))
@@ -127,6 +128,8 @@ deep-programs: browser newest-servers $(UV) $(if $(QUORATE_TLC),,$(TLC))
 	@sh .ci/system-package /usr/share/zookeeper/bin/zkServer.sh zookeeper
 	@sh .ci/system-package qemu-aarch64 qemu-user
 	@sh .ci/make-arm $(VENV)/arm $(UV)
+	@sh .ci/system-package wine wine
+	@sh .ci/make-windows $(VENV)/windows $(UV)
 
 # The newest PostgreSQL and Redis. A folder that QUORATE_NEWEST_SERVERS names is left as it is.
 newest-servers: install

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from quorate.support.files import partition_place
 from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.itf.untyped import as_trace
 from quorate.traces.trace import TraceError
@@ -63,5 +64,5 @@ def kept_traces(saved: Iterable[Path | ItfDocument | None]) -> Iterator[KeptTrac
 def _from_any_folder(model: str) -> str:
     if model.endswith(".toml"):
         return os.path.abspath(model)
-    place, _, name = model.rpartition(":")
+    place, _, name = partition_place(model)
     return f"{os.path.abspath(place)}:{name}" if os.path.isfile(place) else model

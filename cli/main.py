@@ -13,15 +13,12 @@ from typing import NoReturn
 from .terminal.interrupts import hold
 
 _NO_MEMORY = 3, b"out of memory: inconclusive\n"
-_NO_UNIX = 2, b"error: Quorate needs Linux or macOS; on Windows, run it in WSL\n"
 _M_ARENA_MAX = -8  # of mallopt
 _RUN_CODE = {"conform", "replay", "ci", "report"}
 
 
 def main() -> None:
     """Run the command and end the process with its status."""
-    if not hasattr(os, "fork"):
-        _end(*_NO_UNIX)
     if shell := os.environ.get("_QUORATE_COMPLETE"):
         signal.signal(signal.SIGINT, signal.SIG_DFL)
         from .shell_completion.answer import answer
@@ -34,9 +31,9 @@ def main() -> None:
     gc.disable()  # until `commands/table.py` has loaded the command
     limited = True
     try:
-        from quorate.support.system import free_addresses
+        from quorate.support.system import HAS_FORK, free_addresses
 
-        limited = free_addresses() is not None
+        limited = HAS_FORK and free_addresses() is not None
         from .generated_code import reusing_dataclass_code
 
         with _native_code(limited=limited), reusing_dataclass_code():
@@ -58,10 +55,12 @@ def main() -> None:
 def _fix_hash_seed() -> None:
     """Start a command that runs code again, so that its sets of strings have a known order."""
     if _RUN_CODE.intersection(sys.argv[1:2]) and not os.environ.get("PYTHONHASHSEED"):
+        from quorate.support.system import HAS_FORK, become
+
         is_script = sys.orig_argv[len(sys.orig_argv) - len(sys.argv) + 1 :] == sys.argv[1:]
         with contextlib.suppress(OSError):
-            if is_script:  # and not a program that has set `sys.argv` itself
-                os.execve(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": "0"})
+            if HAS_FORK and is_script:  # and not a program that has set `sys.argv` itself
+                become(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": "0"})
 
 
 def _end(status: int, message: bytes) -> NoReturn:
@@ -78,9 +77,11 @@ def _native_code(*, limited: bool) -> Iterator[None]:
     """
     import ctypes
 
+    from quorate.support.system import c_library
+
     if limited:  # NumPy maps 40 MB for each core, and we multiply no matrices
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-    library = ctypes.CDLL(None)
+    library = c_library()
     if not hasattr(library, "gnu_get_libc_version"):
         yield
         return

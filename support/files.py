@@ -38,6 +38,21 @@ def from_here(file: str) -> str:
     return os.path.relpath(file, here) if Path(file).is_relative_to(here) else file
 
 
+def relative_path(path: str | Path, start: str | Path = os.curdir) -> str:
+    """Like `os.path.relpath`, but a path on another drive of Windows stays absolute."""
+    try:
+        return os.path.relpath(path, start)
+    except ValueError:
+        return os.path.abspath(path)
+
+
+def partition_place(text: str) -> tuple[str, str, str]:
+    """Like `rpartition(":")` for `place:name`, but the colon of a drive belongs to the place."""
+    drive, rest = os.path.splitdrive(text)
+    place, colon, name = rest.rpartition(":")
+    return (drive + place, colon, name) if colon else ("", "", text)
+
+
 def read_text(path: str | Path, most: int = LARGEST) -> str:
     """The text of a file, whose lines end with a newline however they were saved.
 

@@ -32,7 +32,7 @@ from multiprocessing.process import BaseProcess
 from typing import Any
 
 from .supervisor import send
-from .system import register_at_fork
+from .system import HAS_FORK, register_at_fork, tie_to_this_process
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 _ALL_SIGNALS = signal.valid_signals()
@@ -53,7 +53,15 @@ of_process = functools.cache(pair)
 
 
 def start(work: Callable[..., object], *given: object, daemon: bool = True) -> BaseProcess:
-    """Fork a child that runs `work` and dies with this process."""
+    """Start a child that runs `work` and dies with this process. Without forks, all is pickled."""
+    process: BaseProcess
+    if not HAS_FORK:
+        process = multiprocessing.get_context("spawn").Process(
+            None, work, args=given, daemon=daemon
+        )
+        process.start()
+        tie_to_this_process(process.sentinel)
+        return process
     context = multiprocessing.get_context("fork")
     watched = of_process()[0]
     process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
@@ -168,6 +176,9 @@ def start_watchdog(watch: Callable[[], None]) -> None:
 @contextlib.contextmanager
 def blocked(signals: Iterable[int]) -> Iterator[None]:
     """Delay signals until the block ends. Threads and processes started in it inherit the mask."""
+    if sys.platform == "win32":
+        yield
+        return
     before = signal.pthread_sigmask(signal.SIG_BLOCK, signals)
     try:
         yield

@@ -3,7 +3,7 @@
 Workers inherit the parent's memory, so the work may be a closure; results are pickled. By default
 only the parent reacts to Ctrl-C. Workers are killed when it stops reading results, and when it dies
 (`lifeline.py`). `concurrent.futures` does not fit: it cannot stop one task, and one dead worker
-breaks the whole pool.
+breaks the whole pool. On Windows a worker starts afresh, and its work has to be picklable.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ from weakref import WeakSet
 
 from . import keeper, lifeline
 from .coverage_py.forks import add_measurements, take_measurements
-from .limits import NO_DEADLINE, Deadline, LimitReached
+from .limits import NO_DEADLINE, Deadline, LimitReached, limited_overall
 from .stalls import StallWatch, flush_streams
-from .system import shared_memory
+from .system import HAS_FORK, shared_memory
 
 Task = TypeVar("Task")
 Result = TypeVar("Result")
@@ -257,6 +257,12 @@ class ForkedWorker:
 
     def do(self, task: Any, seconds: float, **settings: Any) -> FinishedTask[Any, Any]:
         """Run a task within a time limit, and with other `settings` of the pool."""
+        if not HAS_FORK:  # The work need not be picklable, so it is done in this process.
+            try:
+                with limited_overall(seconds):
+                    return FinishedTask(0, task, self._work(task))
+            except LimitReached as error:
+                return FinishedTask(0, task, error=error)
         pool = replace(self._pool, time_limit=lambda _: seconds, **settings)
         try:
             pool._assign(self._workers, self._work, 0, task)
@@ -282,7 +288,8 @@ class ForkedWorker:
 
 def can_fork() -> bool:
     """True if a `BackgroundTask` would start at once."""
-    return threading.active_count() == 1 and not multiprocessing.current_process().daemon
+    is_alone = threading.active_count() == 1
+    return HAS_FORK and is_alone and not multiprocessing.current_process().daemon
 
 
 def running_tasks() -> int:
@@ -344,13 +351,16 @@ class _WorkerProcess:
         self._is_interrupted = False
         keeper.family()
         with theirs:
-            self._process = lifeline.start(self._serve, pool, theirs, work, task)
+            if HAS_FORK:
+                self._process = lifeline.start(self._serve, pool, theirs, work, task)
+            else:
+                self._process = lifeline.start(_serve_afresh, pool.capture, theirs, work, task)
 
     def poll(self) -> tuple[Any, Exception | None] | None:
         """Return the task's value and error, or None while it runs."""
         # The pipe alone is not enough: a child of a dead worker may keep it open.
         alive = self._process.is_alive()
-        if self.pipe.poll():
+        if wait([self.pipe], 0):
             with contextlib.suppress(EOFError, OSError):
                 value, error, measured = self.pipe.recv()
                 add_measurements(measured)
@@ -407,11 +417,26 @@ class _WorkerProcess:
         if self._output is not None:
             redirect_output(self._output.fileno())
         lifeline.unblock_interrupts()
-        while True:
-            answer = _answer(work, task)
-            flush_streams()
-            pipe.send_bytes(answer)
-            task = pipe.recv()
+        _answer_tasks(pipe, work, task)
+
+
+def _serve_afresh(
+    capture: bool, pipe: Connection[Any, Any], work: Callable[[Any], Any], task: Any
+) -> None:
+    """Run tasks in a child that is no fork."""
+    leave_interrupts()
+    multiprocessing.current_process().daemon = False
+    if capture:
+        redirect_output(os.open(os.devnull, os.O_WRONLY))
+    _answer_tasks(pipe, work, task)
+
+
+def _answer_tasks(pipe: Connection[Any, Any], work: Callable[[Any], Any], task: Any) -> None:
+    while True:
+        answer = _answer(work, task)
+        flush_streams()
+        pipe.send_bytes(answer)
+        task = pipe.recv()
 
 
 def redirect_output(descriptor: int) -> None:

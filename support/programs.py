@@ -1,6 +1,7 @@
 """Programs and temporary folders that cannot outlive this process, even if it gets SIGKILL.
 
 Each has a supervisor (`supervisor.py`) in a session of its own, out of the reach of Ctrl-C.
+On Windows a job object ends the programs, and the folder of a killed process stays.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from . import lifeline, supervisor
+from .system import tie_to_this_process
 
 _folders: list[_Supervisor] = []
 
@@ -31,6 +33,9 @@ class _Supervisor(subprocess.Popen[Any]):
 
     def kill(self) -> None:
         """Have all killed with SIGKILL. `wait` returns when they are gone."""
+        if sys.platform == "win32":
+            super().kill()
+            return
         with contextlib.suppress(OSError):  # it has ended, or this is a fork
             os.write(self.lifeline.fileno(), b"!")
 
@@ -56,6 +61,17 @@ class SupervisedProcess(_Supervisor):
         self, command: Sequence[str | Path], *, user: str = "", grace: int = 0, **options: Any
     ) -> None:
         """Root runs it as `user`. If this process dies, it has `grace` seconds to end by itself."""
+        if sys.platform == "win32":
+            handles = list(options.pop("pass_fds", ()))
+            for handle in handles:
+                os.set_handle_inheritable(handle, True)
+            options["startupinfo"] = subprocess.STARTUPINFO(
+                lpAttributeList={"handle_list": handles}
+            )
+            options["creationflags"] = subprocess.CREATE_NEW_PROCESS_GROUP  # deaf to Ctrl-C
+            subprocess.Popen.__init__(self, command, **options)
+            tie_to_this_process(self._handle)
+            return
         # A folder is removed when its lifeline closes, which has to wait for its programs.
         held = [one.lifeline.fileno() for one in _folders if not one.lifeline.closed]
         options["pass_fds"] = [*held, *options.get("pass_fds", ())]
@@ -97,9 +113,11 @@ def scratch_folder(
         with lifeline.blocked(lifeline.INTERRUPTS):
             folder = os.path.abspath(tempfile.mkdtemp(prefix=prefix, dir=parent))
             stack.callback(shutil.rmtree, folder, ignore_errors=True)
-            quiet: Any = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.DEVNULL)
-            _folders.append(stack.enter_context(_Supervisor("remove", folder, variable, **quiet)))
-            stack.callback(_folders.remove, _folders[-1])
+            if sys.platform != "win32":
+                quiet: Any = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.DEVNULL)
+                remover = _Supervisor("remove", folder, variable, **quiet)
+                _folders.append(stack.enter_context(remover))
+                stack.callback(_folders.remove, remover)
         if variable:
             os.environ[variable] = folder
             stack.callback(os.environ.pop, variable, None)

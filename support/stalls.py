@@ -29,7 +29,7 @@ Stack = tuple[tuple[str, int], ...]
 
 OVERTIME = 4.0
 """The seconds beyond the limit of a call or a run that a process gets to end it by itself."""
-_ASK = signal.SIGURG  # It is ignored where no handler is set.
+_ASK = getattr(signal, "SIGURG", 0)  # It is ignored where no handler is set.
 _FRAME = re.compile(r'^  File "(.*)", line (\d+) in ', re.MULTILINE)
 # The seconds to wait for the stacks.
 _FIRST_BYTE = 2.0

@@ -14,7 +14,7 @@ _LINUX = sys.platform == "linux"
 _SET_DEATH_SIGNAL = 1
 _SET_DUMPABLE = 4
 _SET_SUBREAPER = 36
-_ENDINGS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGALRM)
+_ENDINGS = [it for it in signal.Signals if it.name in ("SIGTERM", "SIGINT", "SIGHUP", "SIGALRM")]
 _REMOVALS = 100
 
 

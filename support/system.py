@@ -8,32 +8,54 @@ On Linux the figures come from `/proc`, which is quicker than loading psutil.
 from __future__ import annotations
 
 import _socket
+import _thread
 import errno
-import fcntl
+import functools
 import mmap
 import os
-import resource
+import select
+import signal
 import sys
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
+from typing import Any, NoReturn
+
+from .errors import UsageError
+
+if sys.platform != "win32":
+    import fcntl
+    import resource
 
 _PLATFORM: str = sys.platform
 _PROC = Path("/proc")
 _GROUPS = Path("/sys/fs/cgroup")
 _FULL_SYNC = 51  # F_FULLFSYNC
+_JOB_LIMITS = 9  # JobObjectExtendedLimitInformation
+_KILL_ON_JOB_CLOSE = 0x2000
 
 NO_RESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _PLATFORM == "linux" else 0x40)
 """The flag of a mapping that counts against the memory only where it is touched."""
-GIVE_BACK: int = mmap.MADV_DONTNEED if _PLATFORM == "linux" else mmap.MADV_FREE
+GIVE_BACK: int = mmap.MADV_DONTNEED if _PLATFORM == "linux" else getattr(mmap, "MADV_FREE", 0)
 """The advice that returns pages to the system."""
 
-register_at_fork = os.register_at_fork
+HAS_FORK = hasattr(os, "fork")
+"""False on Windows. A worker then starts afresh, and no code of the user's is tested."""
+NEEDS_UNIX = "needs Linux or macOS; on Windows, run it in WSL"
+POLLIN: int = getattr(select, "POLLIN", 1)
+POLLOUT: int = getattr(select, "POLLOUT", 4)
+PROGRAM_SUFFIX = ".exe" if _PLATFORM == "win32" else ""
+register_at_fork: Callable[..., None] = getattr(os, "register_at_fork", lambda **_: None)
 
-_ADDRESS_LIMITS = {resource.RLIMIT_AS: "VmSize", resource.RLIMIT_DATA: "VmData"}
-"""`ulimit -v` and `ulimit -d`, and the figure that each is compared with."""
-_IN_PSUTIL = {"VmRSS": "rss", "VmSize": "vms", "VmData": "data"}
+_IN_PSUTIL = {"VmRSS": "rss", "VmSize": "vms", "VmData": "data", "VmHWM": "peak_wset"}
+_seeking = _thread.allocate_lock()  # On Windows, threads share the position in a file.
+
+
+def require_unix(what: str) -> None:
+    """Raise UsageError on Windows."""
+    if not HAS_FORK:
+        raise UsageError(f"{what} {NEEDS_UNIX}")
 
 
 def can_trace_processes() -> bool:
@@ -45,6 +67,8 @@ def cache_home() -> Path:
     """The user's folder for caches. Raises RuntimeError if the user has no home."""
     if _PLATFORM == "darwin":
         return Path.home() / "Library/Caches"
+    if _PLATFORM == "win32":
+        return Path(os.environ.get("LOCALAPPDATA") or Path.home() / "AppData/Local")
     return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
 
 
@@ -61,7 +85,9 @@ def sync(descriptor: int, *, data_only: bool = False) -> None:
 
 
 def sync_folder(folder: Path) -> None:
-    """Make the names in a folder durable."""
+    """Make the names in a folder durable. Windows cannot open a folder."""
+    if sys.platform == "win32":
+        return
     handle = os.open(folder, os.O_RDONLY)
     try:
         sync(handle)
@@ -69,17 +95,38 @@ def sync_folder(folder: Path) -> None:
         os.close(handle)
 
 
+def read_at(descriptor: int, length: int, offset: int) -> bytes:
+    """Read bytes from a place in a file."""
+    if sys.platform == "win32":
+        with _seeking:
+            os.lseek(descriptor, offset, os.SEEK_SET)
+            return os.read(descriptor, length)
+    return os.pread(descriptor, length, offset)
+
+
 def write_all_at(descriptor: int, data: bytes, offset: int) -> None:
     """Write all of some bytes at a place in a file."""
     done = 0
     while done < len(data):
-        done += os.pwrite(descriptor, memoryview(data)[done:], offset + done)
+        rest = memoryview(data)[done:]
+        if sys.platform == "win32":
+            with _seeking:
+                os.lseek(descriptor, offset + done, os.SEEK_SET)
+                done += os.write(descriptor, rest)
+        else:
+            done += os.pwrite(descriptor, rest, offset + done)
 
 
 def try_lock(descriptor: int, position: int = 0) -> bool:
     """Lock a byte of a file against other processes, unless one has it. Forks do not inherit it."""
     try:
-        fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, position)
+        if sys.platform == "win32":
+            import msvcrt
+
+            os.lseek(descriptor, position, os.SEEK_SET)
+            msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
+        else:
+            fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, position)
     except (BlockingIOError, PermissionError):
         return False
     return True
@@ -102,6 +149,8 @@ def shared_memory(size: int) -> mmap.mmap:
 
 def private_memory(size: int, *, large_pages: bool = False) -> mmap.mmap:
     """Zeroed bytes at a fixed address. Only the pages that are touched take memory."""
+    if sys.platform == "win32":
+        return mmap.mmap(-1, size)
     memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | NO_RESERVE)
     if large_pages and hasattr(mmap, "MADV_HUGEPAGE"):
         with suppress(OSError):  # Where the advice is not taken, small pages are slower, and right.
@@ -112,7 +161,7 @@ def private_memory(size: int, *, large_pages: bool = False) -> mmap.mmap:
 def give_back(memory: mmap.mmap, start: int) -> None:
     """Return the pages of private memory from a byte on. They stay usable, with any content."""
     start += -start % mmap.PAGESIZE
-    if start < len(memory):
+    if GIVE_BACK and start < len(memory):
         memory.madvise(GIVE_BACK, start, len(memory) - start)
 
 
@@ -129,7 +178,7 @@ def boot_name() -> bytes:
 
 def process_start() -> float:
     """A time of the wall clock just before this process began; 0 where that is unknown."""
-    fields = _read(Path("/proc/self/stat")).rpartition(")")[2].split()
+    fields = _read(_PROC / "self/stat").rpartition(")")[2].split()
     if not fields:
         return 0
     since_boot = int(fields[19]) / os.sysconf("SC_CLK_TCK")
@@ -138,6 +187,8 @@ def process_start() -> float:
 
 def machine_memory() -> int:
     """Bytes of memory of this machine, or of this process's control groups where that is less."""
+    if sys.platform == "win32":
+        return _memory_status()[1]
     physical = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
     files = _group_limits({"": "memory.max", "memory": "memory.limit_in_bytes"})
     texts = (_read(file).strip() for file in files)
@@ -172,9 +223,21 @@ def _group_limits(names: Mapping[str, str]) -> Iterator[Path]:
 
 def free_addresses() -> int | None:
     """Bytes that this process may still map, touched or not. None where `ulimit` sets no limit."""
-    limits = ((resource.getrlimit(kind)[0], used) for kind, used in _ADDRESS_LIMITS.items())
+    if sys.platform == "win32":  # It counts every mapping against memory and page file together.
+        return _memory_status()[4]
+    figures = {resource.RLIMIT_AS: "VmSize", resource.RLIMIT_DATA: "VmData"}  # -v and -d
+    limits = ((resource.getrlimit(kind)[0], used) for kind, used in figures.items())
     left = [most - _figure(used) for most, used in limits if most != resource.RLIM_INFINITY]
     return max(min(left), 0) if left else None
+
+
+def _memory_status() -> list[int]:
+    """The MEMORYSTATUSEX of Windows, as words."""
+    import ctypes
+
+    status = (ctypes.c_uint64 * 8)(64)
+    c_library().GlobalMemoryStatusEx(status)
+    return list(status)
 
 
 def be_killed_first() -> None:
@@ -273,7 +336,7 @@ def is_served(family: int, kind: int, address: tuple[str, int] | str) -> bool:
 
 def _read(file: Path) -> str:
     try:
-        return os.fsdecode(file.read_bytes())
+        return "" if _PLATFORM == "win32" else os.fsdecode(file.read_bytes())
     except OSError:
         return ""
 
@@ -285,3 +348,72 @@ def memory_folder() -> str | None:
         return None
     status = os.statvfs(folder)
     return folder if status.f_bavail * status.f_frsize >= 1 << 30 else None
+
+
+def c_library() -> Any:
+    """The functions of the system, through ctypes."""
+    import ctypes
+
+    return ctypes.CDLL("kernel32" if _PLATFORM == "win32" else None)
+
+
+def yield_function() -> Any:
+    """The C function by which a thread leaves its core to others."""
+    return c_library()["SwitchToThread" if _PLATFORM == "win32" else "sched_yield"]
+
+
+def has_lost_its_reader() -> bool:
+    """True if stdout or stderr is a pipe that nobody reads any more, as after `| head`."""
+    if sys.platform == "win32":
+        return False
+    outputs = select.poll()
+    for number in (1, 2):
+        outputs.register(number, select.POLLERR)
+    return bool(outputs.poll(0))
+
+
+def tie_to_this_process(handle: int) -> None:
+    """Have Windows end another process, and all that it starts, when this one ends in any way."""
+    if sys.platform == "win32":
+        c_library().AssignProcessToJobObject(_job(), handle)
+
+
+@functools.cache
+def _job() -> int:
+    import ctypes
+
+    job: int = c_library().CreateJobObjectW(None, None)
+    limits = (ctypes.c_uint64 * 18)(0, 0, _KILL_ON_JOB_CLOSE)
+    c_library().SetInformationJobObject(job, _JOB_LIMITS, limits, ctypes.sizeof(limits))
+    return job
+
+
+def become(program: str, words: list[str], environment: Mapping[str, str]) -> NoReturn:
+    """Replace this process. Windows cannot, so there it waits, and ends as the program does."""
+    if sys.platform == "win32":
+        import subprocess
+
+        signal.signal(signal.SIGINT, lambda *_: None)
+        process = subprocess.Popen(words, executable=program, env=environment)
+        tie_to_this_process(process._handle)
+        sys.exit(process.wait())
+    os.execve(program, words, environment)
+
+
+def python_program(module: str, argument: str, comment: str) -> str | bytes:
+    """The content of a program that runs a module of this Python, with any first argument."""
+    if sys.platform == "win32":  # Editors start it without a shell, so no batch file will do.
+        import io
+        import zipfile
+
+        from distlib.scripts import WRAPPERS
+
+        script = f"import runpy, sys\nsys.argv[1:1] = {argument.split()}\n"
+        script += f"runpy.run_module({module!r}, run_name='__main__')\n"
+        with zipfile.ZipFile(archive := io.BytesIO(), "w") as files:
+            files.writestr("__main__.py", f"{comment}\n{script}")
+        return WRAPPERS["t64.exe"] + f'#!"{sys.executable}"\n'.encode() + archive.getvalue()
+    import shlex
+
+    python = f"{shlex.quote(sys.executable)} -P"  # The user's folder must hide no module.
+    return f'#!/bin/sh\n{comment}\nexec {python} -m {module} {argument} "$@"\n'

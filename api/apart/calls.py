@@ -22,6 +22,7 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import LimitReached
 from quorate.support.results import CommandResult
 from quorate.support.stalls import flush_streams
+from quorate.support.system import HAS_FORK
 
 from ..calls import errors_of_library
 from ..catalog.imports import has_started_afresh, is_for_command, start_afresh
@@ -66,7 +67,8 @@ def apart_if(
         def call(*args: P.args, **kwargs: P.kwargs) -> R:
             bound = signature.bind(*args, **kwargs)
             bound.apply_defaults()
-            if is_for_command() or has_started_afresh() or not names_code(bound.arguments):
+            is_apart = is_for_command() or has_started_afresh()
+            if is_apart or not (HAS_FORK and names_code(bound.arguments)):
                 return function(*args, **kwargs)
             # The caller expects to find an iterator used up.
             arguments = {

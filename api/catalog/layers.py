@@ -6,7 +6,6 @@ A layer is a model in the same folder whose spec extends the named model's spec.
 from __future__ import annotations
 
 import itertools
-import os
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -17,6 +16,7 @@ from quorate.language.declare.members import DeclarationErrors
 from quorate.language.implicit_parameters import with_parameters
 from quorate.language.schema.shape import shape_of
 from quorate.support.errors import UsageError
+from quorate.support.files import relative_path
 from quorate.traces.trace import Setting
 
 from ..observer import notify
@@ -113,7 +113,7 @@ def layers_of(model: Model) -> Iterator[Model]:
         return
     folder = model.manifest.path.parent
     known = project_of(Path()).manifests
-    for path in manifests_in(folder if is_built_in(folder) else Path(os.path.relpath(folder))):
+    for path in manifests_in(folder if is_built_in(folder) else Path(relative_path(folder))):
         try:
             if _AUXILIARY.search(path.name) or not describes_a_model(path):
                 continue

@@ -27,7 +27,7 @@ from quorate.language.tlaplus.formulas.tlc import draws_in
 from quorate.language.tlaplus.instance import SEED, ModuleInstance, ModuleSource
 from quorate.language.tlaplus.library.index import module_paths
 from quorate.support.errors import UsageError
-from quorate.support.files import from_here
+from quorate.support.files import from_here, relative_path
 from quorate.support.omissions import SourceLine
 from quorate.support.suggestions import suggestion, unknown
 from quorate.traces.trace import DATA, Setting, role_entries
@@ -475,7 +475,7 @@ def _configuration(module: Path, manifest: Manifest | None, entry: InstanceEntry
 
 
 def _name(module: Path, cfg: Path) -> str:
-    place = os.path.relpath(cfg, module.parent)
+    place = relative_path(cfg, module.parent)
     return f"{module}:./{place}" if place.isidentifier() else f"{module}:{place}"
 
 

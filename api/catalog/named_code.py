@@ -11,6 +11,7 @@ from importlib.machinery import PathFinder
 from importlib.util import find_spec
 from pathlib import Path
 
+from quorate.support.files import partition_place
 from quorate.support.installation import ROOT
 from quorate.traces.trace import TraceError
 
@@ -46,7 +47,7 @@ def model_reference(model: str, trace: Path) -> TraceModelReference:
     Files are looked up from the current folder, then near the trace. Names are looked up in
     Quorate, the current project and the trace's project.
     """
-    place, colon, spec = model.rpartition(":")
+    place, colon, spec = partition_place(model)
     file = place if colon else model
     if split_module(model) or (is_file(file) if colon else model.endswith((".py", ".toml"))):
         found = _file_of(file, trace)

@@ -14,6 +14,7 @@ from contextlib import contextmanager
 from types import ModuleType
 
 from quorate.language.base.sources import file_of_globals
+from quorate.support.files import relative_path
 
 IN_MEMORY = "<memory>"
 """The place of an object that no other process can import."""
@@ -57,7 +58,7 @@ def name_of(value: object) -> str:
     keys = [key for key, member in vars(module).items() if member is value]
     file = file_of_globals(vars(module))
     if keys and os.path.isfile(file):
-        return f"{os.path.relpath(file)}:{own if own in keys else keys[0]}"
+        return f"{relative_path(file)}:{own if own in keys else keys[0]}"
     identifier = re.sub(r"\W", "", str(own))
     return f"{IN_MEMORY}:{identifier}"
 

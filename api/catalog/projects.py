@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from quorate.support.errors import UsageError
+from quorate.support.files import relative_path
 from quorate.support.installation import ROOT
 from quorate.support.omissions.strictness import Strictness
 from quorate.support.toml import TomlTable
@@ -46,7 +46,7 @@ def project_of(folder: Path) -> ProjectManifests:
         project.problems.append(str(error))
     full = folder.resolve()
     for file in next(filter(None, map(manifests_in, (full, *full.parents))), ()):
-        beside = Path(os.path.relpath(file))
+        beside = Path(relative_path(file))
         try:
             if describes_a_model(beside):
                 project.add(beside, load(beside))
@@ -61,7 +61,7 @@ def _configured(folder: Path) -> Iterable[tuple[Path, Manifest | ManifestError]]
     full = folder.resolve()
     for place in (full, *full.parents):
         if (place / PROJECT).is_file():
-            file = Path(os.path.relpath(place / PROJECT))
+            file = Path(relative_path(place / PROJECT))
             configuration = configured(file)
             return () if configuration is None else manifests_of(configuration, file.parent)
     return ()

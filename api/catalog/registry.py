@@ -39,6 +39,7 @@ from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.schema.shape import flaws_of, parameter_attributes, shape_of
 from quorate.language.spec import Spec
 from quorate.support.errors import UsageError
+from quorate.support.files import partition_place
 from quorate.support.installation import ROOT
 from quorate.support.omissions import SourceLine
 from quorate.support.suggestions import unknown
@@ -464,7 +465,7 @@ def find(text: str, folder: Path = Path()) -> AnyModel:
         module = Path(text).with_suffix(".tla")
         words = module if module.is_file() else f"MODULE.tla --cfg {text}"
         raise UsageError(f"{text} is a configuration: name its module, as in `{words}`")
-    if ":" in text:
+    if partition_place(text)[1]:
         return _from_code(text)
     if text.endswith(".py"):
         return _from_code(f"{text}:{_only_spec(text)}")

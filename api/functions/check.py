@@ -11,6 +11,7 @@ from typing import Literal
 from quorate.checkers.specs.second_opinion.budgets import confirm_seconds
 from quorate.reports.json_objects import Json
 from quorate.support.limits import Deadline, limited_overall
+from quorate.support.system import require_unix
 
 from .. import arguments
 from ..accepted_doubts import as_accepted
@@ -130,6 +131,7 @@ def check(
     given = replace(settings.given, partial_order=partial_order, reduce=reduce)
     settings = replace(settings, given=given).with_deadlock(deadlock)
     if against is not None:
+        require_unix("--against")
         against = layer_implementation(arguments.code_name(against), named, model)
     limits = CheckLimits(
         workers=workers or 1,

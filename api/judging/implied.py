@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+
+from quorate.support.files import relative_path
 
 from ..catalog.loading import split_module
 from ..catalog.manifest import Manifest, PropertyEntry
@@ -29,7 +30,7 @@ def implied_manifest(model: Model, set_: Sequence[str]) -> Manifest:
     if (files := split_module(model.name)) is not None:
         file, cfg = files
         folder = (model.manifest.path if model.manifest else file).parent
-        entry = replace(entry, cfg=cfg and os.path.relpath(file.parent / cfg, folder))
+        entry = replace(entry, cfg=cfg and relative_path(file.parent / cfg, folder))
         return Manifest(file, title.lower(), file.name, title, instances=(entry,))
     module = module_of(model.spec)
     file = Path(getattr(module, "__file__", None) or IN_MEMORY)

@@ -69,12 +69,13 @@ def _step(confirmation: TraceConfirmer, state: State, text: str) -> Transition |
 def wrong_runs(described: Iterable[Manifest]) -> Iterator[tuple[Path, str]]:
     """Follow the scripted runs of manifests; yield the file and the fault of each that is wrong."""
     runs = [(manifest, entry) for manifest in described for entry in manifest.runs]
-    for at, fault in apart(lambda run: _fault(*run), runs, 1):
+    for at, fault in apart(_fault, runs, 1):
         if fault:
             yield runs[at][0].path, f"[[runs]] {fault}"
 
 
-def _fault(manifest: Manifest, entry: RunEntry) -> str:
+def _fault(run: tuple[Manifest, RunEntry]) -> str:
+    manifest, entry = run
     try:
         model = from_manifest(manifest)
         model.require_class("a scripted run")

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
+from quorate.support.files import partition_place
 from quorate.traces import itf
 from quorate.traces.itf.document import ItfDocument, document_of
 from quorate.traces.trace import Setting, Trace, setting_text
@@ -120,7 +121,7 @@ def _name_parts(model: Model) -> list[str]:
     if (files := split_module(model.name)) is not None:
         module, cfg = files
         return [module.stem, cfg.removesuffix(".cfg")] if cfg else [module.stem]
-    file, _, name = model.name.rpartition(":")
+    file, _, name = partition_place(model.name)
     return [Path(file).stem.strip("<>"), name] if file else [model.name]
 
 

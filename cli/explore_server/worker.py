@@ -116,4 +116,5 @@ def _serve(pipe: Connection) -> None:
 
 if __name__ == "__main__":
     with contextlib.suppress(EOFError, ConnectionError):
-        _serve(Connection(int(sys.argv[1])))
+        # The pipes of Windows have a class of their own.
+        _serve(getattr(multiprocessing.connection, "PipeConnection", Connection)(int(sys.argv[1])))

@@ -6,6 +6,8 @@ import os
 import re
 import sys
 
+from quorate.support.system import become
+
 from .interrupts import is_quorate_command
 
 
@@ -19,4 +21,4 @@ def with_hash_seed(*wanted: object) -> None:
     """Replace the process of the command, unless it has the first valid one of the seeds."""
     seed = first_seed(*wanted)
     if seed and is_quorate_command() and os.environ.get("PYTHONHASHSEED") != seed:
-        os.execve(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": seed})
+        become(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": seed})

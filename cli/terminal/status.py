@@ -21,7 +21,7 @@ from quorate.support.escaping import plain
 from quorate.support.limits import LimitReached
 from quorate.support.memory import is_out_of_memory
 from quorate.support.results import CommandResult, Status
-from quorate.support.system import shared_memory
+from quorate.support.system import HAS_FORK, has_lost_its_reader, shared_memory
 
 from .detail import is_quiet
 from .interrupts import answered, began, is_quorate_command, release
@@ -54,6 +54,8 @@ def prepare_process() -> None:
                 os.dup2(handle, number)
                 os.close(handle)
             setattr(sys, name, open(number, mode, closefd=False))  # noqa: SIM115 - stays open
+        if not HAS_FORK:  # Windows gives a pipe a code page that lacks most characters.
+            getattr(sys, name).reconfigure(encoding="utf-8")
 
 
 _lost: list[OSError] = []
@@ -173,21 +175,11 @@ def outcome(command: Callable[[], Status], *, is_piped: bool = False) -> Status:
     except _ExitWithStatus:
         raise
     except BaseException as error:  # noqa: BLE001 - the last resort: Python would exit with 1
-        if isinstance(error, BrokenPipeError) and _has_lost_its_reader():
+        if isinstance(error, BrokenPipeError) and has_lost_its_reader():
             return Status.HOLDS
         if debug:
             traceback.print_exc()
         return _unexpected(error, debug=debug)
-
-
-def _has_lost_its_reader() -> bool:
-    """True if stdout or stderr is a pipe that nobody reads any more, as after `| head`."""
-    import select
-
-    outputs = select.poll()
-    for number in (1, 2):
-        outputs.register(number, select.POLLERR)
-    return bool(outputs.poll(0))
 
 
 def _unexpected(error: BaseException, *, debug: bool) -> Status:

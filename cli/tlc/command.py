@@ -12,6 +12,7 @@ import typer
 from quorate.support.errors import UsageError
 from quorate.support.files import write_whole
 from quorate.support.results import Status
+from quorate.support.system import PROGRAM_SUFFIX
 
 from ..terminal.options import path_option
 from ..terminal.status import quit_with, tell
@@ -61,4 +62,7 @@ def _write_launcher(home: Path) -> None:
         raise UsageError(f"cannot write to {home}: {error.strerror}") from None
     tell(f"wrote {', '.join(path.name for path in programs)} to {home / 'bin'}")
     tell(f"For VS Code, set tlaplus.java.home to {home}")
-    tell(f'For a script, run: export PATH={shlex.quote(str(home / "bin"))}:"$PATH"')
+    if PROGRAM_SUFFIX:
+        tell(f"For a script, put {home / 'bin'} first on the PATH")
+    else:
+        tell(f'For a script, run: export PATH={shlex.quote(str(home / "bin"))}:"$PATH"')

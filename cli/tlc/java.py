@@ -71,7 +71,7 @@ def java_call(words: Sequence[str]) -> JavaCall:
 
 def _split(text: str) -> list[str]:
     try:
-        return shlex.split(text, comments=True)
+        return shlex.split(text.replace(os.sep, "/"), comments=True)
     except ValueError:
         return text.split()
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import os
-import shlex
 import sys
+
+from quorate.support.system import PROGRAM_SUFFIX, become, python_program
 
 from .java import PCAL, SANY, SERVED, TLC, java_call
 
@@ -12,20 +13,24 @@ _MARK = "# Written by `quorate tlc --launcher`."
 _VERSION = 'java version "21.0.0" (Quorate stands in for the tools of TLA+; this is no Java)'
 _NEEDS_JAVA = "-debugger", "-loadtrace"
 _NOT_FOUND = 127
+_JAVA = f"java{PROGRAM_SUFFIX}"
+_LONGEST = 1 << 18  # bytes of a launcher
 
 
-def scripts() -> dict[str, str]:
-    """The text of each program in `bin/`. `-P` keeps the user's folder from hiding a module."""
-    start = f"#!/bin/sh\n{_MARK}\nexec {shlex.quote(sys.executable)} -P -m {__spec__.name}"
+def scripts() -> dict[str, str | bytes]:
+    """The content of each program in `bin/`."""
     programs = {"java": "", "tlc": TLC, "sany": SANY, "pcal": PCAL}
-    return {name: f'{start} {main} "$@"\n' for name, main in programs.items()}
+    return {
+        name + PROGRAM_SUFFIX: python_program(__spec__.name, main, _MARK)
+        for name, main in programs.items()
+    }
 
 
 def is_launcher(file: str) -> bool:
     """True if a file is one of `scripts`."""
     try:
         with open(file, "rb") as opened:
-            return _MARK.encode() in opened.read(200)
+            return _MARK.encode() in opened.read(_LONGEST)
     except OSError:
         return False
 
@@ -48,7 +53,8 @@ def main() -> None:
             f"This is Quorate's launcher, which serves {tools}.\n"
         )
         sys.exit(_NOT_FOUND)
-    os.execv(sys.executable, [sys.executable, "-P", "-m", "quorate.cli.main", "tlc", *words])
+    command = [sys.executable, "-P", "-m", "quorate.cli.main", "tlc", *words]
+    become(sys.executable, command, os.environ)
 
 
 def _become_java(words: list[str]) -> None:
@@ -57,17 +63,17 @@ def _become_java(words: list[str]) -> None:
     It gets an environment without launchers, since it may be a script that looks for `java` again.
     """
     environment = dict(os.environ)
-    folders = [it for it in os.get_exec_path() if not is_launcher(os.path.join(it, "java"))]
+    folders = [it for it in os.get_exec_path() if not is_launcher(os.path.join(it, _JAVA))]
     environment["PATH"] = os.pathsep.join(folders)
     if home := environment.get("JAVA_HOME"):
-        if is_launcher(os.path.join(home, "bin", "java")):
+        if is_launcher(os.path.join(home, "bin", _JAVA)):
             del environment["JAVA_HOME"]
         else:
             folders.append(os.path.join(home, "bin"))
     for folder in folders:
-        java = os.path.join(folder, "java")
+        java = os.path.join(folder, _JAVA)
         if os.path.isfile(java) and os.access(java, os.X_OK):
-            os.execve(java, [java, *words], environment)
+            become(java, [java, *words], environment)
 
 
 if __name__ == "__main__":

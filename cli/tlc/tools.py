@@ -49,7 +49,8 @@ def _noting_signals() -> Iterator[list[int]]:
         yield signals
         return
     with tempfile.TemporaryFile(buffering=0) as file:  # The watchdog's ticks would fill a pipe.
-        os.set_blocking(file.fileno(), False)
+        if os.name == "posix":
+            os.set_blocking(file.fileno(), False)
         before = signal.set_wakeup_fd(file.fileno())
         try:
             yield signals

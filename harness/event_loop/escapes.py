@@ -5,7 +5,6 @@ Both are refused where they begin, so that no error reaches the program, which m
 
 from __future__ import annotations
 
-import _posixsubprocess
 import ctypes
 import multiprocessing.pool
 import multiprocessing.process
@@ -15,11 +14,15 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
+from contextlib import suppress
 from functools import wraps
 from typing import Any
 
 from ..user_errors import is_quorates
 from .scheduler import here
+
+with suppress(ImportError):  # Windows runs none of this, but `ci` loads it.
+    import _posixsubprocess
 
 __tracebackhide__ = True  # for pytest
 
@@ -37,7 +40,7 @@ _OF_C_LIBRARY = {
     **dict.fromkeys(("popen", "vfork"), _STARTS),
     **dict.fromkeys(("epoll_ctl", "epoll_wait"), _POLLS.format("epoll")),
 }
-_POLL = type(select.poll())
+_POLL = type(getattr(select, "poll", object)())
 _C_FUNCTION: Any = vars(ctypes)["_CFuncPtr"]
 
 

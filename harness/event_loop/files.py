@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import io
 import os
 import stat
@@ -25,6 +24,9 @@ from .resources import Point, PointKind, Resource, RunProfile
 from .schedule import FORGET, ZEROS, Schedule, ScheduleDecision, mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, scheduled_by, unscheduled
 from .threaded.threads import actor, current_group, local
+
+with suppress(ImportError):  # Windows runs none of this, but `ci` loads it.
+    import fcntl
 
 FILES = "files"
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT

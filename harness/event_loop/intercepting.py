@@ -36,6 +36,7 @@ from typing import Any
 
 from quorate.language.base.sources import file_of_globals
 from quorate.support.stalls import excused
+from quorate.support.system import POLLIN, POLLOUT
 
 from ..servers.postgres import pool
 from ..user_errors import is_own
@@ -64,7 +65,7 @@ _localtime = time.localtime
 _asctime = time.asctime
 _ctime = time.ctime
 _strftime = time.strftime
-_gettime = time.clock_gettime
+_gettime: Any = getattr(time, "clock_gettime", None)
 _getaddrinfo = socket.getaddrinfo
 _UUID_EPOCH = -12_219_292_800  # 15 October 1582
 _seed = random.Random.seed
@@ -462,7 +463,7 @@ def _clocks() -> dict[Any, Callable[..., Any]]:
 
 def _by_number(scheduler: Scheduler, clock: int) -> float:
     if clock < 0 or clock in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
-        return _gettime(clock)
+        return float(_gettime(clock))
     return _wall(scheduler) if clock == time.CLOCK_REALTIME else scheduler.time()
 
 
@@ -567,7 +568,7 @@ class _SimulatedPoll:
         self._scheduler = scheduler
         self.wanted: dict[int, int] = {}
 
-    def register(self, fd: Any, eventmask: int = select.POLLIN | select.POLLOUT) -> None:
+    def register(self, fd: Any, eventmask: int = POLLIN | POLLOUT) -> None:
         number = _number(fd)
         if number < FIRST_FD and not self._scheduler.loop.descriptors.find(number):
             self._scheduler.escape("it waits for a real socket, pipe or file")
@@ -602,7 +603,7 @@ def _number(fd: Any) -> int:
 @untraced
 def _select(scheduler: Scheduler, read: Any, write: Any, _: Any, timeout: Any = None) -> Any:
     poll = _SimulatedPoll(scheduler)
-    lists = ((read, select.POLLIN), (write, select.POLLOUT))
+    lists = ((read, POLLIN), (write, POLLOUT))
     for files, flag in lists:
         for file in files:
             poll.register(file, poll.wanted.get(_number(file), 0) | flag)

@@ -17,11 +17,11 @@ from contextlib import contextmanager, suppress
 from contextvars import Context, copy_context
 from dataclasses import dataclass, replace
 from operator import attrgetter
-from select import POLLIN, POLLOUT
 from types import CodeType
 from typing import Any, Protocol
 
 from quorate.support.omissions import OmissionKind
+from quorate.support.system import POLLIN, POLLOUT
 
 from .. import outside
 from ..servers.errors import is_disconnect

@@ -12,10 +12,9 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import lru_cache, partial
-from select import POLLIN, POLLOUT
 from typing import Any, NoReturn, Protocol
 
-from quorate.support.system import is_served
+from quorate.support.system import POLLIN, POLLOUT, is_served
 
 from .frames import caller
 from .schedule import LOSS
@@ -27,7 +26,8 @@ FIRST_FD = 1 << 24
 _WINDOW = 4 << 20  # bytes that a connection holds, which is Linux's largest send buffer
 _SEGMENT = 1 << 16
 _PEEK = int(socket.MSG_PEEK)  # Enumerations are slow.
-_DONTWAIT = int(socket.MSG_DONTWAIT)
+_DONTWAIT = int(getattr(socket, "MSG_DONTWAIT", 0))
+_UNIX: int = getattr(socket, "AF_UNIX", 1)
 _FLAGS = _PEEK | _DONTWAIT | int(getattr(socket, "MSG_NOSIGNAL", 0))
 _ANY: dict[int, str] = {socket.AF_INET: "0.0.0.0", socket.AF_INET6: "::"}
 _LOOPBACK: dict[int, str] = {socket.AF_INET: "127.0.0.1", socket.AF_INET6: "::1"}
@@ -138,7 +138,7 @@ class SimulatedNetwork:
             with suppress(OSError):
                 os.unlink(file)
 
-    def pair(self, family: int = socket.AF_UNIX, kind: int = socket.SOCK_STREAM) -> tuple[Any, Any]:
+    def pair(self, family: int = _UNIX, kind: int = socket.SOCK_STREAM) -> tuple[Any, Any]:
         """`socket.socketpair`."""
         first = SocketEndpoint(self, family, kind)
         other = SocketEndpoint(self, family, kind)

@@ -24,6 +24,7 @@ from .. import lifeline
 from ..errors import UsageError
 from ..installation import PACKAGES, ROOT
 from ..limits import Deadline
+from ..system import require_unix
 from ..version import VERSION
 from . import local
 
@@ -97,6 +98,7 @@ def connect(address: str) -> Iterator[RayConnection]:
     `local` starts Ray and stops it. `auto` is the cluster that this machine belongs to. Inside
     another `connect`, the open connection is used whatever the address.
     """
+    require_unix("--cluster")
     require_address(address)
     if _open:
         yield _open[0]

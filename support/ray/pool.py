@@ -46,7 +46,7 @@ _POLL = 0.1  # seconds
 _ASKING = 0.5  # between a task's questions whether it is still wanted
 _TIDYING = 5.0
 _INTERRUPTED = b"interrupted"
-_KILLED = (-signal.SIGKILL, -signal.SIGTERM)
+_KILLED = (-9, -signal.SIGTERM)  # Windows has no name for SIGKILL.
 _OWN_SETTINGS = ("QUORATE_CACHE", local.HOME)
 
 

@@ -89,11 +89,11 @@ SIMULATORS = (
     *("checkers.code.stress", "implementations.batch", "integrations"),  # of faults, by signals
 )
 SYSTEM_CALLS = (
-    r"(?m)^ *(import|from) (fcntl|msvcrt|pwd|termios|winreg)\b"
+    r"(?m)^ *(import|from) (fcntl|msvcrt|pwd|resource|termios|winreg)\b"
     r"|\bmmap\.mmap\(-1|\.madvise\("
-    r"|\bos\.(cpu_count|sched_\w+|sysconf|pwrite|getuid|register_at_fork)\("
-    r"|\bos\.(kill|killpg|wait|waitpid)\(|\bpthread_sigmask\("
-    r"|\bos\.name\b"
+    r"|\bos\.(cpu_count|sched_\w+|sysconf|f?statvfs|pread|pwrite|getuid|register_at_fork)\("
+    r"|\bos\.(kill|killpg|wait|waitpid|exec[lv]\w*)\(|\bpthread_sigmask\(|\bselect\.e?poll\("
+    r"|DLL\(None|\bos\.name\b"
 )
 ONE_OF_EACH = (  # a pattern, its module in support, and code that may not import support
     (r"(import|from) tomllib", "toml"),

@@ -5,6 +5,7 @@ import fcntl
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -96,12 +97,40 @@ def test_commands_work_in_a_system_without_proc(tmp_path):
     assert "fault runs need Linux with /proc" in said
 
 
-@pytest.mark.parametrize("words", [["--help"], ["check", "raft"]])
-def test_on_windows_a_command_says_in_one_line_to_use_wsl(words):
-    command = [sys.executable, "-c", WINDOWS + MAIN, *words]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+def test_code_is_tested_without_the_calls_that_only_linux_has(tmp_path):
+    folders = Path(__file__).with_name("without_linux"), os.environ.get("PYTHONPATH", "")
+    environment = os.environ | {"PYTHONPATH": os.pathsep.join(map(str, filter(None, folders)))}
+    for words in (["init", "."], ["ci"]):
+        command = [sys.executable, "-c", MAIN, *words]
+        done = subprocess.run(command, capture_output=True, cwd=tmp_path, env=environment)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
+def without_fork(folder, *words):
+    """Run a command that has to do as on Windows. `test_windows.py` runs the real thing."""
+    command = [sys.executable, "-c", f"import os; del os.fork; {MAIN}", *words]
+    return subprocess.run(command, capture_output=True, text=True, cwd=folder, check=False)
+
+
+@pytest.mark.parametrize(
+    ("words", "what"),
+    [
+        (["conform", "raft"], "quorate conform"),
+        (["replay", "corpus:raft", "--against", "raft"], "a replay on code"),
+        (["check", "raft", "--engine", "stateful", "--against", "raft"], "--against"),
+    ],
+)
+def test_without_fork_a_test_of_code_says_in_one_line_to_use_wsl(tmp_path, words, what):
+    done = without_fork(tmp_path, *words, "-q")
     assert (done.returncode, done.stdout) == (2, "")
-    assert done.stderr == "error: Quorate needs Linux or macOS; on Windows, run it in WSL\n"
+    assert done.stderr == f"error: {what} needs Linux or macOS; on Windows, run it in WSL\n"
+
+
+def test_without_fork_a_project_has_its_specs_judged(tmp_path):
+    assert without_fork(tmp_path, "init", ".").returncode == 0
+    done = without_fork(tmp_path, "ci")
+    assert done.returncode == 3, done.stdout + done.stderr
+    assert "run it in WSL" in " ".join(done.stdout.split())
 
 
 def test_on_windows_the_plugin_leaves_other_tests_alone(tmp_path):

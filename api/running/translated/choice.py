@@ -24,7 +24,7 @@ from ...catalog.model import Model
 from ...catalog.settings import CheckSettings
 from ...observer import ProgressMeter, doing, progress_meter
 from ..engines import EXPLORE, OF_STORES, SOLVERS, CheckLimits, in_place_of, plain_answer
-from .race import Outcome, Race, Watch
+from .race import LongSearch, Outcome, Race, Watch
 
 _BUSY_CORES = 2  # with the plain engine and the translation
 
@@ -70,15 +70,19 @@ class OutlineCheck:
     def result(self) -> CheckResult:
         """Run the engine, or the plain one in its place. Raises UsageError, SpecErrors."""
         is_wanted = always_compiles() or self._needs_code or self.settings.partial_order
+        deadline = Deadline(self.limits.time_limit)
+        states = ()
         if self.engine == EXPLORE and not is_wanted:
             with progress_meter(quiet=self.quiet) as meter:
                 on_loss = partial(self._note_loss, meter)
                 race = Race(
                     self._translator, self._compiled, self._lines, on_loss, self.limits, meter
                 )
-                return self._explained(race.result(partial(self._plain, meter)))
-        deadline = Deadline(self.limits.time_limit)
-        outcome = self._compiled(())
+                try:
+                    return self._explained(race.result(partial(self._plain, meter)))
+                except LongSearch as long:
+                    (states,) = long.args
+        outcome = self._compiled(states)
         if isinstance(outcome, CheckResult):
             return outcome
         self.limits = self.limits.within(deadline)

@@ -39,7 +39,7 @@ Work = Callable[[Callable[[], None], Callable[[R], None], Write], R]
 
 _SILENCE = 1.0  # seconds without figures, after which a search is taken to be compiling again
 
-_INTERRUPT = signal.SIGUSR1
+_INTERRUPT = getattr(signal, "SIGUSR1", signal.SIGINT)
 """The parent passes Ctrl-C on by this signal, since a fork ignores that of the terminal."""
 
 

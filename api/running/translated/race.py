@@ -35,6 +35,7 @@ from quorate.support.limits import (
 )
 from quorate.support.memory import free_memory
 from quorate.support.plurals import counted
+from quorate.support.system import HAS_FORK
 
 from ...observer import ProgressMeter, notify
 from ..engines import EXPLORE, CheckLimits
@@ -60,6 +61,10 @@ _LEAST_BYTES = 300  # of a state of the plain engine
 
 class _CompiledCodeAnswers(Exception):
     """Ends the search of the plain engine."""
+
+
+class LongSearch(Exception):
+    """Ends the plain engine where nothing can run beside it. It has states for the compiler."""
 
 
 class _SlowStart(Exception):
@@ -149,6 +154,8 @@ class Race:
             self._attend(search)
 
     def _start(self, states: Collection[MachineState] | None) -> None:
+        if not HAS_FORK:
+            raise LongSearch(states)
         from .fork import CompilerFork  # A small search needs none of its imports.
 
         self._is_over = False

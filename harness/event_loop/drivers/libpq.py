@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import os
 import re
 from collections.abc import Callable, Sequence
@@ -23,6 +22,9 @@ from ..real_sockets import RELAY_PREFIX, copied_sockets, server_of
 from ..scheduler import here
 from ..servers.descriptors import RelayedDescriptor
 from .runs import has_crashed, unobserved
+
+with suppress(ImportError):  # Windows runs none of this, but `ci` loads it.
+    import fcntl
 
 __tracebackhide__ = True  # for pytest
 

@@ -15,8 +15,9 @@ from typing import Any
 
 from ..scheduler import Scheduler
 
-_current_core = getattr(ctypes.PyDLL(None), "sched_getcpu", None)
-_CAN_PIN = _current_core is not None and hasattr(os, "sched_setaffinity")
+_HAS_AFFINITY = hasattr(os, "sched_setaffinity")
+_current_core = getattr(ctypes.PyDLL(None), "sched_getcpu", None) if _HAS_AFFINITY else None
+_CAN_PIN = _current_core is not None
 
 
 class SharedCore:

@@ -6,7 +6,6 @@ to hold one back, but a signal has, if the server runs on this machine.
 
 from __future__ import annotations
 
-import fcntl
 import os
 import signal
 import socket
@@ -14,6 +13,9 @@ import struct
 from contextlib import suppress
 
 from quorate.support import system
+
+with suppress(ImportError):  # Windows runs none of this, but `ci` loads it.
+    import fcntl
 
 _paused: dict[int, tuple[int, int]] = {}
 """For each process, a pipe whose closing has the kernel resume it, even if we are killed."""

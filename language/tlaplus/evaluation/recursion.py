@@ -14,7 +14,7 @@ from quorate.support.watchdog import inject
 
 _FRAME_LIMITS = (4_000, 8_000, 16_000, 32_000, 64_000, 128_000)
 """A level of recursion in a module takes one to five Python frames."""
-_STACK_BYTES = 256 * 2**20
+_STACK_BYTES = 255 * 2**20  # the most that Windows allows
 _WAKE_EVERY = 0.1  # seconds; a signal that the other thread gets does not end a wait
 _MAX_GROWTH_BYTES = 200 * 2**20
 

@@ -27,7 +27,7 @@ from typing import Any
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.system import sync, sync_folder, try_lock
+from quorate.support.system import read_at, sync, sync_folder, try_lock
 from quorate.support.watchdog import handling_interrupts
 
 from ..jit.functions import SpecEntryPoints
@@ -78,7 +78,7 @@ class Checkpoint:
                 raise UsageError(f"{self.folder} holds a checkpoint already: {advice}")
             if path.exists() and path.stat().st_size:
                 raise UsageError(f"{path} is in the way of a checkpoint: choose another folder")
-        descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o666)
+        descriptor = os.open(path, os.O_RDWR | os.O_CREAT | getattr(os, "O_BINARY", 0), 0o666)
         if not try_lock(descriptor):
             os.close(descriptor)
             raise UsageError(f"another search is using {self.folder}")
@@ -166,7 +166,7 @@ class Checkpoint:
         length = self._length
         for part, kind, level, data in records:
             body = _HEADER.pack(kind, part, level, len(data)) + data
-            write_at(self._states, _CHECKSUM.pack(zlib.crc32(body)) + body, length)
+            write_at(self._states, _CHECKSUM.pack(zlib.crc32(body)) + body, length, self.folder)
             length += _CHECKSUM.size + len(body)
         sync(self._states)
         return length
@@ -215,11 +215,11 @@ class Checkpoint:
             if os.fstat(self._states).st_size < length:
                 raise self._damaged(_STATES)
             while at < length:
-                header = os.pread(self._states, head, at).ljust(head)
+                header = read_at(self._states, head, at).ljust(head)
                 kind, part, level, size = _HEADER.unpack_from(header, _CHECKSUM.size)
                 if at + head + size > length:
                     raise self._damaged(_STATES)
-                data = os.pread(self._states, size, at + head)
+                data = read_at(self._states, size, at + head)
                 checksum = zlib.crc32(data, zlib.crc32(header[_CHECKSUM.size :]))
                 if (checksum,) != _CHECKSUM.unpack_from(header):
                     raise self._damaged(_STATES)

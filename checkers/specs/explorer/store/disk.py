@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import os
+import shutil
+import tempfile
 import weakref
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -11,7 +13,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from quorate.support.memory import size
-from quorate.support.system import write_all_at
+from quorate.support.system import read_at, write_all_at
 
 from .interface import StateStoreError
 
@@ -23,14 +25,14 @@ def spill_folder() -> Path:
     for name in (os.environ.get("TMPDIR"), "/var/tmp"):
         if name and os.access(name, os.W_OK):
             return Path(name)
-    return Path("/tmp")
+    return Path(tempfile.gettempdir())
 
 
-def write_at(descriptor: int, data: bytes, offset: int) -> None:
+def write_at(descriptor: int, data: bytes, offset: int, folder: Path | None = None) -> None:
     """Write all of some bytes, unless that leaves the disk nearly full. Raises OSError."""
-    disk = os.fstatvfs(descriptor)
-    spared = min(_SPARED, disk.f_blocks * disk.f_frsize // 50)
-    if disk.f_blocks and disk.f_bavail * disk.f_frsize < len(data) + spared:
+    disk = shutil.disk_usage(folder or descriptor)
+    spared = min(_SPARED, disk.total // 50)
+    if disk.total and disk.free < len(data) + spared:
         raise OSError(ENOSPC, f"it is full but for the {size(spared)} that are left to others")
     write_all_at(descriptor, data, offset)
 
@@ -54,13 +56,11 @@ class SpillFile:
 
     def append(self, data: bytes) -> int:
         """Write bytes, and return their offset. Raises StateStoreError."""
-        import tempfile  # slow to import, and seldom needed
-
         with blaming(self.folder):
             if self._file is None:
                 self._file = tempfile.TemporaryFile(dir=self.folder, buffering=0)  # noqa: SIM115
                 weakref.finalize(self, self._file.close)
-            write_at(self._file.fileno(), data, self._size)
+            write_at(self._file.fileno(), data, self._size, self.folder)
         self._size += len(data)
         return self._size - len(data)
 
@@ -68,7 +68,7 @@ class SpillFile:
         """Read bytes that were appended. Raises StateStoreError."""
         assert self._file is not None
         with blaming(self.folder):
-            data = os.pread(self._file.fileno(), length, offset)
+            data = read_at(self._file.fileno(), length, offset)
         if len(data) != length:
             raise StateStoreError(f"a temporary file in {self.folder} has lost its end")
         return data

@@ -8,6 +8,8 @@ from array import array
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
+from quorate.support.system import yield_function
+
 from .. import control as c
 from ..jit.functions import SpecEntryPoints
 from ..jit.kernel_code import Kernel, load_kernels
@@ -337,5 +339,4 @@ def _threads(count: int) -> ThreadPoolExecutor:
 
 
 def _sched_yield() -> int:
-    function = ctypes.CDLL(None).sched_yield
-    return int(ctypes.cast(function, ctypes.c_void_p).value or 0)
+    return int(ctypes.cast(yield_function(), ctypes.c_void_p).value or 0)
