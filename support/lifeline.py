@@ -32,7 +32,7 @@ from multiprocessing.process import BaseProcess
 from typing import Any
 
 from .supervisor import send
-from .system import HAS_FORK, register_at_fork, tie_to_this_process
+from .system import HAS_FORK, keep_fork_from_frameworks, register_at_fork, tie_to_this_process
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 _ALL_SIGNALS = signal.valid_signals()
@@ -136,6 +136,7 @@ def _after_fork() -> None:
         _watch(_forking.ends[0])
     if vars(_forking).pop("is_ours", False):
         _renew_streams()
+        keep_fork_from_frameworks()
 
 
 def _renew_streams() -> None:

@@ -246,6 +246,16 @@ def be_killed_first() -> None:
         (_PROC / "self/oom_score_adj").write_text("1000")
 
 
+def keep_fork_from_frameworks() -> None:
+    """On macOS, keep HTTP clients from asking the system for proxies, which crashes in a fork.
+
+    They do not ask if the environment has any setting for proxies (python/cpython#72529).
+    """
+    settings = (value for name, value in os.environ.items() if name.lower().endswith("_proxy"))
+    if _PLATFORM == "darwin" and not any(settings):
+        os.environ["no_proxy"] = "*"
+
+
 def peak_memory() -> int:
     """The most memory this process has had resident, in bytes."""
     # Not getrusage on Linux: its figure starts at that of the process this one was started from.

@@ -5,6 +5,7 @@ import fcntl
 import os
 import subprocess
 import sys
+import urllib.request
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,7 @@ from quorate.implementations.gfs import files as gfs_files
 from quorate.runtime.storage.file import sync_file, sync_folder
 from quorate.support import memory, system
 from quorate.support.limits import LimitReached
+from quorate.support.processes import ProcessPool
 
 MIB = 1 << 20
 MAIN = "from quorate.cli.main import main; main()"
@@ -95,6 +97,20 @@ def test_commands_work_in_a_system_without_proc(tmp_path):
     status, said = run("stress", "raft")
     assert status == 2
     assert "fault runs need Linux with /proc" in said
+
+
+@pytest.mark.parametrize(
+    ("given", "seen"), [({}, {"no": "*"}), ({"https_proxy": "proxy:1"}, {"https": "proxy:1"})]
+)
+def test_no_fork_asks_macos_for_its_proxies(macos, monkeypatch, given, seen):
+    """`urllib` asks only if the environment gives it nothing."""
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        monkeypatch.delenv(name)
+    for name, value in given.items():
+        monkeypatch.setenv(name, value)
+    (ended,) = ProcessPool().run(lambda _: urllib.request.getproxies_environment(), [None])
+    assert ended.result() == seen
+    assert "no_proxy" not in os.environ
 
 
 def test_code_is_tested_without_the_calls_that_only_linux_has(tmp_path):
