@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
 from dataclasses import replace
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Self, TypeVar
 
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
@@ -60,7 +59,7 @@ def runs_of(instance: Instance, result: CheckResult) -> list[Violation]:
     ]
 
 
-class BackgroundComparison(AbstractContextManager["BackgroundComparison", None]):
+class BackgroundComparison:
     """Runs the comparison of a compiled instance that `compare` makes, while the block runs.
 
     `seconds` are of processor time; infinity asks for all states, and 0 for none.
@@ -76,6 +75,9 @@ class BackgroundComparison(AbstractContextManager["BackgroundComparison", None])
         self._allowed = memoryview(shared_memory(8)).cast("d")  # shared with the other process
         self._allowed[0] = seconds
         self._background = self._begun(self._searched) if seconds else None
+
+    def __enter__(self) -> Self:
+        return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
