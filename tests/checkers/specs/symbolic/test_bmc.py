@@ -37,6 +37,7 @@ from quorate.language import (
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.results import Status
+from quorate.support.watchdog import deferring_interrupts
 from quorate.tests.depth import sample
 from quorate.tests.generated.ir.specs import random_spec
 
@@ -215,7 +216,7 @@ def test_a_query_can_be_interrupted(monkeypatch: pytest.MonkeyPatch) -> None:
     timer = threading.Timer(0.1, signal.pthread_kill, (this, signal.SIGINT))
     wait = solver._wait
     monkeypatch.setattr(solver, "_wait", lambda *args: (timer.start(), wait(*args)))
-    with pytest.raises(KeyboardInterrupt):
+    with pytest.raises(KeyboardInterrupt), deferring_interrupts():  # as the engines do
         solver.ask("factors")
     timer.join()
     assert log[0].answer == "unknown"
