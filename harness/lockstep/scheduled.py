@@ -19,6 +19,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
+from quorate.language.base.attributes import replaced
 from quorate.language.declare.processes import ALL_ENDED, ProcessStep, ProcessTable, move_of
 from quorate.language.ir.nodes import Kind as StepKind
 from quorate.language.values.labels import Label
@@ -376,11 +377,8 @@ class ScheduledSession:
         now = self._now
         loop = now.loop
         errors: list[BaseException] = []
-        loop.on_error = errors.append
-        try:
+        with replaced(loop, "on_error", errors.append):
             now.run(partial(now.fire, leap_to))
-        finally:
-            loop.on_error = None
         raised = []
         for error in errors:
             reason = described_error("its background work", error, handled=False)

@@ -243,14 +243,9 @@ class SpecMachine(PropertyEvaluator):
             self._require_no_change(None)
         return found
 
-    @contextlib.contextmanager
-    def unbounded(self) -> Iterator[None]:
+    def unbounded(self) -> contextlib.AbstractContextManager[None]:
         """Within it, `within` does nothing in the steps that are `taken`."""
-        self._run.lifted = True
-        try:
-            yield
-        finally:
-            self._run.lifted = False
+        return replaced(self._run, "lifted", True)
 
     @contextlib.contextmanager
     def dropping(

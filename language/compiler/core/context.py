@@ -5,10 +5,11 @@ from __future__ import annotations
 import ast
 import contextlib
 import dataclasses
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
+from ...base.attributes import replaced
 from ...ir.nodes import Binder, Expr, For, Local, SourceSpan, Stmt
 from ...ir.types import ANY_INT, Type
 from .typing_rules import join
@@ -171,14 +172,9 @@ class CompileUnit(AnalysisStates):
         if self.flow is not None:
             self.flow[local] = kind
 
-    @contextlib.contextmanager
-    def unreached(self, dead: bool) -> Iterator[None]:
+    def unreached(self, dead: bool) -> contextlib.AbstractContextManager[None]:
         """Within it, if `dead`, code is never reached: its values need not fit anywhere."""
-        self.dead += dead
-        try:
-            yield
-        finally:
-            self.dead -= dead
+        return replaced(self, "dead", self.dead + dead)
 
     def fresh(self, name: str) -> str:
         """A local name that is not taken in this unit."""

@@ -295,26 +295,20 @@ class ModuleResolver(ExpressionResolver):
     @contextmanager
     def _inside(self, defined: Defined) -> Iterator[None]:
         mark = self.mark()
-        outer = self.copies
-        self.copies = outer | dict(zip(defined.hidden, defined.definition.parameters, strict=False))
+        own = dict(zip(defined.hidden, defined.definition.parameters, strict=False))
         try:
-            yield
+            with replaced(self, "copies", self.copies | own):
+                yield
         finally:
-            self.copies = outer
             self.restore(mark)
 
     @contextmanager
     def _nested(self, within: Instantiation) -> Iterator[None]:
         mark = self.mark()
-        outer = self._within
-        announced = self._announced
-        self._within = within
-        self._announced = {}
         try:
-            yield
+            with replaced(self, "_within", within), replaced(self, "_announced", {}):
+                yield
         finally:
-            self._within = outer
-            self._announced = announced
             self.restore(mark)
 
     def _defining(self, unit: tree.Defining) -> dict[str, Meaning]:
