@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor, wait
-from contextlib import contextmanager
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager, suppress
 from enum import Enum
 
 import z3
@@ -139,7 +139,8 @@ class SmtSolver:
             finally:
                 while not query.done():
                     self._solver.interrupt()  # one that comes before Z3 has begun is lost
-                    wait([query], _LET_GO)
+                    with suppress(TimeoutError):
+                        query.exception(_LET_GO)
         return query.result()
 
     def _wait(self, query: Future[object], seconds: float | None) -> None:
@@ -151,7 +152,8 @@ class SmtSolver:
         deadline = self._deadline if seconds is None else self._deadline.within_work(seconds)
         with Limit.TIME.suppressed():
             while not query.done():
-                wait([query], min(deadline.check() or _LET_GO, _LET_GO))
+                with suppress(TimeoutError):
+                    query.exception(min(deadline.check() or _LET_GO, _LET_GO))
 
     def model(self) -> z3.ModelRef:
         """The model of the last satisfiable query."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 import sys
 import threading
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor, wait
-from contextlib import ExitStack
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, suppress
 from typing import Any
 
 from quorate.support.system import resident_memory
@@ -45,7 +45,8 @@ def _in_thread(function: Callable[[], Any], frames: int) -> Any:
         call = pool.submit(function)
         try:
             while not call.done():
-                wait([call], _WAKE_EVERY)
+                with suppress(TimeoutError):
+                    call.exception(_WAKE_EVERY)
         finally:
             if not call.cancel() and not call.done():  # The wait was interrupted.
                 inject(thread, InterruptedError)
