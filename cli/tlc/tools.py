@@ -15,6 +15,7 @@ from quorate.checkers.specs.explorer.jit.background import builds_finished_last
 from quorate.support.errors import UsageError
 from quorate.support.limits import LimitReached
 from quorate.support.stalls import skip_shutdown
+from quorate.support.system import HAS_FORK
 
 from ..terminal.interrupts import is_quorate_command, release
 from .checking import INTERRUPTED, TlcRun
@@ -49,7 +50,7 @@ def _noting_signals() -> Iterator[list[int]]:
         yield signals
         return
     with tempfile.TemporaryFile(buffering=0) as file:  # The watchdog's ticks would fill a pipe.
-        if os.name == "posix":
+        if HAS_FORK:  # Windows neither needs nor has this call.
             os.set_blocking(file.fileno(), False)
         before = signal.set_wakeup_fd(file.fileno())
         try:
