@@ -58,7 +58,7 @@ def explanation_lines(result: CheckResult) -> Iterator[str]:
     if known := result.search.explanation:
         yield from known.lines()
     if known and not known.sampled:
-        yield "the causes were not looked into: --time-limit 60 leaves time for that"
+        yield "the causes were not looked into: a search of a minute leaves time for that"
     if result.bounds.growing:
         yield growth_note(result.bounds.growing, result.bounds.growth_limits)
 
