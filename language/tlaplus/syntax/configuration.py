@@ -120,7 +120,8 @@ class _ConfigurationParser(TokenCursor):
 
     def _name(self) -> Declared:
         first = self.token
-        if first.kind != NAME or first.text in KEYWORDS:
+        is_assigned = first.text.isalpha() and self.peek().kind == "="  # It may be a word of TLA+.
+        if not (first.kind == NAME or is_assigned) or first.text in KEYWORDS:
             advice = "a configuration has no expressions: define it in the module, and name it here"
             raise self.unexpected("the name of a definition", advice)
         parts = [self.take().text]

@@ -165,6 +165,11 @@ def test_each_keyword_fills_its_field(tmp_path):
     assert module.check_deadlock
 
 
+def test_a_configuration_may_assign_to_a_reserved_word_as_in_tlc(tmp_path):
+    module = read(tmp_path, "CONSTANT A", "CONSTANTS INSTANCE = INSTANCE A = 1")
+    assert value(module, "A") == 1
+
+
 def test_overrides_win_over_the_configuration(tmp_path):
     spec = "CONSTANTS A, B, C\nTwo == 2", "CONSTANTS A <- Two B = 1"
     module = read(tmp_path, *spec, overrides={"A": "-1", "B": "<- Two", "C": "{c}"})
