@@ -59,6 +59,8 @@ def explanation_lines(result: CheckResult) -> Iterator[str]:
         yield from known.lines()
     if known and not known.sampled:
         yield "the causes were not looked into: a search of a minute leaves time for that"
+    elif known and not known.advice:
+        yield "no smaller check was found in the time that there was"
     if result.bounds.growing:
         yield growth_note(result.bounds.growing, result.bounds.growth_limits)
 

@@ -325,6 +325,13 @@ def test_another_process_does_the_work(quorate):
     assert "it was seen to end after 4 states" in ran.out
 
 
+def test_a_search_without_advice_says_so(explained, monkeypatch):
+    monkeypatch.setattr(smaller.UnfinishedCheck, "candidates", lambda *_: None)
+    explanation, out = explained(write_module(*COUNTERS, cfg="CONSTANTS Size = 9 Top = 30"))
+    assert explanation["values"]
+    assert "no smaller check was found" in out
+
+
 def test_a_short_search_gets_only_what_costs_nothing(quorate, monkeypatch):
     monkeypatch.setattr(advice, "_USUAL", math.inf)
     monkeypatch.setattr(background, "SubprocessCall", None)
