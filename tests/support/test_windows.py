@@ -99,7 +99,7 @@ def test_a_time_limit_ends_a_search(folder):
 def test_a_violation_is_saved_for_a_path_with_a_drive(folder):
     status, said = run(folder, *QUORATE, "check", with_drive(folder / "Count.tla"))
     assert status == 1, said
-    assert "mes modèles" in said
+    assert "mes modèles" in " ".join(said.split())  # A long path is wrapped.
     assert (folder / "quorate-traces/Count.Small.itf.json").exists()
 
 
