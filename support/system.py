@@ -34,6 +34,8 @@ _GROUPS = Path("/sys/fs/cgroup")
 _FULL_SYNC = 51  # F_FULLFSYNC
 _JOB_LIMITS = 9  # JobObjectExtendedLimitInformation
 _KILL_ON_JOB_CLOSE = 0x2000
+_TOTAL_PHYSICAL = 1  # the word ullTotalPhys of MEMORYSTATUSEX
+_AVAILABLE_COMMIT = 4  # and ullAvailPageFile
 
 NO_RESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _PLATFORM == "linux" else 0x40)
 """The flag of a mapping that counts against the memory only where it is touched."""
@@ -188,7 +190,7 @@ def process_start() -> float:
 def machine_memory() -> int:
     """Bytes of memory of this machine, or of this process's control groups where that is less."""
     if sys.platform == "win32":
-        return _memory_status()[1]
+        return _memory_status()[_TOTAL_PHYSICAL]
     physical = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
     files = _group_limits({"": "memory.max", "memory": "memory.limit_in_bytes"})
     texts = (_read(file).strip() for file in files)
@@ -224,7 +226,7 @@ def _group_limits(names: Mapping[str, str]) -> Iterator[Path]:
 def free_addresses() -> int | None:
     """Bytes that this process may still map, touched or not. None where `ulimit` sets no limit."""
     if sys.platform == "win32":  # It counts every mapping against memory and page file together.
-        return _memory_status()[4]
+        return _memory_status()[_AVAILABLE_COMMIT]
     figures = {resource.RLIMIT_AS: "VmSize", resource.RLIMIT_DATA: "VmData"}  # -v and -d
     limits = ((resource.getrlimit(kind)[0], used) for kind, used in figures.items())
     left = [most - _figure(used) for most, used in limits if most != resource.RLIM_INFINITY]

@@ -152,7 +152,8 @@ class RandomSurvey(ValueSurvey):
             if start is None or record.idle_runs > PATIENCE:  # It may be a dead end.
                 start = self._chance.choice(self._starts)
             before = self._sizes(start)
-            for action, state in self._run(start, deadline, aim and methodcaller("get", aim, 0)):
+            size_at_aim = methodcaller("get", aim, 0) if aim else None
+            for action, state in self._run(start, deadline, size_at_aim):
                 sizes = self._sizes(state)
                 for place, size in sizes.items():
                     if size > max(before.get(place, 0), records[place].size):
