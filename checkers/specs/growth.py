@@ -60,7 +60,7 @@ def explanation_lines(result: CheckResult) -> Iterator[str]:
     if known and not known.sampled:
         yield "the causes were not looked into: a search of a minute leaves time for that"
     elif known and not known.advice:
-        yield "no smaller check was found in the time that there was"
+        yield "no smaller check was found"
     if result.bounds.growing:
         yield growth_note(result.bounds.growing, result.bounds.growth_limits)
 
