@@ -145,9 +145,10 @@ def test_needless_steps_on_the_way_to_an_action_do_not_widen_the_constraint(expl
     )
     model = find(module)
     check = smaller.UnfinishedCheck(model, resolve_settings(model))
-    _, taken, ((_, tightest), *_) = check.candidates(check.surveyed())
+    _, taken, ((_, tightest), (_, wider), *_) = check.candidates(check.surveyed())
     assert "Finish" in taken
     assert tightest.constraint[module].endswith("copies <= 1")
+    assert wider.constraint[module].endswith("copies <= 2")
 
 
 COUNTERS = (
@@ -180,6 +181,20 @@ def test_an_instance_that_loses_an_action_says_so_and_is_not_the_only_advice(exp
     assert (ended["never_taken"], larger["states"]) == (["Clear"], None)
     assert "it never takes Clear" in out
     assert "--set Size=8" in larger["command"]
+
+
+def test_an_action_that_only_the_search_has_taken_is_missed_too(explained, monkeypatch):
+    candidates = smaller.UnfinishedCheck.candidates
+
+    def without_actions(check, known):
+        costs, _, checks = candidates(check, known)
+        return costs, set(), checks
+
+    monkeypatch.setattr(smaller.UnfinishedCheck, "candidates", without_actions)
+    lines = [line.replace("x[n] = 3", "x[n] = 1 /\\ Size > 15") for line in COUNTERS]
+    cfg = "CONSTANTS Size = 17 Top = 30 INVARIANT Fine"
+    ended, larger = explained(write_module(*lines, cfg=cfg))[0]["advice"]
+    assert (ended["never_taken"], larger["states"]) == (["Clear"], None)
 
 
 def test_a_violation_in_a_smaller_instance_is_named(explained):
