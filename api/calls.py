@@ -23,7 +23,7 @@ from quorate.language.base.stack import on_large_stack
 from quorate.language.ir.capacity import OutOfCapacity
 from quorate.support.errors import UsageError
 from quorate.support.limits import Limit, LimitReached
-from quorate.support.system import register_at_fork
+from quorate.support.system import UNIX_ONLY, register_at_fork, require_unix
 
 from .arguments import refusal
 from .catalog.imports import fresh_imports
@@ -45,6 +45,8 @@ def api_function(function: Callable[P, R]) -> Callable[P, R]:
 
     @functools.wraps(function)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
+        if function.__name__ in UNIX_ONLY:
+            require_unix(f"{function.__name__}()")
         _require_plain_types(function, kwargs)
         with library_call(kwargs.get("progress")):
             forget_globals()

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Self
 from quorate.language.base.diagnostics import CompilerObstacle
 from quorate.language.declare.processes import ALL_ENDED
 from quorate.support import limits
-from quorate.support.earlier_arguments import (
+from quorate.support.compatibility.earlier_arguments import (
     WITH_MOVED_FIELDS,
     MovedField,
     convert_texts,

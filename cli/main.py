@@ -31,9 +31,9 @@ def main() -> None:
     gc.disable()  # until `commands/table.py` has loaded the command
     limited = True
     try:
-        from quorate.support.system import HAS_FORK, free_addresses
+        from quorate.support.system import has_address_limit
 
-        limited = HAS_FORK and free_addresses() is not None
+        limited = has_address_limit()
         from .generated_code import reusing_dataclass_code
 
         with _native_code(limited=limited), reusing_dataclass_code():
@@ -55,12 +55,13 @@ def main() -> None:
 def _fix_hash_seed() -> None:
     """Start a command that runs code again, so that its sets of strings have a known order."""
     if _RUN_CODE.intersection(sys.argv[1:2]) and not os.environ.get("PYTHONHASHSEED"):
-        from quorate.support.system import HAS_FORK, become
+        from quorate.support.launch import start_again
+        from quorate.support.system import fork_obstacle
 
         is_script = sys.orig_argv[len(sys.orig_argv) - len(sys.argv) + 1 :] == sys.argv[1:]
         with contextlib.suppress(OSError):
-            if HAS_FORK and is_script:  # and not a program that has set `sys.argv` itself
-                become(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": "0"})
+            if is_script and not fork_obstacle():  # A program may have set `sys.argv` itself.
+                start_again("0")
 
 
 def _end(status: int, message: bytes) -> NoReturn:

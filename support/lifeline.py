@@ -31,8 +31,9 @@ from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
 from typing import Any
 
+from .launch import tie_to_this_process
 from .supervisor import send
-from .system import HAS_FORK, keep_fork_from_frameworks, register_at_fork, tie_to_this_process
+from .system import fork_obstacle, keep_fork_from_frameworks, register_at_fork
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM)
 _ALL_SIGNALS = signal.valid_signals()
@@ -54,19 +55,12 @@ of_process = functools.cache(pair)
 
 def start(work: Callable[..., object], *given: object, daemon: bool = True) -> BaseProcess:
     """Start a child that runs `work` and dies with this process. Without forks, all is pickled."""
-    process: BaseProcess
-    if not HAS_FORK:
-        process = multiprocessing.get_context("spawn").Process(
-            None, work, args=given, daemon=daemon
-        )
-        process.start()
-        tie_to_this_process(process.sentinel)
-        return process
-    context = multiprocessing.get_context("fork")
+    context: Any = multiprocessing.get_context("spawn" if fork_obstacle() else "fork")
     watched = of_process()[0]
-    process = context.Process(target=_work, args=(watched, work, *given), daemon=daemon)
+    process: BaseProcess = context.Process(None, _work, args=(watched, work, *given), daemon=daemon)
     with _forking_ourselves():
         process.start()
+    tie_to_this_process(process.sentinel)
     return process
 
 
@@ -108,7 +102,8 @@ def _forking_ourselves() -> Iterator[None]:
 
 
 def _work(watched: Connection[Any, Any], work: Callable[..., object], *given: object) -> None:
-    _watch(watched)
+    if sys.platform != "win32":
+        _watch(watched)
     work(*given)
 
 

@@ -3,7 +3,7 @@
 Workers inherit the parent's memory, so the work may be a closure; results are pickled. By default
 only the parent reacts to Ctrl-C. Workers are killed when it stops reading results, and when it dies
 (`lifeline.py`). `concurrent.futures` does not fit: it cannot stop one task, and one dead worker
-breaks the whole pool. On Windows a worker starts afresh, and its work has to be picklable.
+breaks the whole pool. Where no fork can be made, a worker starts afresh, with pickled work.
 """
 
 from __future__ import annotations
@@ -28,9 +28,10 @@ from weakref import WeakSet
 
 from . import keeper, lifeline
 from .coverage_py.forks import add_measurements, take_measurements
+from .errors import UsageError
 from .limits import NO_DEADLINE, Deadline, LimitReached, limited_overall
 from .stalls import StallWatch, flush_streams
-from .system import HAS_FORK, shared_memory
+from .system import fork_obstacle, shared_memory
 
 Task = TypeVar("Task")
 Result = TypeVar("Result")
@@ -49,6 +50,10 @@ class ProcessDied(Exception):
     """The end of its output, if that was captured."""
     exit_code: int | None = None
     """Its exit status, or the negated number of its signal, if that is known."""
+
+
+class CannotFork(UsageError):
+    """A `ForkPool` has met a `fork_obstacle`."""
 
 
 @dataclass(frozen=True)
@@ -202,6 +207,15 @@ class ProcessPool:
                 yield FinishedTask(worker.number, worker.task, value, error)
 
 
+class ForkPool(ProcessPool):
+    """A pool for the user's code, which needs the memory of this process. Raises CannotFork."""
+
+    def _assign(self, workers: list[_WorkerProcess], *task: Any) -> None:
+        if all(worker.busy for worker in workers) and (obstacle := fork_obstacle()):
+            raise CannotFork(f"a run of the code {obstacle}")
+        super()._assign(workers, *task)
+
+
 def _grace(worker: _WorkerProcess) -> float:
     """The seconds that a task gets after an interrupt."""
     return _GRACE_WITH_FINDING if worker.finding else _GRACE
@@ -257,7 +271,7 @@ class ForkedWorker:
 
     def do(self, task: Any, seconds: float, **settings: Any) -> FinishedTask[Any, Any]:
         """Run a task within a time limit, and with other `settings` of the pool."""
-        if not HAS_FORK:  # The work need not be picklable, so it is done in this process.
+        if fork_obstacle() and not isinstance(self._pool, ForkPool):  # The work is not picklable.
             try:
                 with limited_overall(seconds):
                     return FinishedTask(0, task, self._work(task))
@@ -289,7 +303,7 @@ class ForkedWorker:
 def can_fork() -> bool:
     """True if a `BackgroundTask` would start at once."""
     is_alone = threading.active_count() == 1
-    return HAS_FORK and is_alone and not multiprocessing.current_process().daemon
+    return is_alone and not (fork_obstacle() or multiprocessing.current_process().daemon)
 
 
 def running_tasks() -> int:
@@ -351,10 +365,10 @@ class _WorkerProcess:
         self._is_interrupted = False
         keeper.family()
         with theirs:
-            if HAS_FORK:
-                self._process = lifeline.start(self._serve, pool, theirs, work, task)
-            else:
+            if fork_obstacle():
                 self._process = lifeline.start(_serve_afresh, pool.capture, theirs, work, task)
+            else:
+                self._process = lifeline.start(self._serve, pool, theirs, work, task)
 
     def poll(self) -> tuple[Any, Exception | None] | None:
         """Return the task's value and error, or None while it runs."""
@@ -502,7 +516,7 @@ def shared(work: Callable[[int], Result], number: int, workers: int) -> Iterator
         yield from map(work, range(number))
         return
     with contextlib.closing(
-        ProcessPool(workers, ordered=True, reuse=True).run(work, range(number))
+        ForkPool(workers, ordered=True, reuse=True).run(work, range(number))
     ) as run:
         yield from (ended.result() for ended in run)
 

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from . import lifeline, supervisor
-from .system import tie_to_this_process
+from .launch import tie_to_this_process
 
 _folders: list[_Supervisor] = []
 

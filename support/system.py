@@ -1,6 +1,6 @@
 """The operating system: cores and memory, mapped memory, files and their locks.
 
-With `lifeline.py`, `processes.py`, `programs.py` and their helpers, which start and end processes,
+With `launch.py`, `lifeline.py`, `processes.py` and `programs.py`, which start and end processes,
 it is the only code that knows the system. Code that simulates one for the user's code is exempt.
 On Linux the figures come from `/proc`, which is quicker than loading psutil.
 """
@@ -10,17 +10,15 @@ from __future__ import annotations
 import _socket
 import _thread
 import errno
-import functools
 import mmap
 import os
 import select
-import signal
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any
 
 from .errors import UsageError
 
@@ -32,8 +30,6 @@ _PLATFORM: str = sys.platform
 _PROC = Path("/proc")
 _GROUPS = Path("/sys/fs/cgroup")
 _FULL_SYNC = 51  # F_FULLFSYNC
-_JOB_LIMITS = 9  # JobObjectExtendedLimitInformation
-_KILL_ON_JOB_CLOSE = 0x2000
 _TOTAL_PHYSICAL = 1  # the word ullTotalPhys of MEMORYSTATUSEX
 _AVAILABLE_COMMIT = 4  # and ullAvailPageFile
 
@@ -42,22 +38,46 @@ NO_RESERVE: int = getattr(mmap, "MAP_NORESERVE", 0x4000 if _PLATFORM == "linux" 
 GIVE_BACK: int = mmap.MADV_DONTNEED if _PLATFORM == "linux" else getattr(mmap, "MADV_FREE", 0)
 """The advice that returns pages to the system."""
 
-HAS_FORK = hasattr(os, "fork")
-"""False on Windows. A worker then starts afresh, and no code of the user's is tested."""
-NEEDS_UNIX = "needs Linux or macOS; on Windows, run it in WSL"
+UNIX_ONLY = "mutate", "conform", "interleave", "bisect", "serve", "cluster", "stress", "resolve"
+"""The commands, and the functions of the API, that Windows lacks."""
 POLLIN: int = getattr(select, "POLLIN", 1)
 POLLOUT: int = getattr(select, "POLLOUT", 4)
-PROGRAM_SUFFIX = ".exe" if _PLATFORM == "win32" else ""
 register_at_fork: Callable[..., None] = getattr(os, "register_at_fork", lambda **_: None)
 
+_HAS_FORK = hasattr(os, "fork")
+_NEEDS_UNIX = "needs Linux or macOS; on Windows, run it in WSL"
+_USES_FRAMEWORKS = (
+    "needs a fork, but this process has used Apple's frameworks, which would crash there;"
+    " if the code does not use them again, set QUORATE_ALWAYS_FORK=1"
+)
 _IN_PSUTIL = {"VmRSS": "rss", "VmSize": "vms", "VmData": "data", "VmHWM": "peak_wset"}
 _seeking = _thread.allocate_lock()  # On Windows, threads share the position in a file.
 
 
 def require_unix(what: str) -> None:
     """Raise UsageError on Windows."""
-    if not HAS_FORK:
-        raise UsageError(f"{what} {NEEDS_UNIX}")
+    if not _HAS_FORK:
+        raise UsageError(f"{what} {_NEEDS_UNIX}")
+
+
+def fork_obstacle() -> str:
+    """Why this process cannot fork now, as the end of a sentence. Empty if it can.
+
+    On macOS, libdispatch crashes in the fork of a process that has used it (python/cpython#72529).
+    Frameworks use it behind calls such as `getaddrinfo`, and ask it this same question.
+    """
+    if _PLATFORM != "darwin" or os.environ.get("QUORATE_ALWAYS_FORK"):
+        return "" if _HAS_FORK else _NEEDS_UNIX
+    is_used = getattr(c_library(), "_dispatch_is_multithreaded", lambda: 0)
+    return _USES_FRAMEWORKS if is_used() & 0xFF else ""  # A C bool has one byte.
+
+
+def fork_settings() -> dict[str, str]:
+    """The environment with which to start a Python that forks.
+
+    Objective-C ends the fork of a process with threads, lest one was using it. Ours never do.
+    """
+    return {"OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES"} if _PLATFORM == "darwin" else {}
 
 
 def can_trace_processes() -> bool:
@@ -233,6 +253,11 @@ def free_addresses() -> int | None:
     return max(min(left), 0) if left else None
 
 
+def has_address_limit() -> bool:
+    """True under `ulimit -v` or `ulimit -d`."""
+    return sys.platform != "win32" and free_addresses() is not None
+
+
 def _memory_status() -> list[int]:
     """The MEMORYSTATUSEX of Windows, as words."""
     import ctypes
@@ -249,9 +274,9 @@ def be_killed_first() -> None:
 
 
 def keep_fork_from_frameworks() -> None:
-    """On macOS, keep HTTP clients from asking the system for proxies, which crashes in a fork.
+    """On macOS, keep HTTP clients from asking the system for proxies, which uses a framework.
 
-    They do not ask if the environment has any setting for proxies (python/cpython#72529).
+    They do not ask if the environment has any setting for proxies. The fork can then fork again.
     """
     settings = (value for name, value in os.environ.items() if name.lower().endswith("_proxy"))
     if _PLATFORM == "darwin" and not any(settings):
@@ -374,6 +399,12 @@ def yield_function() -> Any:
     return c_library()["SwitchToThread" if _PLATFORM == "win32" else "sched_yield"]
 
 
+def prepare_stream(stream: Any) -> None:
+    """Let a standard stream take every character. Windows gives a pipe a small code page."""
+    if sys.platform == "win32":
+        stream.reconfigure(encoding="utf-8")
+
+
 def has_lost_its_reader() -> bool:
     """True if stdout or stderr is a pipe that nobody reads any more, as after `| head`."""
     if sys.platform == "win32":
@@ -382,50 +413,3 @@ def has_lost_its_reader() -> bool:
     for number in (1, 2):
         outputs.register(number, select.POLLERR)
     return bool(outputs.poll(0))
-
-
-def tie_to_this_process(handle: int) -> None:
-    """Have Windows end another process, and all that it starts, when this one ends in any way."""
-    if sys.platform == "win32":
-        c_library().AssignProcessToJobObject(_job(), handle)
-
-
-@functools.cache
-def _job() -> int:
-    import ctypes
-
-    job: int = c_library().CreateJobObjectW(None, None)
-    limits = (ctypes.c_uint64 * 18)(0, 0, _KILL_ON_JOB_CLOSE)
-    c_library().SetInformationJobObject(job, _JOB_LIMITS, limits, ctypes.sizeof(limits))
-    return job
-
-
-def become(program: str, words: list[str], environment: Mapping[str, str]) -> NoReturn:
-    """Replace this process. Windows cannot, so there it waits, and ends as the program does."""
-    if sys.platform == "win32":
-        import subprocess
-
-        signal.signal(signal.SIGINT, lambda *_: None)
-        process = subprocess.Popen(words, executable=program, env=environment)
-        tie_to_this_process(process._handle)
-        sys.exit(process.wait())
-    os.execve(program, words, environment)
-
-
-def python_program(module: str, argument: str, comment: str) -> str | bytes:
-    """The content of a program that runs a module of this Python, with any first argument."""
-    if sys.platform == "win32":  # Editors start it without a shell, so no batch file will do.
-        import io
-        import zipfile
-
-        from distlib.scripts import WRAPPERS
-
-        script = f"import runpy, sys\nsys.argv[1:1] = {argument.split()}\n"
-        script += f"runpy.run_module({module!r}, run_name='__main__')\n"
-        with zipfile.ZipFile(archive := io.BytesIO(), "w") as files:
-            files.writestr("__main__.py", f"{comment}\n{script}")
-        return WRAPPERS["t64.exe"] + f'#!"{sys.executable}"\n'.encode() + archive.getvalue()
-    import shlex
-
-    python = f"{shlex.quote(sys.executable)} -P"  # The user's folder must hide no module.
-    return f'#!/bin/sh\n{comment}\nexec {python} -m {module} {argument} "$@"\n'

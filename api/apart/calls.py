@@ -22,7 +22,7 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import LimitReached
 from quorate.support.results import CommandResult
 from quorate.support.stalls import flush_streams
-from quorate.support.system import HAS_FORK
+from quorate.support.system import fork_obstacle
 
 from ..calls import errors_of_library
 from ..catalog.imports import has_started_afresh, is_for_command, start_afresh
@@ -68,7 +68,7 @@ def apart_if(
             bound = signature.bind(*args, **kwargs)
             bound.apply_defaults()
             is_apart = is_for_command() or has_started_afresh()
-            if is_apart or not (HAS_FORK and names_code(bound.arguments)):
+            if is_apart or fork_obstacle() or not names_code(bound.arguments):
                 return function(*args, **kwargs)
             # The caller expects to find an iterator used up.
             arguments = {

@@ -14,6 +14,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.reports.json_objects import Json
 from quorate.support.errors import UsageError
 from quorate.support.results import Status
+from quorate.support.system import require_unix
 from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.trace import Trace, TraceError
 
@@ -128,6 +129,8 @@ def replay(
     full, whereas the result keeps the traces of only ten. That is a `FinishedReplay`, or for free
     nodes a `NodeReplay`. New failures of free nodes are saved in `trace_dir`.
     """
+    if against is not None or fixed:
+        require_unix("a replay on code")
     code = None if against is None else arguments.code_name(against)
     spec = arguments.optional_model_name(model, cfg)
     folder = arguments.optional_path("trace_dir", trace_dir)

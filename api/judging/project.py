@@ -19,7 +19,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.processes import ProcessPool
 from quorate.support.suggestions import brief
-from quorate.support.system import HAS_FORK, NEEDS_UNIX, usable_cores
+from quorate.support.system import fork_obstacle, usable_cores
 
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
@@ -153,8 +153,8 @@ def judge_implementations(
     budget = CiLimits(total, configuration.code_time or None, configuration.max_states or _MOST)
     if any(result.reason == INTERRUPTED for result in judged):
         return [case.unanswered(INTERRUPTED) for case in cases]
-    if not HAS_FORK:
-        reason = f"a test of code {NEEDS_UNIX}"
+    if obstacle := fork_obstacle():
+        reason = f"a test of code {obstacle}"
         return [case.unanswered(reason) for case in cases if case.trace is None]
     clock = Deadline(total)
     results = _judged(cases, configuration, budget, cache=cache, cluster=cluster)

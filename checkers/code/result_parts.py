@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
-from quorate.support.earlier_arguments import WITH_MOVED_FIELDS, MovedField
+from quorate.support.compatibility.earlier_arguments import WITH_MOVED_FIELDS, MovedField
 from quorate.traces.trace import Setting
 
 

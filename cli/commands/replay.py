@@ -25,7 +25,6 @@ from quorate.checkers.result import INTERRUPTED
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission
 from quorate.support.results import Status
-from quorate.support.system import require_unix
 from quorate.traces.itf.document import read_document
 
 from ..rendering.nodes import described_on_nodes
@@ -89,7 +88,6 @@ def command(
     """Replay traces on their spec, then on an implementation, comparing each state."""
     with_hash_seed(next(_hash_seeds(traces), ""))
     if against or fixed:
-        require_unix("a replay on code")
         continue_in_fork(partial(_unanswered, traces, against, json))
     model = optional_model_name(model, cfg)
     return replay_all(

@@ -16,7 +16,7 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 
 from quorate.support.results import Status
-from quorate.support.system import require_unix
+from quorate.support.system import UNIX_ONLY, require_unix
 from quorate.support.version import VERSION
 
 from ..terminal.interrupts import is_quorate_command
@@ -94,16 +94,6 @@ _OPTIONS = {
     "--completion SHELL": "print Tab completion",
 }
 _WITHOUT_VERDICT = ("init", "serve", "cluster", "explore", "export", "tlc")
-_NEED_UNIX = (
-    "mutate",
-    "conform",
-    "interleave",
-    "bisect",
-    "serve",
-    "cluster",
-    "stress",
-    "resolve",
-)
 _HELP = {"help_option_names": ["-h", "--help"]}
 
 
@@ -162,7 +152,7 @@ class _LazyCommandGroup(TyperGroup):
 
     def resolve_command(self, ctx: Any, args: list[str]) -> tuple[str | None, Any, list[str]]:
         name, _, rest = super().resolve_command(ctx, args)
-        if name in _NEED_UNIX:
+        if name in UNIX_ONLY:
             require_unix(f"quorate {name}")
         command = name and load_command(name)
         if command and name and COMMANDS[name].is_foreign and rest:

@@ -43,10 +43,10 @@ def later(config: pytest.Config, schedules: Iterable[str]) -> None:
 
 def now(config: pytest.Config, seed: str) -> None:
     """Replace the process."""
-    from quorate.support.system import become
+    from quorate.support.launch import start_again
 
     if (capture := config.pluginmanager.get_plugin("capturemanager")) is not None:
         capture.stop_global_capturing()
     sys.stdout.flush()
     os.chdir(config.invocation_params.dir)
-    become(sys.executable, sys.orig_argv, {**_ENVIRONMENT, "PYTHONHASHSEED": seed})
+    start_again(seed, _ENVIRONMENT)

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import os
 import re
-import sys
 
-from quorate.support.system import become
+from quorate.support.launch import start_again
 
 from .interrupts import is_quorate_command
 
@@ -21,4 +20,4 @@ def with_hash_seed(*wanted: object) -> None:
     """Replace the process of the command, unless it has the first valid one of the seeds."""
     seed = first_seed(*wanted)
     if seed and is_quorate_command() and os.environ.get("PYTHONHASHSEED") != seed:
-        become(sys.executable, sys.orig_argv, {**os.environ, "PYTHONHASHSEED": seed})
+        start_again(seed)

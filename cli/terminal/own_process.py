@@ -11,7 +11,7 @@ from quorate.support.coverage_py.forks import inherit_data_file
 from quorate.support.limits import LimitReached
 from quorate.support.omissions import Omission, doubt_lines
 from quorate.support.results import Status
-from quorate.support.system import HAS_FORK
+from quorate.support.system import fork_obstacle
 
 from . import stages
 from .interrupts import is_quorate_command
@@ -24,7 +24,7 @@ Unanswered = Callable[[str, Sequence[Omission]], object]
 
 def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
     """Return only in the fork. If that hangs or dies, the command says so and is inconclusive."""
-    if not (HAS_FORK and is_quorate_command()):
+    if fork_obstacle() or not is_quorate_command():
         return
     from quorate.api.apart.supervision import SupervisedFork
     from quorate.harness.outside import stall_doubts

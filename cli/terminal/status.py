@@ -21,7 +21,7 @@ from quorate.support.escaping import plain
 from quorate.support.limits import LimitReached
 from quorate.support.memory import is_out_of_memory
 from quorate.support.results import CommandResult, Status
-from quorate.support.system import HAS_FORK, has_lost_its_reader, shared_memory
+from quorate.support.system import has_lost_its_reader, prepare_stream, shared_memory
 
 from .detail import is_quiet
 from .interrupts import answered, began, is_quorate_command, release
@@ -54,8 +54,7 @@ def prepare_process() -> None:
                 os.dup2(handle, number)
                 os.close(handle)
             setattr(sys, name, open(number, mode, closefd=False))  # noqa: SIM115 - stays open
-        if not HAS_FORK:  # Windows gives a pipe a code page that lacks most characters.
-            getattr(sys, name).reconfigure(encoding="utf-8")
+        prepare_stream(getattr(sys, name))
 
 
 _lost: list[OSError] = []

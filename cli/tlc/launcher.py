@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import sys
 
-from quorate.support.system import PROGRAM_SUFFIX, become, python_program
+from quorate.support.launch import PROGRAM_SUFFIX, become, python_program
 
 from .java import PCAL, SANY, SERVED, TLC, java_call
 

@@ -7,7 +7,7 @@ import signal
 import tempfile
 import traceback
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from quorate.api.observer import Observer, observed_by
@@ -15,7 +15,6 @@ from quorate.checkers.specs.explorer.jit.background import builds_finished_last
 from quorate.support.errors import UsageError
 from quorate.support.limits import LimitReached
 from quorate.support.stalls import skip_shutdown
-from quorate.support.system import HAS_FORK
 
 from ..terminal.interrupts import is_quorate_command, release
 from .checking import INTERRUPTED, TlcRun
@@ -50,7 +49,7 @@ def _noting_signals() -> Iterator[list[int]]:
         yield signals
         return
     with tempfile.TemporaryFile(buffering=0) as file:  # The watchdog's ticks would fill a pipe.
-        if HAS_FORK:  # Windows neither needs nor has this call.
+        with suppress(AttributeError, OSError):  # Windows neither needs nor has this for a file.
             os.set_blocking(file.fileno(), False)
         before = signal.set_wakeup_fd(file.fileno())
         try:

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
-from quorate.support.earlier_arguments import earlier_arguments
+from quorate.support.compatibility.earlier_arguments import earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.memory import without_collector

@@ -1,1 +1,1 @@
-"""The table of old module paths and names, and the import hook that keeps them working."""
+"""Keeps old module paths, names and arguments working."""

@@ -13,7 +13,7 @@ import pytest
 
 from quorate.checkers.code.conformance import Conformance
 from quorate.checkers.result import CheckResult
-from quorate.support.earlier_arguments import MovedField
+from quorate.support.compatibility.earlier_arguments import MovedField
 from quorate.support.installation import ROOT
 from quorate.tests.compatibility.test_names import listed
 from quorate.tests.depth import when_deep

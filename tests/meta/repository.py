@@ -99,7 +99,7 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
     (r"(import|from) tomllib", "toml"),
     (
         r"[\"']/proc/|sys\.platform [!=]=|\bos\.f(data)?sync\(|import psutil",
-        *("system", "support.supervisor", "support.lifeline", "support.programs"),
+        *("system", "support.supervisor", "support.lifeline", "support.programs", "support.launch"),
         "harness.programs.watching",  # All of it is about Linux.
     ),
     (SYSTEM_CALLS, "system", "support.", *SIMULATORS),
@@ -118,7 +118,7 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
         r"\bPopen\(|\bcreate_subprocess_\w+\(|start_new_session",
         "programs",
         "support.keeper",
-        "support.system",
+        "support.launch",
     ),
     (
         r"\bos\.fork\(|(multiprocessing|context|\))\.(Process|Pool)\(|ProcessPoolExecutor",

@@ -6,7 +6,6 @@ import os
 import subprocess
 import sys
 import urllib.request
-from pathlib import Path
 
 import pytest
 
@@ -113,15 +112,6 @@ def test_no_fork_asks_macos_for_its_proxies(macos, monkeypatch, given, seen):
     assert "no_proxy" not in os.environ
 
 
-def test_code_is_tested_without_the_calls_that_only_linux_has(tmp_path):
-    folders = Path(__file__).with_name("without_linux"), os.environ.get("PYTHONPATH", "")
-    environment = os.environ | {"PYTHONPATH": os.pathsep.join(map(str, filter(None, folders)))}
-    for words in (["init", "."], ["ci"]):
-        command = [sys.executable, "-c", MAIN, *words]
-        done = subprocess.run(command, capture_output=True, cwd=tmp_path, env=environment)
-        assert done.returncode == 0, done.stdout + done.stderr
-
-
 def without_fork(folder, *words):
     """Run a command that has to do as on Windows. `test_windows.py` runs the real thing."""
     command = [sys.executable, "-c", f"import os; del os.fork; {MAIN}", *words]
@@ -140,6 +130,12 @@ def test_without_fork_a_test_of_code_says_in_one_line_to_use_wsl(tmp_path, words
     done = without_fork(tmp_path, *words, "-q")
     assert (done.returncode, done.stdout) == (2, "")
     assert done.stderr == f"error: {what} needs Linux or macOS; on Windows, run it in WSL\n"
+
+
+def test_without_fork_a_function_that_tests_code_names_wsl():
+    script = "import os; del os.fork; from quorate import api; api.conform('raft')"
+    done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True)
+    assert done.stderr.endswith("conform() needs Linux or macOS; on Windows, run it in WSL\n")
 
 
 def test_without_fork_a_project_has_its_specs_judged(tmp_path):

@@ -35,7 +35,7 @@ from quorate.support.limits import (
 )
 from quorate.support.memory import free_memory
 from quorate.support.plurals import counted
-from quorate.support.system import HAS_FORK
+from quorate.support.system import fork_obstacle
 
 from ...observer import ProgressMeter, notify
 from ..engines import EXPLORE, CheckLimits
@@ -154,7 +154,7 @@ class Race:
             self._attend(search)
 
     def _start(self, states: Collection[MachineState] | None) -> None:
-        if not HAS_FORK:
+        if fork_obstacle():
             raise LongSearch(states)
         from .fork import CompilerFork  # A small search needs none of its imports.
 

@@ -19,7 +19,7 @@ from quorate.harness.replay import IMPLEMENTATION, SPEC
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
-from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
 from quorate.support.omissions.reasons import stopped
 from quorate.support.plurals import counted

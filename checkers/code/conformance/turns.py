@@ -14,7 +14,7 @@ from itertools import count
 
 from quorate.support.limits import Deadline, Limit
 from quorate.support.omissions.reasons import Reason
-from quorate.support.processes import ProcessDied, ProcessPool, can_fork
+from quorate.support.processes import CannotFork, ForkPool, ProcessDied, can_fork
 
 from ..stages import CampaignStage, progress_line
 from .campaign_plan import TRANSITIONS, Part, Work
@@ -152,7 +152,7 @@ class Turns:
             return  # A finding would not end the campaign.
         for task in (task for task in self._open() if task.part.is_final):
             turn = Turn(Deadline(self._time_for(task, self._open()).remaining * FIRST_SHARE))
-            pool = ProcessPool(deadline=Deadline(2 * turn.deadline.remaining + _SHORTEST_TURN))
+            pool = ForkPool(deadline=Deadline(2 * turn.deadline.remaining + _SHORTEST_TURN))
             if next(pool.run(partial(_fails, task), [turn])).value:
                 self.take(task, Turn(self._time_for(task, [task])))
 
@@ -240,6 +240,9 @@ class Turns:
             task.advance(turn)
         except ProcessDied as died:
             work.reasons.append(f"stage {stage.value}: the code's process ended with {died}")
+            task.is_broken_off = True
+        except CannotFork as refusal:
+            work.reasons.append(f"stage {stage.value}: {refusal}")
             task.is_broken_off = True
         except Limit.TIME.reached():
             work.reasons.append(Reason(f"stage {stage.value}: the code ran past the time limit"))

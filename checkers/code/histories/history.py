@@ -9,7 +9,7 @@ from itertools import islice
 from operator import attrgetter, le
 from typing import Any
 
-from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.memory import without_collector
 from quorate.support.omissions import Omission, OmissionKind

@@ -12,7 +12,7 @@ from typing import Any, Self
 
 from quorate.harness.event_loop.schedule import ZEROS, Schedule, crashing_functions, duration
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
-from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text, write_whole
 from quorate.support.omissions import (

@@ -42,7 +42,7 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
 from quorate.support.plurals import counted
-from quorate.support.processes import ForkedWorker, ProcessDied, ProcessPool, announce_finding
+from quorate.support.processes import ForkedWorker, ForkPool, ProcessDied, announce_finding
 from quorate.support.stalls import OVERTIME, WorkerStalled
 from quorate.support.system import usable_cores
 
@@ -156,7 +156,7 @@ def interleave(
         progress("found a failure, and shrinking it" if shared[2] else counted(shared[0], "run"))
 
     number_newer_classes()
-    pool = ProcessPool(on_wait=tell, on_interrupt=stop)
+    pool = ForkPool(on_wait=tell, on_interrupt=stop)
     (finished,) = pool.run(searching, [None])
     return finished.result()
 
@@ -238,7 +238,7 @@ class _ScheduleSearch:
 
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
         """Do work in a new process. Raises ProcessDied, LimitReached, KeyboardInterrupt."""
-        pool = ProcessPool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
+        pool = ForkPool(time_limit=lambda _: seconds + _GRACE, on_wait=self._require_wanted)
         (finished,) = pool.run(partial(run_silenced, lambda _: work(), loud=loud), [None])
         return finished.result()
 
@@ -429,7 +429,7 @@ class _ScheduleSearch:
             return None
         share = 0.5 if self.preemptions is None else 1
         deadline = Deadline(self.deadline.remaining * share)
-        pool = ProcessPool(reuse=True, on_wait=self._require_wanted)
+        pool = ForkPool(reuse=True, on_wait=self._require_wanted)
         try:
             with closing(ForkedWorker(pool, partial(run_silenced, self._try))) as worker:
                 tally = self._enumerate(deadline, (self.most - 1) * share, worker)
@@ -512,7 +512,7 @@ class _ScheduleSearch:
 
     def _next_failure(self, start: int) -> ScheduledRun | None:
         shape = self.first.shape
-        pool = ProcessPool(
+        pool = ForkPool(
             self.workers,
             ordered=True,
             deadline=Deadline(self.deadline.remaining + self.limit + _GRACE),

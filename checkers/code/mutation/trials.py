@@ -29,7 +29,7 @@ from quorate.harness.evidence.modules import (
 )
 from quorate.language.base.graphs import depth_first
 from quorate.support.limits import Limit
-from quorate.support.processes import ProcessDied, ProcessPool, shared
+from quorate.support.processes import ForkPool, ProcessDied, shared
 
 from ...specs.mutation.judging import MutantVerdict
 from .checks import MutantCheck, select, turns
@@ -163,7 +163,7 @@ _Mutated = tuple[str, CodeType] | None
 
 def _tried(stale: set[str], parts: Sequence[MutantCheck], wrong: _Mutated, patience: float) -> str:
     """Run a trial in a new process. Return the check that failed, or "" if the mutant survives."""
-    pool = ProcessPool(time_limit=lambda _: patience)
+    pool = ForkPool(time_limit=lambda _: patience)
     (trial,) = pool.run(partial(_trial, stale, parts), [wrong])
     try:
         return trial.result()

@@ -17,7 +17,7 @@ from quorate.harness.nodes.events import READ, EventKind
 from quorate.harness.nodes.schedule import NodeSchedule
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import OmissionKind
-from quorate.support.processes import PoolInterrupted, ProcessPool, announce_finding, can_fork
+from quorate.support.processes import ForkPool, PoolInterrupted, announce_finding, can_fork
 from quorate.traces.trace import Trace
 
 from .repeating import repeated
@@ -159,7 +159,7 @@ class NodeCampaign:
     def _in_workers(self, batches: Sequence[_Batch]) -> int:
         """Add the results of workers, up to the first that is not to be trusted. Count them."""
         self.tester.system.close()
-        pool = ProcessPool(self.workers, reuse=True, is_interruptible=lambda _: True)
+        pool = ForkPool(self.workers, reuse=True, is_interruptible=lambda _: True)
         arrived: dict[int, NodeResult | None] = {}
         added = 0
         is_stopped = False

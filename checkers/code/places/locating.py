@@ -35,7 +35,7 @@ from quorate.language.values.labels import Label
 from quorate.support.files import from_here
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.omissions import CodeLine
-from quorate.support.processes import ProcessDied, ProcessPool
+from quorate.support.processes import CannotFork, ForkPool, ProcessDied
 from quorate.traces.trace import StepOverlap, Trace, stored
 
 from ..conformance.runner.cases import LabelFollower
@@ -185,8 +185,8 @@ def _is_interrupted(overlap: StepOverlap, loop: SimulatedLoop) -> bool:
 
 def _apart(work: Callable[[], T]) -> T | None:
     """Do work in a fork: reading the state within a step may leave a lock taken, or crash."""
-    pool = ProcessPool(time_limit=lambda _: 3 * _RUN)
-    with suppress(ProcessDied, LimitReached):
+    pool = ForkPool(time_limit=lambda _: 3 * _RUN)
+    with suppress(ProcessDied, LimitReached, CannotFork):
         (finished,) = pool.run(partial(run_silenced, lambda _: work()), [None])
         return finished.result()
     return None

@@ -1,4 +1,8 @@
-"""Takes the calls that macOS lacks away from every Python that has this folder in PYTHONPATH."""
+"""Takes the calls that macOS lacks away from every Python that has this folder in PYTHONPATH.
+
+It also imitates libdispatch: the event `apple.framework` stands for a call of a framework, which
+crashes in the fork of a process that has made one.
+"""
 
 import fcntl
 import mmap
@@ -6,6 +10,7 @@ import os
 import select
 import signal
 import socket
+import sys
 import time
 from importlib.machinery import SourceFileLoader
 
@@ -25,6 +30,26 @@ for module, names in LINUX_ONLY.items():
 os.__all__ = [name for name in os.__all__ if hasattr(os, name)]
 socket.__all__ = [name for name in socket.__all__ if hasattr(socket, name)]
 
+_users = []  # the processes that have called a framework, as far as this one knows
+
+
+def _call_framework(event, _):
+    if event == "apple.framework":
+        if set(_users) - {os.getpid()}:
+            os.kill(os.getpid(), signal.SIGSEGV)
+        _users.append(os.getpid())
+
+
+def _with_dispatch(load):
+    def c_library():
+        library = load()
+        library._dispatch_is_multithreaded = lambda: bool(_users)
+        return library
+
+    return c_library
+
+
+sys.addaudithook(_call_framework)
 _execute = SourceFileLoader.exec_module
 
 
@@ -33,6 +58,7 @@ def _execute_as_on_macos(loader, module):
     if module.__name__ == "quorate.support.system":
         SourceFileLoader.exec_module = _execute
         module._PLATFORM = "darwin"
+        module.c_library = _with_dispatch(module.c_library)
         module._PROC = module._GROUPS = module.Path(os.devnull)
 
 

@@ -52,7 +52,7 @@ from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import INTERRUPTION
 from quorate.support.plurals import counted
-from quorate.support.processes import ProcessPool, announce_finding
+from quorate.support.processes import ForkPool, announce_finding
 from quorate.support.shrinking import shrink
 from quorate.support.system import shared_memory
 from quorate.traces.differences import FieldDiff
@@ -325,7 +325,7 @@ class CaseRunner(ABC):
 
         number_newer_classes()
         latest = Deadline(max(deadline.remaining, 0) + 12 * _RUN)
-        pool = ProcessPool(workers, ordered=True, deadline=latest, on_wait=tell, on_interrupt=stop)
+        pool = ForkPool(workers, ordered=True, deadline=latest, on_wait=tell, on_interrupt=stop)
         tasks = range(min(workers, len(items)))
         shares = [ended.result() for ended in pool.run(partial(run_silenced, share), tasks)]
         wanted = marks.find(_LAST) + 1 or len(items)

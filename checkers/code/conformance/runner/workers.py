@@ -9,7 +9,8 @@ from itertools import islice
 from typing import Any, TypeVar
 
 from quorate.support.errors import UsageError
-from quorate.support.processes import FinishedTask, ProcessDied, ProcessPool
+from quorate.support.processes import FinishedTask, ForkPool, ProcessDied
+from quorate.support.system import fork_obstacle
 
 T = TypeVar("T")
 Item = TypeVar("Item")
@@ -41,7 +42,7 @@ def together(
     A job also gets a function to tell of its progress, and `tick` is called regularly with the sum.
     A single job runs in this process.
     """
-    if workers <= 1:
+    if workers <= 1 or fork_obstacle():
         return [job(items, tick)]
     stopped = multiprocessing.RawValue("b", 0)
     progress = multiprocessing.RawArray("q", workers)
@@ -52,7 +53,7 @@ def together(
     def share(wire: WorkerChannel) -> T:
         return job(islice(items, wire.number, None, workers), wire.tell)
 
-    pool = ProcessPool(workers, on_wait=lambda: tick(sum(progress)), on_interrupt=stop)
+    pool = ForkPool(workers, on_wait=lambda: tick(sum(progress)), on_interrupt=stop)
     wires = [WorkerChannel(number, stopped, progress) for number in range(workers)]
     results: dict[int, FinishedTask[WorkerChannel, T]] = {}
     for ended in pool.run(share, wires):

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from quorate.checkers.result import SymmetryObstacle
-from quorate.support.earlier_arguments import convert_texts, earlier_arguments
+from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.limits import (
     CANCELLATIONS,
