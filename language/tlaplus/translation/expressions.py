@@ -230,11 +230,8 @@ class ExpressionTranslator(ABC):
         if not definition.is_recursive or uses.level > Level.CONSTANT or uses.names:
             return None
         is_entered = definition in self._levels_left
-        if (
-            is_entered
-            or self.constants.prints(term)
-            or any(it.arity for it in definition.parameters)
-        ):
+        takes_operator = any(parameter.arity for parameter in definition.parameters)
+        if is_entered or takes_operator or self.constants.prints(term):
             return None
 
         def look_up() -> Symbolic | None:
@@ -353,13 +350,11 @@ class ExpressionTranslator(ABC):
 
     def _rule(self, function: Term, environment: Environment) -> Thunk | None:
         """The definition of a function, if it is better applied than built."""
-        if self.constants.of(function) is not None:
+        is_name = isinstance(function, terms.Call) and not function.arguments
+        if self.constants.of(function) is not None or not is_name:
             return None
-        if isinstance(function, terms.Call) and not function.arguments:
-            rule = resolved(function, environment)
-            if _is_function(rule.term):
-                return rule
-        return None
+        rule = resolved(function, environment)
+        return rule if _is_function(rule.term) else None
 
     def _by_rule(self, rule: Thunk, argument: Symbolic) -> Symbolic:
         term = rule.term

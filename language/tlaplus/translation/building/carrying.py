@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any
 
 from quorate.language.ir import nodes, types
 from quorate.language.ir.nodes import Apply, Expr, Local, Op, Stmt
@@ -81,14 +82,10 @@ class Carrier:
                 return replace(value, fields={key: part(fields[key]) for key in fields})
             case Listed(_, elements):
                 return replace(value, elements=tuple(map(part, elements)))
-            case Concatenated() | United() | Restricted():
-                return replace(value, left=part(value.left), right=part(value.right))
-            case Interval(_, low, high):
-                return replace(value, low=part(low), high=part(high))
-            case Domain(_, function):
-                return replace(value, function=part(function))
-            case Updated(shape, function, key, new, old):
-                return Updated(shape, part(function), part(key), part(new), old and part(old))
+            case Concatenated() | United() | Restricted() | Interval() | Domain() | Updated():
+                operands = [name for name, it in vars(value).items() if isinstance(it, Symbolic)]
+                changes: dict[str, Any] = {name: part(getattr(value, name)) for name in operands}
+                return replace(value, **changes)
             case Conditional(_, arms):
                 return replace(value, arms=[self._arm(arm, inner) for arm in arms])
             case Generated(shape, block, element, distinct):

@@ -46,6 +46,8 @@ _LONGEST_TUPLE = 8  # whose items have shapes of their own
 _ROOM = 48  # bits that a variable may spend on numbers that no hint shows
 _UNSEEN_SIZE = 6  # the capacity of a collection that no hint shows
 
+_cached_repr = cache(repr)
+
 
 class ValueShapes:
     """Gives the least shape of a value, in a model with some symmetric sets."""
@@ -62,7 +64,7 @@ class ValueShapes:
 
     def of_all(self, values: Iterable[Value]) -> Shape:
         """The shape of some values, whatever their order."""
-        return join_all(sorted(set(map(self.of, values)), key=_text))
+        return join_all(sorted(set(map(self.of, values)), key=_cached_repr))
 
     def _found(self, value: Value) -> Shape:
         match value:
@@ -85,11 +87,6 @@ class ValueShapes:
                     return Tables(key, result)
                 return partials_of(key, result, Extent.exactly(0, len(value)))
         return Atoms((value,))
-
-
-@cache
-def _text(shape: Shape) -> str:
-    return repr(shape)
 
 
 class Signature(NamedTuple):

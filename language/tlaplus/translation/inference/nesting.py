@@ -36,7 +36,7 @@ class NestingLimit:
     def __init__(self, seen: Iterable[Shape], extra: int) -> None:
         self._seen = _deepest(map(_depths, set(seen)))
         self._extra = extra
-        self._known: dict[tuple[Shape, tuple[Value, ...]], Shape] = {}
+        self._cut_once = cache(self._cut)
 
     def _most(self, key: Value) -> int:
         return max(1 if type(key) is str else _NESTED_ITEMS, self._seen[key]) + self._extra
@@ -46,9 +46,7 @@ class NestingLimit:
         depths = _depths(shape)
         if all(depths[key] + path.count(key) <= self._most(key) for key in depths):
             return shape
-        if (shape, path) not in self._known:
-            self._known[shape, path] = self._cut(shape, path)
-        return self._known[shape, path]
+        return self._cut_once(shape, path)
 
     def _cut(self, shape: Shape, path: tuple[Value, ...]) -> Shape:
         match shape:

@@ -67,12 +67,11 @@ def store_all(code: Context, changes: Sequence[tuple[Place, Symbolic]]) -> None:
     for _, value in changes:
         code.will_build(value, code.block)
     statements = tuple(code.nested(write)[0].statements)
-    stale = _read_after_change(statements, set())
-    variables = {var.name: var for var in find(statements, nodes.Var)} if stale else {}
-    copies = {name: code.local(variables[name].type) for name in sorted(stale)}
-    for name, copy in copies.items():
-        code.assign(copy, variables[name])
-    if copies:
+    if stale := _read_after_change(statements, set()):
+        variables = {var.name: var for var in find(statements, nodes.Var)}
+        copies = {name: code.local(variables[name].type) for name in sorted(stale)}
+        for name, copy in copies.items():
+            code.assign(copy, variables[name])
         statements = rewritten(statements, nodes.Var, lambda var: copies.get(var.name, var))
     code.block.statements += statements
 
