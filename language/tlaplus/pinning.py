@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 
+from ..base.attributes import replaced
 from ..values.labels import Label
 from .core.specification import Action, Specification
 from .core.terms import (
@@ -164,11 +165,8 @@ class _Narrowing(Copier):
         return self._whole(term)
 
     def _whole(self, term: Term) -> Term:
-        was_required = self._is_required
-        self._is_required = False
-        copy = super().term(term)
-        self._is_required = was_required
-        return copy
+        with replaced(self, "_is_required", False):
+            return super().term(term)
 
     def _narrowed(self, bound: Bound) -> Bound:
         return replace(bound, domain=bound.domain and self._subset(bound.domain))

@@ -156,6 +156,11 @@ class Binding:
         """The names of all bounds, in order."""
         return tuple(name for bound in self.bounds for name in bound.names)
 
+    @property
+    def domains(self) -> list[Term]:
+        """The sets of the bounds that have one."""
+        return [bound.domain for bound in self.bounds if bound.domain is not None]
+
 
 @dataclass(eq=False, slots=True)
 class Record:
@@ -184,6 +189,11 @@ class Case:
     arms: tuple[tuple[Term, Term], ...]
     other: Term | None
     span: SourceSpan
+
+    @property
+    def results(self) -> list[Term]:
+        """The results of the arms, and that of `OTHER`."""
+        return [result for _, result in self.arms] + ([self.other] if self.other else [])
 
 
 @dataclass(eq=False, slots=True)
@@ -221,8 +231,7 @@ def subterms(term: Term) -> Iterator[Term]:
         case Lambda() | Let():
             yield term.body
         case Binding():
-            yield from (bound.domain for bound in term.bounds if bound.domain is not None)
-            yield term.body
+            yield from (*term.domains, term.body)
         case Record():
             yield from (value for _, value in term.fields)
         case Except():

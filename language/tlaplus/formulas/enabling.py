@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
 
+from ...base.attributes import replaced
 from ...base.diagnostics import Code
 from ...base.kinds import SourceSpan
 from ..core import terms
@@ -180,10 +181,7 @@ class _Reader(Copier):
                 rewriter.require(not definition.is_recursive, f"{definition.name} is recursive")
                 return self.term(unfolded(term))
             case Builtin("'"):
-                was_primed = self._is_primed
-                self._is_primed = True
-                primed = super().term(term)
-                self._is_primed = was_primed
-                return primed
+                with replaced(self, "_is_primed", True):
+                    return super().term(term)
         simpler = rewriter.with_plain_primes(term)
         return self.term(simpler) if simpler else super().term(term)

@@ -77,9 +77,8 @@ def _feeds_back(part: object) -> TypeGuard[Term]:
             return sets_registers(part) and reads_registers(part)
         case Builtin("TLCSet", given) | Call(_, given):
             return any(map(reads_registers, given)) and sets_registers(part)
-        case Binding(_, bounds, body):
-            domains = [bound.domain for bound in bounds if bound.domain]
-            return any(map(reads_registers, domains)) and sets_registers(body)
+        case Binding():
+            return any(map(reads_registers, part.domains)) and sets_registers(part.body)
     return False
 
 
@@ -144,9 +143,8 @@ def _is_always_true(term: Term, uses: UseTable) -> bool:
             return any(_is_always_true(part, uses) for part in parts)
         case Builtin("=>", (_, body)) | Let(_, body) | Binding(Binder.FORALL, _, body):
             return _is_always_true(body, uses)
-        case Case(arms, other):
-            results = [result for _, result in arms] + ([other] if other else [])
-            return all(_is_always_true(result, uses) for result in results)
+        case Case():
+            return all(_is_always_true(result, uses) for result in term.results)
         case Call(definition) if not definition.is_recursive:
             return _is_always_true(definition.body, uses)
     return False

@@ -130,18 +130,15 @@ def _postcondition(
     setters = list(filter(_is_setter, claims)) if reads_registers(term) else []
     reason = objection_to(term, module, FIGURES)
     uses = UseTable().of(term)
+    but_constraints = replace(module, constraints=(), action_constraints=()).formulas
     if uses.variables or uses.level > Level.STATE:
         reason = "a POSTCONDITION cannot depend on a variable"
-    elif reads_registers(term) and counts_evaluations(_but_constraints(module), term):
+    elif reads_registers(term) and counts_evaluations(but_constraints, term):
         reason = _COUNTS
     elif late := next((claim for claim in setters if claim.kind not in _THROUGHOUT), None):
         reason = f"{late.name} sets a register, but is not evaluated throughout the search"
     formula = None if reason else SearchFormula(term, needs=tuple(it.name for it in setters))
     return UncheckedFormula(source.name, reason or _NEEDS_SEARCH, source.span, formula)
-
-
-def _but_constraints(module: ConfiguredModule) -> tuple[Term, ...]:
-    return replace(module, constraints=(), action_constraints=()).formulas
 
 
 def counts_states(module: ConfiguredModule, reader: Term | None = None) -> bool:

@@ -60,15 +60,11 @@ class ActionWalk:
                 return self._guard(term, scope)
             case Builtin("\\/"):
                 return True in [self._disjunct(disjunct, scope) for disjunct in term.arguments]
-            case Binding(Binder.EXISTS) if not any(map(parts.is_action, _domains(term))):
-                found = [
-                    self._passes(term.body, inner) for inner in parts.bindings(term.bounds, scope)
-                ]
-                return (
-                    any(found)
-                    if found
-                    else all(self._offers(domain, scope) for domain in _domains(term))
-                )
+            case Binding(Binder.EXISTS, bounds) if not any(map(parts.is_action, term.domains)):
+                found = [self._passes(term.body, inner) for inner in parts.bindings(bounds, scope)]
+                if found:
+                    return any(found)
+                return all(self._offers(domain, scope) for domain in term.domains)
             case Builtin("\\in", (_, domain)) if not parts.is_action(domain):
                 return self._offers(domain, scope)
             case Case() if not any(parts.is_action(condition) for condition, _ in term.arms):
@@ -119,10 +115,6 @@ class ActionWalk:
         self.sites.add((term.span, event))
         if happens:
             self.seen.add((term.span, event))
-
-
-def _domains(binding: Binding) -> list[Term]:
-    return [bound.domain for bound in binding.bounds if bound.domain is not None]
 
 
 def _reason(case: Case, taken: int) -> Term:

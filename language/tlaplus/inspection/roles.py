@@ -138,9 +138,8 @@ def _alternatives(term: Term) -> list[Term]:
             return [part]
         case Let() | Labelled() | Binding(Binder.EXISTS | Binder.FORALL):
             return [term.body]
-        case Case(arms, other):
-            results = [result for _, result in arms]
-            return results if other is None else [*results, other]
+        case Case():
+            return term.results
     return []
 
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import assert_never
 
@@ -85,6 +86,15 @@ class ExpressionResolver(ABC):
                 del self.scope[name]
             else:
                 self.scope[name] = meaning
+
+    @contextmanager
+    def scoped(self) -> Iterator[None]:
+        """Forget the names that a block binds."""
+        mark = self.mark()
+        try:
+            yield
+        finally:
+            self.restore(mark)
 
     def bind(self, head: tree.Declared, meaning: Meaning) -> None:
         """Give a new name its meaning."""
@@ -192,10 +202,8 @@ class ExpressionResolver(ABC):
     def operator(self, node: tree.Expression, arity: int) -> terms.Lambda:
         """The term of an argument that must be an operator."""
         if isinstance(node, tree.Lambda) and len(node.parameters) == arity:
-            mark = self.mark()
-            result = terms.Lambda(self.bind_all(node.parameters), self.term(node.body), node.span)
-            self.restore(mark)
-            return result
+            with self.scoped():
+                return terms.Lambda(self.bind_all(node.parameters), self.term(node.body), node.span)
         if isinstance(node, tree.Use | tree.Selection):
             parameters = fresh_names((0,) * arity)
             arguments = tuple(passed_on(name, node.span) for name in parameters)
@@ -298,17 +306,15 @@ class ExpressionResolver(ABC):
         domains = [
             None if bound.domain is None else self.term(bound.domain) for bound in node.bounds
         ]
-        mark = self.mark()
         bounds = []
-        for bound, domain in zip(node.bounds, domains, strict=True):
-            names = self.bind_all(bound.names)
-            if bound.is_tuple:
-                bounds.append(terms.Bound(names, domain, is_tuple=True))
-            else:
-                bounds += [terms.Bound((name,), domain) for name in names]
-        body = self.term(node.body)
-        self.restore(mark)
-        return terms.Binding(node.binder, tuple(bounds), body, node.span)
+        with self.scoped():
+            for bound, domain in zip(node.bounds, domains, strict=True):
+                names = self.bind_all(bound.names)
+                if bound.is_tuple:
+                    bounds.append(terms.Bound(names, domain, is_tuple=True))
+                else:
+                    bounds += [terms.Bound((name,), domain) for name in names]
+            return terms.Binding(node.binder, tuple(bounds), self.term(node.body), node.span)
 
     def _case(self, node: tree.Case) -> Term:
         arms = [(self.term(guard), self.term(result)) for guard, result in node.arms]
@@ -321,12 +327,10 @@ class ExpressionResolver(ABC):
     def _except(self, node: tree.Except) -> Term:
         function = self.term(node.function)
         path = self._terms(node.path)
-        mark = self.mark()
         old = Name("@")
-        self.bind(tree.Declared("@", node.span), old)
-        value = self.term(node.value)
-        self.restore(mark)
-        return terms.Except(function, path, old, value, node.span)
+        with self.scoped():
+            self.bind(tree.Declared("@", node.span), old)
+            return terms.Except(function, path, old, self.term(node.value), node.span)
 
 
 def _use_of(part: terms.Definition, arguments: tuple[Term, ...], span: SourceSpan) -> Term:

@@ -219,13 +219,8 @@ def _configured(
 
 
 def _term_of(resolution: Resolution, text: str) -> Term:
-    root = resolution.root
-    mark = root.mark()
     resolution.cycle_candidates.clear()
-    try:
-        with deep_stack():
-            term = root.term(parse_expression(text))
-    finally:
-        root.restore(mark)
+    with deep_stack(), resolution.root.scoped():
+        term = resolution.root.term(parse_expression(text))
     mark_recursive(resolution.cycle_candidates)
     return term

@@ -127,11 +127,8 @@ class Resolution:
         if isinstance(found, Submodule):
             resolver.scope.update(found.scope)
             resolver.submodules.update(found.siblings)
-        self._unfinished.append(head)
-        try:
+        with replaced(self, "_unfinished", [*self._unfinished, head]):
             resolver.resolve()
-        finally:
-            self._unfinished.pop()
         self.modules.append(resolver)
         instantiation.modules[head.span] = resolver
         return resolver
@@ -260,13 +257,11 @@ class ModuleResolver(ExpressionResolver):
         message = f"`{name}` is used as a formula, but ASSUME ... PROVE has no value"
         meaning: Meaning = Unusable((Diagnostic(Code.NAME, message, unit.head.span),))
         if unit.body is not None:
-            was_on = self.recovery.is_on
-            self.recovery.is_on = False
             try:
-                meaning = self._formula(name, unit.body)
+                with replaced(self.recovery, "is_on", False):
+                    meaning = self._formula(name, unit.body)
             except SpecErrors as errors:  # It may use a module of the prover, which we lack.
                 meaning = Unusable(errors.diagnostics)
-            self.recovery.is_on = was_on
         self.bind(unit.head, meaning)
         self.exports[name] = meaning
 
@@ -294,22 +289,14 @@ class ModuleResolver(ExpressionResolver):
 
     @contextmanager
     def _inside(self, defined: Defined) -> Iterator[None]:
-        mark = self.mark()
         own = dict(zip(defined.hidden, defined.definition.parameters, strict=False))
-        try:
-            with replaced(self, "copies", self.copies | own):
-                yield
-        finally:
-            self.restore(mark)
+        with self.scoped(), replaced(self, "copies", self.copies | own):
+            yield
 
     @contextmanager
     def _nested(self, within: Instantiation) -> Iterator[None]:
-        mark = self.mark()
-        try:
-            with replaced(self, "_within", within), replaced(self, "_announced", {}):
-                yield
-        finally:
-            self.restore(mark)
+        with self.scoped(), replaced(self, "_within", within), replaced(self, "_announced", {}):
+            yield
 
     def _defining(self, unit: tree.Defining) -> dict[str, Meaning]:
         """Bind the names that a unit defines, and return them."""

@@ -93,7 +93,7 @@ class _Descent:
                 is_earlier_clause = isinstance(function, terms.Except) and _starts(function, term)
                 return self._operands(function) if is_earlier_clause else (function,)
             case terms.Binding():
-                return list(dict.fromkeys(bound.domain for bound in term.bounds if bound.domain))
+                return list(dict.fromkeys(term.domains))
             case terms.Let():
                 self.lets.append(term)
                 return (term.body,)

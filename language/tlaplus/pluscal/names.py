@@ -15,7 +15,7 @@ from ...base.diagnostics import Code
 from ...base.kinds import SourceSpan
 from ..syntax.errors import error
 from ..syntax.tree import Declared, Expression, Use
-from .algorithm import Algorithm, Block, Routine, Verb
+from .algorithm import Algorithm, Routine, Statement, Verb
 from .substituting import substituted
 
 
@@ -57,7 +57,7 @@ def with_distinct_names(algorithm: Algorithm) -> tuple[Algorithm, list[Renaming]
             uses[each.name] -= 1
             new[each] = next(name for name in _alternatives(each) if not uses[name])
             uses[new[each]] += 1
-    renamed = algorithm.with_each(lambda each: _Scope(each, new).routine())
+    renamed = algorithm.with_each(lambda each: _renamed(each, new))
     return renamed, [Renaming(Declared(each.name, declared[each]), new[each]) for each in new]
 
 
@@ -96,49 +96,37 @@ def _alternatives(clashing: _Name) -> Iterator[str]:
         yield name
 
 
-class _Scope:
-    """The new names, as one process or procedure sees them."""
+def _renamed(routine: Routine, new: dict[_Name, str]) -> Routine:
+    """A process or a procedure with the new names that it sees."""
+    variables = {
+        old.name: name
+        for old, name in new.items()
+        if old.owner == routine.name and old.role >= _Role.PROCESS_VARIABLE
+    }
 
-    def __init__(self, routine: Routine, new: dict[_Name, str]) -> None:
-        self._routine = routine
-        self._new = new
-        self._variables = {
-            old.name: name
-            for old, name in new.items()
-            if old.owner == routine.name and old.role >= _Role.PROCESS_VARIABLE
-        }
+    def new_name(role: _Role, owner: str, name: str) -> str:
+        return new.get(_Name(role, owner, name), name)
 
-    def routine(self) -> Routine:
-        routine = self._routine
-        role = _Role.PROCEDURE if routine.identity is None else _Role.PROCESS
-        return replace(
-            routine,
-            head=routine.head._replace(name=self._name(role, "", routine.name)),
-            body=self._block(routine.body),
-            variables=substituted(routine.variables, self._use),
-            parameters=substituted(routine.parameters, self._use),
-        )
+    def new_use(name: str, span: SourceSpan) -> Expression | None:
+        return Use(variables[name], (), span) if name in variables else None
 
-    def _name(self, role: _Role, owner: str, name: str) -> str:
-        return self._new.get(_Name(role, owner, name), name)
+    def new_statement(statement: Statement) -> Statement:
+        name = statement.name
+        if statement.verb is Verb.GOTO:
+            name = new_name(_Role.LABEL, routine.name, name)
+        elif statement.verb is Verb.CALL:
+            name = new_name(_Role.PROCEDURE, "", name)
+        if (label := statement.label) is not None:
+            label = label._replace(name=new_name(_Role.LABEL, routine.name, label.name))
+        expressions = substituted(statement.expressions, new_use)
+        blocks = tuple(tuple(map(new_statement, block)) for block in statement.blocks)
+        return replace(statement, expressions=expressions, blocks=blocks, name=name, label=label)
 
-    def _use(self, name: str, span: SourceSpan) -> Expression | None:
-        return Use(self._variables[name], (), span) if name in self._variables else None
-
-    def _block(self, block: Block) -> Block:
-        owner = self._routine.name
-        statements = []
-        for statement in block:
-            name = statement.name
-            if statement.verb is Verb.GOTO:
-                name = self._name(_Role.LABEL, owner, name)
-            elif statement.verb is Verb.CALL:
-                name = self._name(_Role.PROCEDURE, "", name)
-            if (label := statement.label) is not None:
-                label = label._replace(name=self._name(_Role.LABEL, owner, label.name))
-            expressions = substituted(statement.expressions, self._use)
-            blocks = tuple(map(self._block, statement.blocks))
-            statements.append(
-                replace(statement, expressions=expressions, blocks=blocks, name=name, label=label)
-            )
-        return tuple(statements)
+    role = _Role.PROCEDURE if routine.identity is None else _Role.PROCESS
+    return replace(
+        routine,
+        head=routine.head._replace(name=new_name(role, "", routine.name)),
+        body=tuple(map(new_statement, routine.body)),
+        variables=substituted(routine.variables, new_use),
+        parameters=substituted(routine.parameters, new_use),
+    )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from quorate.support.suggestions import suggestion
@@ -105,8 +105,8 @@ def _label_after(block: Block, index: int, after: str) -> str:
 def _step(routine: Routine, frame: Frame, block: Block, after: str) -> Step:
     label = block[0].label
     assert label is not None
-    path = _Path(routine, frame, label.span)
     new = Builder(label.span)
+    path = _Path(routine, frame, new)
     if PC in frame.variables:
         place = new.at(new.use(PC), frame.identity)
         path.conjuncts.append(new.use("=", place, new.string(label.name)))
@@ -121,21 +121,15 @@ def _step(routine: Routine, frame: Frame, block: Block, after: str) -> Step:
     return Step(label, path.keeping(frozenset(frame.variables), span), span)
 
 
+@dataclass(eq=False)
 class _Path:
     """The conjuncts of one way through a step, and the variables that it has `changed`."""
 
-    def __init__(
-        self,
-        routine: Routine,
-        frame: Frame,
-        span: SourceSpan,
-        changed: frozenset[str] = frozenset(),
-    ) -> None:
-        self._routine = routine
-        self._frame = frame
-        self._new = Builder(span)
-        self.changed = changed
-        self.conjuncts: list[Expression] = []
+    _routine: Routine
+    _frame: Frame
+    _new: Builder
+    changed: frozenset[str] = frozenset()
+    conjuncts: list[Expression] = field(default_factory=list)
 
     def keeping(self, variables: frozenset[str], span: SourceSpan) -> Expression:
         """The action, which leaves the rest of some variables as they are."""
@@ -166,7 +160,7 @@ class _Path:
         return self._frame.read(expression, self.changed)
 
     def _branch(self, block: Block, after: str) -> _Path:
-        path = _Path(self._routine, self._frame, self._new.span, self.changed)
+        path = _Path(self._routine, self._frame, self._new, self.changed)
         path.run(block, after)
         return path
 

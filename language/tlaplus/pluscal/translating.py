@@ -36,8 +36,6 @@ from .steps import PC, STACK, Frame, first_label, initial_value, steps_of
 
 PROCESSES = "ProcSet"
 TERMINATING = "Terminating"
-_ALL = Binder(r"\A")
-_SOME = Binder(r"\E")
 _FAIRNESS = {"wf": "WF_", "sf": "SF_"}
 
 
@@ -260,7 +258,7 @@ class _Writer:
         if not self._algorithm.has_processes:
             return new.use("=", new.use(PC), new.string(DONE))
         is_done = new.use("=", new.at(new.use(PC), new.use(SELF)), new.string(DONE))
-        return new.bound(_ALL, new.use(PROCESSES), is_done)
+        return new.bound(Binder.FORALL, new.use(PROCESSES), is_done)
 
     def _next(self) -> Iterator[tree.Definition]:
         algorithm = self._algorithm
@@ -270,11 +268,11 @@ class _Writer:
             choices = [new.use(each.name) for each in algorithm.processes if not each.is_set]
             disjuncts: list[Expression] = list(choices)
             if calls:
-                disjuncts.append(new.bound(_SOME, new.use(PROCESSES), new.any_of(calls)))
+                disjuncts.append(new.bound(Binder.EXISTS, new.use(PROCESSES), new.any_of(calls)))
             for process in algorithm.processes:
                 if process.is_set:
                     step = self._action(process, process.name, new)
-                    disjuncts.append(new.bound(_SOME, self._identities(process), step))
+                    disjuncts.append(new.bound(Binder.EXISTS, self._identities(process), step))
         else:
             disjuncts = [*calls, *(new.use(label.name) for label in algorithm.processes[0].labels)]
         if self._may_end and self._options.has_done_disjunct:
@@ -301,7 +299,7 @@ class _Writer:
                 parts = [part for each in routines for part in self._fair(each, process, kind)]
                 own = Builder(process.head.span)
                 if process.is_set:
-                    yield own.bound(_ALL, self._identities(process), own.all_of(parts))
+                    yield own.bound(Binder.FORALL, self._identities(process), own.all_of(parts))
                 else:
                     yield from parts
 

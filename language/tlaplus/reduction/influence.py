@@ -90,7 +90,7 @@ class Influence:
                 yield from (need for part in parts for need in self._of_step(part))
             case terms.Case(arms):
                 yield from self._whole(condition for condition, _ in arms)
-                for result in _results(term):
+                for result in term.results:
                     yield from self._of_step(result)
             case terms.Let() | terms.Labelled():
                 yield from self._of_step(term.body)
@@ -121,7 +121,7 @@ class Influence:
                 yield from self._along(term.body, [path])
             case terms.Case(arms):
                 yield from self._whole(condition for condition, _ in arms)
-                for result in _results(term):
+                for result in term.results:
                     yield from self._along(result, [path])
             case terms.Record(fields, is_set=False):
                 for name, value in fields:
@@ -135,7 +135,7 @@ class Influence:
             case terms.Binding(Binder.IMAGE | Binder.FUNCTION):
                 yield from self._around(term, self._along(term.body, _into_any(path)))
                 if term.binder is Binder.FUNCTION:
-                    yield from self._whole(bound.domain for bound in term.bounds)
+                    yield from self._whole(term.domains)
             case Builtin():
                 for argument, paths in _rule(term, path):
                     yield from self._along(argument, paths)
@@ -205,10 +205,6 @@ def _rule(term: Builtin, path: Path) -> Iterable[tuple[Term, Iterable[Path]]]:
         case "SubSeq", (items, *ends):
             return [(items, [anywhere]), *((end, [WHOLE]) for end in ends)]
     return [(argument, [WHOLE]) for argument in term.arguments]
-
-
-def _results(term: terms.Case) -> list[Term]:
-    return [result for _, result in term.arms] + ([term.other] if term.other else [])
 
 
 def _into_any(*paths: Path) -> Paths:

@@ -122,8 +122,7 @@ class _Inference:
             case terms.Except():
                 return self._excepted(self.shape(term.function, names), term.path, term, names)
             case terms.Case():
-                results = [*(result for _, result in term.arms), term.other]
-                return union(self.shape(result, names) for result in results if result)
+                return union(self.shape(result, names) for result in term.results)
         return OPEN
 
     def _call(self, call: Call, names: Names) -> Shape:
@@ -154,8 +153,7 @@ class _Inference:
     def _binding(self, term: terms.Binding, names: Names) -> Shape:
         if term.binder in (Binder.FORALL, Binder.EXISTS):
             return BOOLEAN
-        domains = [bound.domain for bound in term.bounds if bound.domain]
-        sets = [self.shape(domain, names) for domain in domains]
+        sets = [self.shape(domain, names) for domain in term.domains]
         members = [own.member() for own in sets] or [OPEN]
         element = members[0] if len(members) == 1 else row(members)
         if term.binder is Binder.CHOOSE:
@@ -165,7 +163,7 @@ class _Inference:
         body = self.shape(term.body, self._bound(term.bounds, names))
         if term.binder is Binder.IMAGE:
             return Shape(members=body)
-        varies = any(map(self._varies, domains)) or element == NOTHING
+        varies = any(map(self._varies, term.domains)) or element == NOTHING
         start = sets[0].start if len(sets) == 1 else None
         # A function on a growing range from 1 is how a module builds a sequence.
         items = body if varies and start == 1 and element.has_numbers else None

@@ -314,7 +314,6 @@ class ReportedModule:
         self, rule: str, states: Sequence[Values], action: str, arguments: Mapping[str, object]
     ) -> Evaluation:
         """See `ReportedSemantics`."""
-        del action, arguments
         formula = self._formulas[rule]
         before, after = states
         if all(before[x] is after[x] or before[x] == after[x] for x in before.keys() & after):
@@ -384,12 +383,10 @@ class ReportedModule:
 
     def applies(self, claim: str) -> bool:
         """See `ReportedSemantics`."""
-        del claim
         return True
 
     def permits(self, action: str, state: Values, arguments: Mapping[str, object]) -> bool:
         """See `ReportedSemantics`."""
-        del action, state, arguments
         return True
 
     def guesses(self) -> Sequence[str]:
@@ -402,7 +399,6 @@ class ReportedModule:
 
     def doubt(self, claim: str, read: Collection[str]) -> str:
         """See `ReportedSemantics`."""
-        del claim
         readers = (reader for name, reader in self._readers.items() if name in read)
         doubts = (decoder.doubt() for reader in readers for decoder in reader.decoders)
         return next(filter(None, doubts), "")

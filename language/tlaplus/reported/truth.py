@@ -223,7 +223,7 @@ def _conditions(term: Term) -> list[Term]:
     """The parts of a formula that decide which of its other parts count."""
     match term:
         case Binding():
-            return [bound.domain for bound in term.bounds if bound.domain]
+            return term.domains
         case Builtin("=>", (premise, _)):
             return [premise]
         case Case():

@@ -165,9 +165,8 @@ class FactTable:
             case terms.Let():
                 return facts.without(term.definitions)
             case terms.Binding():
-                strict = self._strict(bound.domain for bound in term.bounds)
-                names = [name for bound in term.bounds for name in bound.names]
-                return facts._replace(strict=strict, has_loop=True).without(names)
+                strict = self._strict(term.domains)
+                return facts._replace(strict=strict, has_loop=True).without(term.names)
             case terms.Except():
                 strict = self._strict([term.function, *term.path])
                 return facts._replace(strict=strict).without([term.old])
