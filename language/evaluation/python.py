@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
+from ..base.attributes import replaced
 from ..ir.nodes import (
     Apply,
     Bind,
@@ -206,14 +207,9 @@ class PythonWriter(ABC):
 
     def _apart(self, expr: Expr) -> tuple[list[str], str]:
         """A piece of Python, and the lines that it needs first, which are not written yet."""
-        kept = self.lines
-        self.lines = []
-        self._depth += 1
-        text = self.expr(expr)
-        self._depth -= 1
-        lines = self.lines
-        self.lines = kept
-        return lines, text
+        with replaced(self, "lines", []), replaced(self, "_depth", self._depth + 1):
+            text = self.expr(expr)
+            return self.lines, text
 
     def _shortcut(self, expr: Apply) -> str:
         word = "and" if expr.op is Op.AND else "or"
@@ -289,13 +285,9 @@ class PythonWriter(ABC):
                 return f"range({self.expr(first)}, {self.expr(last)})"
         return self.expr(binder.source)
 
-    @contextmanager
-    def scope(self) -> Iterator[None]:
+    def scope(self) -> AbstractContextManager[None]:
         """Names that mean something else inside."""
-        names = self.names
-        self.names = dict(names)
-        yield
-        self.names = names
+        return replaced(self, "names", dict(self.names))
 
     @contextmanager
     def loop(self, binder: Binder, elements: str, name: str) -> Iterator[None]:

@@ -163,6 +163,7 @@ def trap_at(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Tr
 def _described(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) -> Trap:
     subject = _subject(kind, node)
     line = None if node.span is None else node.span.line
+    in_line = "" if line is None else f" in line {line}"
     if isinstance(node, Apply) and node.label.endswith(AHEAD):
         message = f"line {line} fails or does not end, and a check runs this generator to its end"
         return Trap(kind, HIDDEN, f"{message}; `list(...)` around its call shows why", line)
@@ -191,8 +192,7 @@ def _described(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) ->
     if kind is TrapKind.NARROW and subject.startswith(UNBOUND):
         return unbound(subject.removeprefix(UNBOUND), line)
     if kind is TrapKind.NARROW and subject.startswith(UNTESTED):
-        where = "" if line is None else f" in line {line}"
-        return Trap(kind, "None", subject.removeprefix(UNTESTED) + where, line)
+        return Trap(kind, "None", subject.removeprefix(UNTESTED) + in_line, line)
     if kind is TrapKind.NARROW and subject.startswith(NO_KEY):
         return no_such_key(subject.removeprefix(NO_KEY), line)
     if kind is TrapKind.INDEX and subject.startswith(EMPTY_HEAP):
@@ -201,12 +201,11 @@ def _described(kind: TrapKind, node: Apply | Comprehension | Assign | Mutate) ->
         kind = TrapKind.MISSING
         subject = subject.removeprefix(NO_ELEMENT)
     if isinstance(node, Apply) and node.op is Op.COERCE:
-        where = "" if line is None else f" in line {line}"
         if subject == NEGATIVE:
-            return Trap(kind, NEGATIVE, f"{NEGATIVE}{where} is negative", line)
+            return Trap(kind, NEGATIVE, f"{NEGATIVE}{in_line} is negative", line)
         if may_overflow(node.args[0]):
             what = f"arithmetic on {name}" if (name := _name(node)) else "arithmetic"
-            return Trap(kind, OVERFLOW, f"{what}{where} leaves 64 bits", line)
+            return Trap(kind, OVERFLOW, f"{what}{in_line} leaves 64 bits", line)
     return Trap(kind, subject, _MESSAGES[kind].format(subject), line)
 
 

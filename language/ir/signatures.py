@@ -58,7 +58,7 @@ def coercible(source: Type, target: Type) -> bool:
     match source, target:
         case _ if source == target:
             return True
-        case (IntType(), IntType()):
+        case (IntType(), IntType()) | (EnumType("str"), EnumType("str")):
             return True
         case (OptionType(inner), OptionType(wanted)):
             return coercible(inner, wanted)
@@ -66,8 +66,6 @@ def coercible(source: Type, target: Type) -> bool:
             return coercible(source, wanted)
         case RecordType(), RecordType() if pairs := paired(source, target):
             return all(coercible(*pair) for pair in pairs)
-        case EnumType("str"), EnumType("str"):
-            return True
         case (RecordType(), UnionType(variants)):
             return source in variants
         case (UnionType(ours), UnionType(theirs)):

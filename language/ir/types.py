@@ -159,15 +159,16 @@ COUNTLESS = 2**4096
 """The largest `cardinality`."""
 
 
+T = TypeVar("T", bound=Type)
 R = TypeVar("R")
 
 
-def per_object(function: Callable[[Type], R]) -> Callable[[Type], R]:
+def per_object(function: Callable[[T], R]) -> Callable[[T], R]:
     """Cache a function by the identity of a type: equal types may differ, and hashing is dear."""
-    known: dict[int, tuple[Type, R]] = {}
+    known: dict[int, tuple[T, R]] = {}
 
     @wraps(function)
-    def cached(kind: Type) -> R:
+    def cached(kind: T) -> R:
         found = known.get(id(kind))
         if found is None:
             if len(known) > 4096:
@@ -289,7 +290,7 @@ def is_subtype(source: Type, target: Type) -> bool:
         case DictType(), DictType():
             roomy = source.key == target.key and _roomy(source.capacity, target.capacity)
             return source.capacity == 0 or (roomy and is_subtype(source.value, target.value))
-        case MapType(), DictType(capacity=None):
+        case MapType(), MapType() | DictType(capacity=None):
             return source.key == target.key and is_subtype(source.value, target.value)
         case RecordType(), UnionType():
             return source in target.variants
@@ -300,8 +301,6 @@ def is_subtype(source: Type, target: Type) -> bool:
             return roomy and is_subtype(source.element, target.element)
         case SeqType(), SeqType():
             return is_subtype(source.element, target.element) and source.capacity <= target.capacity
-        case MapType(), MapType():
-            return source.key == target.key and is_subtype(source.value, target.value)
         case BagType(), BagType():
             roomy = source.copies <= target.copies and _roomy(source.capacity, target.capacity)
             return roomy and is_subtype(source.element, target.element)

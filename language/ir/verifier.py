@@ -214,8 +214,6 @@ def _type_definitions(spec: SpecIR, report: ProblemSink) -> None:
 
 def _malformed(kind: types.Type, sorts: tuple[types.NodeSort, ...]) -> Iterator[str]:
     match kind:
-        case types.BoolType() | types.MapType():
-            return
         case types.IntType(low, high):
             if low > high or low < -INTERMEDIATE_MAX or high > INTERMEDIATE_MAX:
                 yield f"not an integer interval within 2**62: {low} .. {high}"

@@ -76,13 +76,12 @@ def _written(loop: SourceSpan | None, change: SourceSpan | None) -> _LoopSource 
     kept, tests = found
     match kept:
         case ast.Assign(targets=[target]) | ast.AnnAssign(target=target):
-            place = ast.unparse(target)
             appended = False
         case ast.Expr(value=ast.Call(func=ast.Attribute(value=target, attr="append"))):
-            place = ast.unparse(target)
             appended = True
         case _:
             return None
+    place = ast.unparse(target)
     names = (one for one in ast.walk(tree) if isinstance(one, ast.Name))
     flags = {one.id for one in names if isinstance(one.ctx, ast.Store)} - {ast.unparse(tree.target)}
     asked = [test for test in tests if not flags & {getattr(n, "id", "") for n in ast.walk(test)}]

@@ -19,10 +19,11 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache, partial
 from typing import Literal, NamedTuple
 
+from ..base.attributes import replaced
 from ..evaluation.traps import TOO_MANY_ORDERS
 from ..ir import nodes
 from ..ir.analysis.commutativity import LoopOrderAnalysis, LoopOrderHazard
-from ..ir.analysis.definedness import KnownFacts, binder_defined, defined
+from ..ir.analysis.definedness import KnownFacts, defined
 from ..ir.analysis.order_conditions import CommuteCondition, commute_condition
 from ..ir.dicts import unencoded
 from ..ir.types import NodeType, SeqType, Type
@@ -284,11 +285,9 @@ class _AsymmetryFinder:
             case nodes.Comprehension():
                 self._fold(expr, known, wanted)
             case nodes.Do(_, body, result):
-                before = self.of_step
-                self.of_step = False
-                known = self.block(body, known, partial(locals_read, result))
-                self.value(result, known, wanted)
-                self.of_step = before
+                with replaced(self, "of_step", False):
+                    known = self.block(body, known, partial(locals_read, result))
+                    self.value(result, known, wanted)
 
     def _fold(self, expr: nodes.Comprehension, known: KnownFacts, wanted: frozenset[bool]) -> None:
         stops = {nodes.Fold.ANY: True, nodes.Fold.ALL: False}.get(expr.fold)
@@ -384,12 +383,7 @@ def _each_defined(expr: nodes.Comprehension, known: KnownFacts) -> bool:
     bare = known.within(replace(first, condition=None))
     if first.condition is not None and not defined(first.condition, bare):
         return False
-    known = known.within(first)
-    for binder in others:
-        if not binder_defined(binder, known):
-            return False
-        known = known.within(binder)
-    return defined(expr.body, known)
+    return defined(replace(expr, binders=tuple(others)), known.within(first))
 
 
 def _after(body: tuple[nodes.Stmt, ...], later: _Later) -> frozenset[str]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
+from ..base.graphs import depth_first
 from ..ir.nodes import Apply, Bind, Binder, Do, Expr, For, Local, Op
 from ..ir.types import SeqType
 from ..ir.walk import bare, children, find, rewritten
@@ -25,7 +26,7 @@ class UnorderedLists:
         self._sorts_of_set = sorts_of_set
         self._binds = [bind for bind in find(root, Bind) if isinstance(bind.type, SeqType)]
         self._loops = list(find(root, For))
-        self._in_order = self._with_sources(set(_read_in_order(root)))
+        self._in_order = set(depth_first(_read_in_order(root), self._made_from))
         self._sorts: dict[str, frozenset[str]] = {}
         before = None
         while before != self._sorts:
@@ -46,14 +47,10 @@ class UnorderedLists:
 
         return rewritten(loop, Bind, change) if self._sorts else loop
 
-    def _with_sources(self, names: set[str]) -> set[str]:
-        """Some lists, and all that they are made from."""
-        while True:
-            values = (bind.value for bind in self._binds if bind.name in names)
-            sources = {name for value in values for name in _sources(value)}
-            if sources <= names:
-                return names
-            names = names | sources
+    def _made_from(self, name: str) -> Iterator[str]:
+        """The lists that a list is made from."""
+        values = (bind.value for bind in self._binds if bind.name == name)
+        return (source for value in values for source in _sources(value))
 
     def _spread(self) -> None:
         for loop in self._loops:

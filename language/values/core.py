@@ -208,8 +208,7 @@ class FrozenMap(Mapping[K, V]):
         return type(self), (self._items,)  # as for nodes
 
     def __repr__(self) -> str:
-        inner = ", ".join(f"{key!r}: {self._items[key]!r}" for key in self._items)
-        return f"{{{inner}}}"
+        return repr(self._items)
 
 
 class FrozenBag(FrozenMap[K, int]):

@@ -7,9 +7,11 @@ same value.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
+from ...base.attributes import replaced
 from ..dicts import has
 from ..nodes import (
     Apply,
@@ -123,7 +125,7 @@ class LoopOrderAnalysis:
         self.known = known
         self.inner = locals_bound(loop.body) | {loop.binder.name}
         self._changed = state_written(loop.body)
-        self.touched: dict[str, IterationAccesses] = {}
+        self.touched: dict[str, IterationAccesses] = defaultdict(IterationAccesses)
         self._guards: tuple[Expr, ...] = ()
         self._cuts = False  # a round may end the whole step
         self._fails: list[SourceSpan | None] = []  # where one round may fail, and another not
@@ -162,10 +164,9 @@ class LoopOrderAnalysis:
         if len(limits) > 1:
             return False
         keys = [*(keys for keys, _ in touched.reads), *(write.keys for write in touched.writes)]
-        depth = min(map(len, keys))
         return any(
-            is_key_of(keys[0][i], self.element) and all(one[i] == keys[0][i] for one in keys)
-            for i in range(depth)
+            is_key_of(first, self.element) and all(other == first for other in others)
+            for first, *others in zip(*keys, strict=False)
         )
 
     def _commutes(self, touched: IterationAccesses) -> bool:
@@ -267,12 +268,10 @@ class LoopOrderAnalysis:
         answer = known.decides(stmt.condition)
         if answer is not None:
             return self._block(stmt.then if answer else stmt.orelse, known)
-        before = self._guards, self._always
-        self._guards = (*self._guards, known.plain(stmt.condition))
-        self._always = False
-        for arm, truth in ((stmt.then, True), (stmt.orelse, False)):
-            self._block(arm, known.after(stmt.condition, truth))
-        self._guards, self._always = before
+        guards = (*self._guards, known.plain(stmt.condition))
+        with replaced(self, "_guards", guards), replaced(self, "_always", False):
+            for arm, truth in ((stmt.then, True), (stmt.orelse, False)):
+                self._block(arm, known.after(stmt.condition, truth))
         return known.behind((*stmt.then, *stmt.orelse))
 
     def _extreme(self, stmt: If, known: KnownFacts) -> bool:
@@ -306,10 +305,8 @@ class LoopOrderAnalysis:
     def _for(self, binder: Binder, body: tuple[Stmt, ...], known: KnownFacts) -> KnownFacts:
         self._binder(binder, known)
         known = known.behind(body)
-        before = self._always
-        self._always = False
-        self._block(body, known.within(binder))
-        self._always = before
+        with replaced(self, "_always", False):
+            self._block(body, known.within(binder))
         return known
 
     def _mutate(self, stmt: Mutate, known: KnownFacts, below: Expr | None) -> KnownFacts:
@@ -367,11 +364,10 @@ class LoopOrderAnalysis:
         if not (isinstance(value, Apply) and value.op in _GATHERED):
             return None
         first, *others = value.args
-        if self._is_old(first, name, keys, known):
-            return replace(value, args=tuple(others)) if len(others) > 1 else others[0]
-        *others, last = value.args
-        if value.op in (Op.SUB, Op.DIFFERENCE) or not self._is_old(last, name, keys, known):
-            return None
+        if not self._is_old(first, name, keys, known):
+            *others, last = value.args
+            if value.op in (Op.SUB, Op.DIFFERENCE) or not self._is_old(last, name, keys, known):
+                return None
         return replace(value, args=tuple(others)) if len(others) > 1 else others[0]
 
     def _is_old(self, expr: Expr, name: str, keys: Keys, known: KnownFacts) -> bool:
@@ -381,21 +377,12 @@ class LoopOrderAnalysis:
 
     def _place(self, place: Path, known: KnownFacts) -> Keys:
         """The keys of a place, up to where it enters a sequence."""
-        keys: list[Expr] = []
-        inside = False
         for step in place.steps:
-            match step:
-                case Key(key):
-                    self._read(key, known)
-                    if step.partial:
-                        self._fails.append(place.span)
-                    if not inside:
-                        keys.append(known.plain(key))
-                case Index(index):
-                    self._read(index, known)
-                    inside = True
-                    self._fails.append(place.span)
-        return tuple(keys)
+            self._read(step.key if isinstance(step, Key) else step.index, known)
+            if isinstance(step, Index) or step.partial:
+                self._fails.append(place.span)
+        depth = len(place.steps) if _is_entry(place) else _steps(place).index(False)
+        return tuple(map(known.plain, _keys(place)[:depth]))
 
     # --- What a round reads ---
 
@@ -431,7 +418,7 @@ class LoopOrderAnalysis:
                     self._note_reads(root, known)
                 elif isinstance(root, Var) or name in self.carried:
                     plain = tuple(map(known.plain, keys))
-                    self._of(name).reads.append((plain, expr.span))
+                    self.touched[name].reads.append((plain, expr.span))
             case Apply(args=args):
                 for arg in args:
                     self._note_reads(arg, known)
@@ -473,11 +460,8 @@ class LoopOrderAnalysis:
         if binder.condition is not None:
             self._note_reads(binder.condition, known.without([binder.name]))
 
-    def _of(self, name: str) -> IterationAccesses:
-        return self.touched.setdefault(name, IterationAccesses())
-
     def _note(self, name: str, write: LoopWrite) -> None:
-        self._of(name).writes.append(write)
+        self.touched[name].writes.append(write)
 
     # --- Room for one more ---
 

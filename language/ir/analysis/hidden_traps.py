@@ -235,9 +235,8 @@ class _TrapSearch:
     def _try_ahead(self, value: Expr, way: _Way) -> None:
         if way.conditions is None:
             raise HiddenTrapError
-        for part in (value, *way.conditions):
-            if reads(part) & self._changed:
-                raise HiddenTrapError
+        if any(reads(part) & self._changed for part in (value, *way.conditions)):
+            raise HiddenTrapError
         name = f"_ahead_{self._parameter.name}_{len(self.trials)}"
         trial: Expr = Do(BOOL, (Bind(name, value.type, value),), _TRUE)
         for condition in reversed(way.conditions):

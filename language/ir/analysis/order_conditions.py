@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ..nodes import Apply, Assign, Bind, Expr, For, If, Key, Local, Op, Stmt, Var
-from ..walk import bare, conjuncts, locals_bound, locals_read, parts_of, state_read, state_written
+from ..walk import bare, conjuncts, locals_bound, locals_read, state_read, state_written
 from .definedness import KnownFacts, defined
 
 
@@ -138,9 +138,7 @@ def _compared(test: Expr, place: Expr, value: Expr, names: frozenset[str]) -> Ex
         return None
     left, right = test.args
     for old, new in ((left, right), (right, left)):
-        if any(isinstance(part, Local) and part.name in names for part in parts_of(old)):
-            continue
-        if _with(old, place, value) == new and old != new:
+        if names.isdisjoint(locals_read(old)) and _with(old, place, value) == new and old != new:
             return new
     return None
 

@@ -243,11 +243,12 @@ class _SpecParser:
         body = _BodyParser(self).statements(parts[3:], scope)
         return Action(_name(parts[0]), kind, parameters, body)
 
-    def _atom(self, kind: Node, typed: Node, predicate: Node) -> Atom:
+    def _atom(self, kind: Node, typed: Node, predicate: Node, *ending: Node) -> Atom:
+        steps = self._steps(*ending) if ending else None
         scope = dict(map(self._typed, _items(typed, "a list of parameters")))
         parameters = tuple(Parameter(*one) for one in scope.items())
         of_steps = _member(Operator, kind) is Operator.ACTION
-        return Atom(_BodyParser(self).expr(predicate, scope), parameters, of_steps)
+        return Atom(_BodyParser(self).expr(predicate, scope), parameters, of_steps, steps=steps)
 
     def _steps(self, actions: Node, arguments: Node) -> ActionSteps:
         given = []
@@ -279,13 +280,8 @@ class _SpecParser:
                 case "ranking", values:
                     ranks = (_BodyParser(self).expr(one, dict(scope)) for one in values)
                     options["ranking"] = tuple(ranks)
-                case "atom", [level, typed, condition]:
-                    atom = self._atom(level, typed, condition)
-                    options["atoms"] = (*options.get("atoms", ()), atom)
-                case "atom", [level, typed, condition, actions, arguments]:
-                    steps = self._steps(actions, arguments)
-                    atom = replace(self._atom(level, typed, condition), steps=steps)
-                    options["atoms"] = (*options.get("atoms", ()), atom)
+                case "atom", items if len(items) in (3, 5):
+                    options["atoms"] = (*options.get("atoms", ()), self._atom(*items))
                 case "formula", [formula]:
                     options["formulas"] = (*options.get("formulas", ()), _formula(formula))
                 case "faults_stop", []:
