@@ -35,7 +35,7 @@ from quorate.language.ir.walk import conjuncts, find
 from quorate.language.outline import SpecOutline, inspector_of
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State, Value
-from quorate.language.values.labels import Label, Trapped
+from quorate.language.values.labels import Label, Trapped, call_of
 from quorate.language.values.universe import Universe
 from quorate.support.files import from_here, lines_of
 
@@ -122,10 +122,9 @@ def why_not(
 
 def _next_enabled(label: Label, trace: Trace, index: int, semantics: Semantics) -> int | None:
     for later in range(index + 1, len(trace.states)):
-        for transition in semantics.successors(trace.states[later]):
-            there = transition.label
-            if there.action == label.action and there.parameters == label.parameters:
-                return later
+        steps = semantics.successors(trace.states[later])
+        if any(call_of(step.label) == call_of(label) for step in steps):
+            return later
     return None
 
 
@@ -188,7 +187,6 @@ class _FalseGuardRecorder(IREvaluator):
     def __init__(self, spec: SpecIR, universe: Universe, shown: Callable[[Value], str]) -> None:
         super().__init__(spec, universe)
         self._shown = shown
-        self._variable_names = {variable.name for variable in spec.variables}
         self.found: list[FalseGuard] = []
 
     def observe(self, action: Action, parameters: dict[str, Value], state: State) -> None:
@@ -235,7 +233,7 @@ class _FalseGuardRecorder(IREvaluator):
         for name, value in values:
             root = re.split(r"[\[.]", name)[0]
             stem = re.sub(r"_\d+$", "", root)  # The compiler numbers the locals of one name.
-            if root in self._variable_names or root in written:
+            if root in self._names or root in written:
                 kept[name] = value
             elif stem in written:
                 kept[stem + name.removeprefix(root)] = value

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from enum import Enum, auto
 from functools import partial
 from itertools import pairwise
@@ -97,17 +97,13 @@ class SequenceDiagram:
     width: int
     participants: Participants | None = None
     fails: bool = False
-    _events: list[DiagramEvent] = field(init=False)
-    _labels: list[Label] = field(init=False)
-    _centres: dict[str, int] = field(init=False)
-    _head: str = field(init=False)
 
     def __post_init__(self) -> None:
         trace = self.trace
         last = failure(self.trace)
         self._events = events_of(trace, self.participants, forbidden=True)
         self._labels = [*trace.labels, *(last[:1] if last else ())]
-        self._centres = {}
+        self._centres: dict[str, int] = {}
         self._head = ""
         for name in lanes(self._events):
             size = max(8, cell_len(name) + 2)

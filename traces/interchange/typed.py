@@ -39,6 +39,11 @@ def _integer(item: Json, kind: types.IntType, where: str) -> int:
     return scalar(number, kind, where)
 
 
+@types.per_object
+def _special_variants(kind: types.UnionType) -> list[types.RecordType]:
+    return [variant for variant in kind.variants if is_variant(variant) or variant == INFINITY]
+
+
 class TypedReader(ABC):
     """Takes items apart. A subclass puts the values together, and decides about missing parts.
 
@@ -48,7 +53,8 @@ class TypedReader(ABC):
     def __init__(self, universe: Universe, *bindings: dict[Any, Any]) -> None:
         self.universe = universe
         self.ambiguities = Ambiguities(TraceError, *bindings)
-        self._known: dict[int, tuple[types.Type, Any]] = {}  # The type is kept, so its id stays.
+        self._members = types.per_object(self._new_members)
+        self._form = types.per_object(self._new_form)
         self._readers: dict[type, Callable[[Json, Any, str], Value]] = {
             types.BoolType: scalar,
             types.IntType: _integer,
@@ -108,12 +114,9 @@ class TypedReader(ABC):
 
     # --- Names and options ---
 
-    def _members(self, kind: types.EnumType) -> table.Members:
-        if id(kind) not in self._known:
-            members = [self.universe.member(kind.name, name) for name in kind.members]
-            self._known[id(kind)] = kind, table.Members(members, self._aliases(kind))
-        found: table.Members = self._known[id(kind)][1]
-        return found
+    def _new_members(self, kind: types.EnumType) -> table.Members:
+        members = [self.universe.member(kind.name, name) for name in kind.members]
+        return table.Members(members, self._aliases(kind))
 
     def _member(self, item: Json, kind: types.EnumType, where: str) -> Value:
         if readings := self._members(kind).readings(item):
@@ -135,15 +138,11 @@ class TypedReader(ABC):
 
     # --- Records ---
 
-    def _form(self, kind: types.RecordType) -> table.RecordForm:
-        if id(kind) not in self._known:
-            names = [name for name, _ in kind.fields]
-            form = table.RecordForm("", names)
-            if not types.is_tuple(kind):
-                form = table.RecordForm(kind.name, names, self._exported(kind))
-            self._known[id(kind)] = kind, form
-        found: table.RecordForm = self._known[id(kind)][1]
-        return found
+    def _new_form(self, kind: types.RecordType) -> table.RecordForm:
+        names = [name for name, _ in kind.fields]
+        if types.is_tuple(kind):
+            return table.RecordForm("", names)
+        return table.RecordForm(kind.name, names, self._exported(kind))
 
     def _record(self, item: Json, kind: types.RecordType, where: str) -> Value:
         form = self._form(kind)
@@ -164,12 +163,7 @@ class TypedReader(ABC):
         return self._made_record(kind, fields, where)
 
     def _union(self, item: Json, kind: types.UnionType, where: str) -> Value:
-        if id(kind) not in self._known:
-            self._known[id(kind)] = (
-                kind,
-                [x for x in kind.variants if is_variant(x) or x == INFINITY],
-            )
-        special: list[types.RecordType] = self._known[id(kind)][1]
+        special = _special_variants(kind)
         if not special:
             return self._variant(item, kind.variants, where)
         if INFINITY in special and table.is_infinity(item):

@@ -182,7 +182,7 @@ class ValueCodec:
                 entries = self.decode(item, held, where)
                 _distinct([key for key, _ in entries], where)
                 return CLASSES[kind.name](entries)
-            case types.DictType():
+            case types.DictType() | types.MapType():
                 return self._map(item, kind, where)
             case types.RecordType("tuple", fields):
                 items = payload(item, "#tup", where, "a tuple")
@@ -198,8 +198,6 @@ class ValueCodec:
                 return self._fields(inside, variants[names.index(tag)], f"{where}, {tag}")
             case types.SetType() | types.SeqType():
                 return self._elements(item, kind, where)
-            case types.MapType():
-                return self._map(item, kind, where)
             case types.BagType():
                 return self._bag(item, kind, where)
 
