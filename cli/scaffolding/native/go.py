@@ -35,6 +35,7 @@ class Go(NativeLanguage):
         ShapeKind.MIXED: "any",
     }
     collections: ClassVar = {ShapeKind.LIST: "[]{}", ShapeKind.MAP: "map[string]{}"}
+    optional = "*{}"
     keywords = frozenset(_KEYWORDS.split())
     taken_types = "Glue", "Test"
     taken_methods = ("Project",)
@@ -133,9 +134,6 @@ class Go(NativeLanguage):
             rows.append((names[field], self._type(shape, f"{name}_{field}"), f'`json:"{tag}"`'))
         body = f" {{\n{_aligned(rows, chr(9))}\n}}" if rows else "{}"
         return f"// {name} has values of the spec.\ntype {name} struct{body}"
-
-    def _optional(self, name: str) -> str:
-        return f"*{name}"
 
 
 def _aligned(rows: Sequence[Sequence[str]], indent: str) -> str:

@@ -50,6 +50,7 @@ class Java(NativeLanguage):
         ShapeKind.MIXED: "com.google.gson.JsonElement",
     }
     collections: ClassVar = {ShapeKind.LIST: "List<{}>", ShapeKind.MAP: "java.util.Map<String, {}>"}
+    optional = "{}"
     keywords = frozenset(_KEYWORDS.split())
     taken_types = "JsonObject", "Options", "TypeToken", "SavedRuns"
     taken_methods = keywords.union(_INHERITED.split())
@@ -145,7 +146,7 @@ class Java(NativeLanguage):
 
     def _call(self, action: TypedAction, method: str) -> str:
         lines = [
-            f"var {own} = read(given, {quoted(name)}, new TypeToken<{_boxed(kind)}>() {{}});"
+            f"var {own} = read(given, {quoted(name)}, new TypeToken<{self._boxed(kind)}>() {{}});"
             for name, own, kind in self._parameters(action, camel)
         ]
         call = f"{method}({', '.join(self._arguments(action, camel))});"
@@ -162,12 +163,5 @@ class Java(NativeLanguage):
             parts.append(f"\n      {'' if names[field] == field else renamed}{kind} {names[field]}")
         return f"  /** Has values of the spec. */\n  public record {name}({','.join(parts)}) {{}}"
 
-    def _element(self, shape: Shape, name: str) -> str:
-        return self._optional(self._type(shape, name))
-
-    def _optional(self, name: str) -> str:
-        return _boxed(name)
-
-
-def _boxed(name: str) -> str:
-    return {"int": "Integer", "boolean": "Boolean"}.get(name, name)
+    def _boxed(self, name: str) -> str:
+        return {"int": "Integer", "boolean": "Boolean"}.get(name, name)

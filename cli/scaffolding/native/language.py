@@ -61,6 +61,8 @@ class NativeLanguage(ABC):
     """The types that have no parts, with that of any JSON for MIXED."""
     collections: ClassVar[Mapping[ShapeKind, str]]
     """The templates of a list and of a map."""
+    optional: ClassVar[str]
+    """The template of a type that also has no value."""
     keywords: ClassVar[Collection[str]]
     taken_types: ClassVar[Collection[str]]
     taken_methods: ClassVar[Collection[str]]
@@ -90,10 +92,6 @@ class NativeLanguage(ABC):
     @abstractmethod
     def _record(self, name: str, fields: Sequence[tuple[str, Shape]]) -> str:
         """The declaration of a record."""
-
-    @abstractmethod
-    def _optional(self, name: str) -> str:
-        """The type that also has no value."""
 
     def renewed(
         self, types: SpecTypes, runs: Sequence[str], campaign: Sequence[str]
@@ -125,13 +123,14 @@ class NativeLanguage(ABC):
         if shape.kind in (ShapeKind.UNSEEN, ShapeKind.MIXED):
             return self.scalars[ShapeKind.MIXED]
         if shape.kind in self.collections:
-            text = self.collections[shape.kind].format(self._element(shape.element, name))
+            text = self.collections[shape.kind].format(self._boxed(self._type(shape.element, name)))
         else:
             text = self.scalars.get(shape.kind) or self._record_name(shape, name)
-        return self._optional(text) if shape.is_optional else text
+        return self.optional.format(self._boxed(text)) if shape.is_optional else text
 
-    def _element(self, shape: Shape, name: str) -> str:
-        return self._type(shape, name)
+    def _boxed(self, name: str) -> str:
+        """The form that a type has inside another."""
+        return name
 
     def _record_name(self, shape: Shape, name: str) -> str:
         record = Shape(ShapeKind.RECORD, shape.parts)

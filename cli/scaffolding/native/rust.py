@@ -38,6 +38,7 @@ class Rust(NativeLanguage):
         ShapeKind.LIST: "Vec<{}>",
         ShapeKind.MAP: "std::collections::BTreeMap<String, {}>",
     }
+    optional = "Option<{}>"
     keywords = frozenset(_KEYWORDS.split())
     taken_types = "Action", "Answer", "Options", "Outcome", "Run", "Steps", "Value"
     taken_methods = ("Self",)
@@ -129,9 +130,6 @@ class Rust(NativeLanguage):
                 lines.append(f'    #[serde(default, skip_serializing_if = "{is_absent}")]')
             lines.append(f"    {_renamed(field, names[field])}pub {names[field]}: {kind},")
         return "\n".join([*lines, "}"])
-
-    def _optional(self, name: str) -> str:
-        return f"Option<{name}>"
 
 
 def _renamed(name: str, own: str) -> str:

@@ -31,6 +31,7 @@ class TypeScript(NativeLanguage):
         ShapeKind.MIXED: "any",
     }
     collections: ClassVar = {ShapeKind.LIST: "Array<{}>", ShapeKind.MAP: "Record<string, {}>"}
+    optional = "{} | null"
     keywords = frozenset(_KEYWORDS.split())
     taken_types = ()
     taken_methods = "project", "then", "new"
@@ -108,9 +109,6 @@ class TypeScript(NativeLanguage):
         ]
         body = "".join(["\n", *lines]) if lines else ""
         return f"export interface {name} {{{body}}}"
-
-    def _optional(self, name: str) -> str:
-        return f"{name} | null"
 
 
 def _key(name: str) -> str:
