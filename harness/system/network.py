@@ -133,7 +133,8 @@ class Network:
         queues = list(self._queues(before, after))
         try:
             for queue, old, new in queues:
-                for index, message in _removed(old, new, is_ordered=queue._is_ordered):
+                is_ordered = not (queue._is_set or queue._is_bag)
+                for index, message in _removed(old, new, is_ordered=is_ordered):
                     if found := queue._find(message, index, is_needed=not is_fault):
                         del queue._held[found.place]
                         taken.append(found._replace(stays=False))
@@ -153,10 +154,6 @@ class Network:
             if old != new:
                 found = (queue._find(message, at, is_needed=True) for at, message in enumerate(new))
                 queue._held[:] = [one.held for one in found if one]
-
-    @property
-    def _is_ordered(self) -> bool:
-        return not (self._is_set or self._is_bag)
 
     def _queues(self, before: Value, after: Value) -> Iterator[tuple[Network, Value, Value]]:
         """The parts that hold messages, each with those that the spec has in two states."""

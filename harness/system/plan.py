@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
@@ -169,12 +169,10 @@ class SystemPlan:
         text = f"`{action.name}` has no method: add `def {name}({parameters})`"
         if action.kind in REBOOTS:
             return f'{text}, or `{action.kind.value}="{action.name}"` to a `@host`'
-        hint = suggestion(action.name, self._unused_methods())
-        return f"{text}; {hint}" if hint else text
-
-    def _unused_methods(self) -> Iterator[str]:
         used = set(map(method_key, self._actions))
-        return (name for name in self._methods if method_key(name) not in used)
+        unused = (method for method in self._methods if method_key(method) not in used)
+        hint = suggestion(action.name, unused)
+        return f"{text}; {hint}" if hint else text
 
     def _method(self, name: str, function: Callable[..., Any], offered: list[str]) -> Method:
         arguments = {}
