@@ -14,6 +14,8 @@ from contextvars import ContextVar
 from functools import cached_property
 from typing import Any
 
+from quorate.language.base.attributes import assigned
+
 from ..older_threads import note_if_older
 from ..user_errors import modules_behind
 
@@ -66,8 +68,5 @@ def _ends_older_thread(arguments: tuple[Any, ...]) -> bool:
 
 def hand_over(schedule: Callable[[], Any]) -> Any:
     """Schedule a callback on another thread's loop. It and its tasks inherit this context."""
-    token = _is_handed_over.set(True)
-    try:
+    with assigned(_is_handed_over, True):
         return schedule()
-    finally:
-        _is_handed_over.reset(token)

@@ -9,6 +9,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from quorate.language.base.attributes import replaced
+
 from ..nodes.events import (
     TICK,
     ClientAnswer,
@@ -88,11 +90,8 @@ class ProgramCluster:
         if not event.failing_write or self._watcher is None:
             return self._handle(event)
         counted = Reaction()
-        self._watcher.fails = partial(counted.write_fails, event)
-        try:
+        with replaced(self._watcher, "fails", partial(counted.write_fails, event)):
             return replace(self._handle(event), writes=counted.writes)
-        finally:
-            self._watcher.fails = bool
 
     def _handle(self, event: NodeEvent) -> Reaction:
         try:

@@ -13,6 +13,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
+from quorate.language.base.attributes import assigned
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
@@ -287,20 +288,12 @@ class SystemSession(LayeredSession):
         """The adapter's variables, with those of its networks and of `CrashRestart`."""
         if inspect.iscoroutinefunction(self.glue.project):
             return self._awaited_state()
-        token = IS_PROJECTING.set(True)
-        try:
-            with self._on_key():
-                return self._completed(self.glue.project())
-        finally:
-            IS_PROJECTING.reset(token)
+        with assigned(IS_PROJECTING, True), self._on_key():
+            return self._completed(self.glue.project())
 
     async def _awaited_state(self) -> Any:
-        token = IS_PROJECTING.set(True)
-        try:
-            with self._on_key():
-                return self._completed(await self.glue.project())
-        finally:
-            IS_PROJECTING.reset(token)
+        with assigned(IS_PROJECTING, True), self._on_key():
+            return self._completed(await self.glue.project())
 
     def _completed(self, state: Any) -> Any:
         if not isinstance(state, Mapping):

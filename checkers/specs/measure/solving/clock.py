@@ -2,24 +2,19 @@
 
 from __future__ import annotations
 
-import contextlib
 import math
-from collections.abc import Iterator
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
 
+from quorate.language.base.attributes import assigned
 from quorate.support.limits import NO_DEADLINE
 
 _deadline = ContextVar("deadline", default=NO_DEADLINE)
 
 
-@contextlib.contextmanager
-def limited(seconds: float | None) -> Iterator[None]:
+def limited(seconds: float | None) -> AbstractContextManager[None]:
     """Within it, `check_deadline` raises after so many seconds."""
-    token = _deadline.set(_deadline.get().within(seconds or math.inf))
-    try:
-        yield
-    finally:
-        _deadline.reset(token)
+    return assigned(_deadline, _deadline.get().within(seconds or math.inf))
 
 
 def check_deadline() -> float | None:
