@@ -16,7 +16,7 @@ from quorate.support.compatibility.earlier_arguments import (
     convert_texts,
     earlier_arguments,
 )
-from quorate.support.limits import Stop
+from quorate.support.limits import Limit, Stop, kind_of
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
@@ -235,7 +235,7 @@ NEVER_ASKED = f"{NEVER_TRUE} on a run that satisfies the assumptions"
 
 
 class StopCause(StrEnum):
-    """The texts of `CheckResult.stopped_by` that never change. For limits, see `stops`."""
+    """The texts of `CheckResult.stopped_by` that never change. The kinds of `stops` say more."""
 
     INTERRUPTED = "interrupted"
     NO_START = "there is no initial state"
@@ -315,8 +315,15 @@ EVERY_STATE = f"{REACHABLE[0]} checked"
 NOTHING_CLAIMED = "nothing was claimed"
 """Prefix of `covered` when no property was checked."""
 
-NO_START: str = StopCause.NO_START
+NO_START: str = Stop("there is no initial state", Limit.NO_START)
 """The reason given when every property would hold vacuously."""
+
+
+def restore_stop(arguments: dict[str, Any], name: str = "reason") -> None:
+    """Give an argument its kind if it is one of the fixed texts, as from a caller or from JSON."""
+    for stop in INTERRUPTED, NO_START:
+        if arguments.get(name) == stop:
+            arguments[name] = stop
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -512,6 +519,7 @@ _ARGUMENT_ORDER = """
 def _from_texts(arguments: dict[str, Any]) -> None:
     convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
     convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
+    restore_stop(arguments, "stopped_by")
     if assumed := dict(arguments.get("progress_assumptions", {})):
         from quorate.language.progress import ProgressAssumption  # It brings the IR along.
 
@@ -582,8 +590,8 @@ class CheckResult(_EarlierFields):
     """The threads, memory, disk and network that an engine used."""
 
     @classmethod
-    def unanswered(cls, engine: str, cause: str) -> Self:
-        """The result of a check that has ended before an engine had one."""
+    def unanswered(cls, engine: str, cause: str, names: Iterable[str] = ()) -> Self:
+        """The result of a check that has ended before an engine had one. `names` are its claims."""
         states = 0 if engine in ("explore", PYTHON) else None
         return cls(
             engine=engine,
@@ -592,7 +600,7 @@ class CheckResult(_EarlierFields):
             depth=0,
             seconds=0.0,
             peak_memory_bytes=0,
-            properties={},
+            properties=dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE),
             violations=(),
             distinct_states=states,
             generated_states=states,
@@ -604,17 +612,17 @@ class CheckResult(_EarlierFields):
     @property
     def interrupted(self) -> bool:
         """True if the user has stopped the search."""
-        return self.stopped_by == StopCause.INTERRUPTED
+        return kind_of(self.stopped_by) is Limit.INTERRUPT
 
     @property
     def stops(self) -> tuple[Stop, ...]:
-        """The limits and interrupts that have ended the search, or the work on single claims."""
+        """The stops that have ended the search, or the work on single claims."""
         return Stop.among([self.stopped_by, *self.claims.stops])
 
     @property
     def is_cancelled(self) -> bool:
         """True if the user or the overall time limit has cut the work off at some point."""
-        return self.interrupted or any(stop.cancels for stop in self.stops)
+        return any(stop.cancels for stop in self.stops)
 
     @property
     def stopped_after_search(self) -> bool:
@@ -661,7 +669,7 @@ class CheckResult(_EarlierFields):
 
     def has_no_start(self) -> bool:
         """True if the spec has no initial state, so that every claim holds vacuously."""
-        if self.stopped_by == StopCause.NO_START:
+        if kind_of(self.stopped_by) is Limit.NO_START:
             return True
         if any(violation.kind == "assertion" for violation in self.violations):
             return False
@@ -753,6 +761,6 @@ def of_random_runs(answers: Iterable[PropertyVerdict], reason: str) -> tuple[Ver
     found = tuple(answers)
     if found and all(answer is PropertyVerdict.REACHED for answer in found):
         return Verdict.HOLDS, ""
-    if not found and reason != NO_START:
+    if not found and kind_of(reason) is not Limit.NO_START:
         reason = f"{reason}; {NOTHING_CLAIMED}"
     return Verdict.INCONCLUSIVE, reason

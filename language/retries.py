@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar, cast
 
-from quorate.support.limits import Deadline
+from quorate.support.limits import NO_TIME, Deadline
 
 from .base.diagnostics import Code, SpecErrors
 from .ir.capacity import CapacityLimitReached, OutOfCapacity
@@ -47,7 +47,7 @@ def with_capacity(instance: Instance, work: Callable[[], R], seconds: float | No
             except OutOfCapacity as error:
                 short = error.with_traceback(None)  # frees the states of this attempt
             if deadline.is_over:
-                raise CapacityLimitReached(short, "the time limit was reached")
+                raise CapacityLimitReached(short, NO_TIME)
             instance.grow(short)
     except SpecErrors as errors:
         first = errors.diagnostics[0]

@@ -6,9 +6,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises
+from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises, restore_stop
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.judgement import ReplayVerdict
+from quorate.support.compatibility.earlier_arguments import earlier_arguments
+from quorate.support.limits import Limit, kind_of
 from quorate.support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
 from quorate.support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
 from quorate.support.omissions.strictness import Strictness, has_rules
@@ -57,6 +59,7 @@ class PropertySource:
     line: int
 
 
+@earlier_arguments(restore_stop)
 @dataclass(frozen=True)
 class JobResult:
     """The result for one instance of a manifest.
@@ -149,6 +152,11 @@ class JobResult:
     def result(self) -> CheckResult:
         """The engine's result of that check."""
         return self.check.result
+
+    @property
+    def interrupted(self) -> bool:
+        """True if the user has stopped the job, or the run before its turn."""
+        return kind_of(self.reason) is Limit.INTERRUPT or self.result.interrupted
 
     @property
     def code_evidence(self) -> Evidence:

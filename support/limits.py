@@ -36,6 +36,7 @@ class Limit(Enum):
     INTERRUPT = "interrupt"  # Ctrl-C or SIGTERM
     CAPACITY = "capacity"  # of a collection in compiled code
     METHOD = "method"  # the question is beyond what the engine can decide
+    NO_START = "no_start"  # the spec has no initial state
 
     def reached(self) -> tuple[type[LimitReached], ...]:
         """Select this kind in an `except` clause: `except Limit.TIME.reached():`."""
@@ -54,8 +55,32 @@ class Limit(Enum):
 _UNITS = {Limit.TIME: "second", Limit.STATES: "state", Limit.STEPS: "step", Limit.RUNS: "run"}
 
 
-class Stop(str):
-    """The reason why work ended early. Its text is for users: decisions read its attributes."""
+class Cause(Enum):
+    """The reasons why a result leaves something out, in the order in which they are shown."""
+
+    GUESSED = "guessed"
+    NEVER_REACHED = "never_reached"
+    OUT_OF_TIME = "out_of_time"
+    UNSUPPORTED = "unsupported"
+    CHOSEN = "chosen"
+
+    def __str__(self) -> str:
+        return self.value.replace("_", " ")
+
+
+class Reason(str):
+    """The reason why work is incomplete. Its text is for users: decisions read its attributes."""
+
+    cause: Cause
+
+    def __new__(cls, text: str, cause: Cause = Cause.NEVER_REACHED) -> Self:
+        reason = super().__new__(cls, text)
+        reason.cause = cause
+        return reason
+
+
+class Stop(Reason):
+    """The reason why work ended early."""
 
     kind: Limit
     limit: float | None = None
@@ -64,16 +89,17 @@ class Stop(str):
     """True if the work was unwound from outside, at any point. No further work is to begin."""
 
     def __new__(cls, text: str, kind: Limit = Limit.TIME) -> Self:
-        stop = super().__new__(cls, text)
+        cause = Cause.NEVER_REACHED if kind is Limit.NO_START else Cause.OUT_OF_TIME
+        stop = super().__new__(cls, text, cause)
         stop.kind = kind
         stop.cancels = kind is Limit.INTERRUPT
         return stop
 
     @classmethod
-    def at(cls, kind: Limit, limit: float | None = None) -> Self:
-        """The stop at a limit, in the usual words."""
+    def at(cls, kind: Limit, limit: float | None = None, *, shown: str = "") -> Self:
+        """The stop at a limit, in the usual words. `shown` is an amount in the caller's unit."""
         if limit is None:
-            return cls(f"the {kind.value} limit was reached", kind)
+            return cls(f"the {kind.value} limit {shown and f'of {shown} '}was reached", kind)
         amount = counted(limit, _UNITS[kind]) if kind in _UNITS else f"{kind.value} {limit}"
         stop = cls(f"the limit of {amount} was reached", kind)
         stop.limit = limit
@@ -99,6 +125,24 @@ NO_MEMORY = Stop.at(Limit.MEMORY)
 NO_TIME = Stop.at(Limit.TIME)
 
 
+def cause_of(reason: str) -> Cause:
+    """The cause of a `Reason`. Any other text names something that stood in the way."""
+    return reason.cause if isinstance(reason, Reason) else Cause.NEVER_REACHED
+
+
+def kind_of(reason: str) -> Limit | None:
+    """The kind of a `Stop`. Any other text has none."""
+    return reason.kind if isinstance(reason, Stop) else None
+
+
+def reworded(reason: str, text: str) -> str:
+    """Other words for a reason. Unlike a formatted string, they keep its attributes."""
+    if isinstance(reason, Reason):
+        text = type(reason)(text)
+        vars(text).update(vars(reason))
+    return text
+
+
 class LimitReached(Exception):
     """Work has stopped at a limit, without an answer. The message is the reason for the user."""
 
@@ -108,7 +152,7 @@ class LimitReached(Exception):
     def __init__(self, reason: str = NO_TIME, limit: Limit | None = None, done: int = 0) -> None:
         """A `Stop` knows its `limit`. `done` counts the events or states that were dealt with."""
         super().__init__(reason)
-        self.limit = limit or (reason.kind if isinstance(reason, Stop) else Limit.TIME)
+        self.limit = limit or kind_of(reason) or Limit.TIME
         self.done = done
 
 
@@ -122,7 +166,7 @@ STOPS = LimitReached, MemoryError, *CANCELLATIONS
 
 def raise_if_cancelled(reason: str) -> None:
     """Go on unwinding, if that is how a search has ended. Only its own caller wants its result."""
-    if reason == INTERRUPTED:
+    if kind_of(reason) is Limit.INTERRUPT:
         raise KeyboardInterrupt
     if isinstance(reason, Stop) and reason.cancels and overall_limit():
         raise Cancelled(reason)

@@ -25,7 +25,7 @@ from quorate.checkers.code.stress.events import EventLogOutcome, EventLogVerdict
 from quorate.checkers.code.stress.processes import ProcessTree
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
-from quorate.support.limits import Deadline
+from quorate.support.limits import NO_TIME, Deadline, Limit, Stop
 from quorate.support.memory import size
 from quorate.support.omissions import limit_lines, within
 
@@ -46,9 +46,9 @@ def validate_apart(
     with tempfile.NamedTemporaryFile(dir=path.parent) as reply, printed.open("wb") as text:
         program = [sys.executable, "-c", _PROGRAM, reply.name, str(path), seconds, *arguments]
         with ProcessTree(program, output=text, errors=text) as tree:
-            limit = _wait(tree, until, memory)
-        if limit:
-            verdict = _undecided(f"{limit} was reached")
+            stop = _wait(tree, until, memory)
+        if stop:
+            verdict = _undecided(stop)
         elif tree.returncode == 0 and (pickled := reply.read()):
             verdict = pickle.loads(pickled)
         else:
@@ -57,13 +57,13 @@ def validate_apart(
     return replace(verdict, command=validation_command(path, arguments))
 
 
-def _wait(tree: ProcessTree, until: Deadline, memory: int) -> str | None:
+def _wait(tree: ProcessTree, until: Deadline, memory: int) -> Stop | None:
     """Wait for a process to end. Return the limit that it reaches before, if any."""
     while tree.poll() is None:
         if until.is_over:
-            return "the time limit"
+            return NO_TIME
         if tree.memory() > memory:
-            return f"the memory limit of {size(memory)}"
+            return Stop.at(Limit.MEMORY, shown=size(memory))
         with suppress(subprocess.TimeoutExpired):
             tree.wait(until.within(0.2).remaining)
     return None

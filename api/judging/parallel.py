@@ -15,10 +15,9 @@ from dataclasses import dataclass, replace
 from itertools import zip_longest
 from pathlib import Path
 
-from quorate.checkers.result import INTERRUPTED
 from quorate.reports.judged import JobResult
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.limits import INTERRUPTED, Deadline, Limit, LimitReached, Stop
 from quorate.support.plurals import counted
 from quorate.support.processes import FinishedTask, PoolInterrupted, ProcessDied, ProcessPool
 from quorate.support.stalls import WorkerStalled
@@ -263,11 +262,11 @@ class _JobScheduler:
             case WorkerStalled() if isinstance(case, ConformanceJob):
                 return case.blocked(error)
             case LimitReached(limit=Limit.TIME) if self._pool.deadline.is_over:
-                return case.unanswered(f"the {total} seconds of the whole run were over")
+                return case.unanswered(Stop(f"the {total} seconds of the whole run were over"))
             case LimitReached(limit=Limit.TIME):
-                return case.unanswered(f"no answer within {counted(seconds, 'second')}")
+                return case.unanswered(Stop(f"no answer within {counted(seconds, 'second')}"))
             case MemoryError():
-                return case.unanswered("out of memory")
+                return case.unanswered(Stop("out of memory", Limit.MEMORY))
             case ProcessDied(last_line=line):
                 ended = f"the process that judged it ended ({error})"
                 return case.failed(f"{ended}: {line}" if line else ended)

@@ -98,7 +98,7 @@ def closed_by_other_parts(
         kinds = {doubt.kind for job in own for doubt in job.stopping_doubts}
         if OmissionKind.UNTAKEN_ACTION in kinds:
             (other,) = judge_cases([case], configuration, cache=cache, cluster=cluster)
-            if other.reason == INTERRUPTED:
+            if other.interrupted:
                 break
             found = with_doubts_closed([*found, other])[:-1]
     return found
@@ -151,7 +151,7 @@ def judge_implementations(
     if total is not None and began is not None:
         total = max(0.0, began + total - time.perf_counter())
     budget = CiLimits(total, configuration.code_time or None, configuration.max_states or _MOST)
-    if any(result.reason == INTERRUPTED for result in judged):
+    if any(result.interrupted for result in judged):
         return [case.unanswered(INTERRUPTED) for case in cases]
     if obstacle := fork_obstacle():
         reason = f"a test of code {obstacle}"
@@ -160,7 +160,7 @@ def judge_implementations(
     results = _judged(cases, configuration, budget, cache=cache, cluster=cluster)
     campaigns = [case for case in cases if case.trace is None]
     saved = list(saved_cases(campaigns, [*judged, *results], folder, earlier))
-    if saved and not any(result.reason == INTERRUPTED for result in results):
+    if saved and not any(result.interrupted for result in results):
         budget = replace(budget, total=None if total is None else max(0.0, clock.remaining))
         tried = _judged(saved, configuration, budget, cache=False, cluster=cluster)
         results += saved_results(saved, tried, is_late=clock.is_over)

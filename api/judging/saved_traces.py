@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.checkers.result import INTERRUPTED, Verdict
+from quorate.checkers.result import Verdict
 from quorate.harness.repairs import shows_mistake
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import FlawVerdict
@@ -82,7 +82,7 @@ def saved_results(
     answer is therefore a doubt. If the run `is_late`, it is one about time.
     """
     for case, result in zip(cases, results, strict=True):
-        is_unanswered = result.verdict is Verdict.INCONCLUSIVE and result.reason != INTERRUPTED
+        is_unanswered = result.verdict is Verdict.INCONCLUSIVE and not result.interrupted
         if is_unanswered and is_late:
             yield _only_doubted(result, OmissionKind.UNTESTED_WORK.of(str(case.trace)))
         elif is_unanswered or result.problem:

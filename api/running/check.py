@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from quorate.checkers.errors import CheckpointOfOtherRelease
-from quorate.checkers.result import PYTHON, SWARM, CheckResult, PropertyVerdict
+from quorate.checkers.result import PYTHON, SWARM, CheckResult
 from quorate.checkers.specs.excluded_runs import within_specification, without_excluded_runs
 from quorate.checkers.specs.unchecked import with_hidden_witnesses, with_whole_configuration
 from quorate.language.base.diagnostics import Code, UnusableSpec
@@ -136,11 +136,7 @@ def _from_the_start(limits: CheckLimits, reason: CheckpointOfOtherRelease) -> Ch
 def _unanswered(engine: str, model: Model, settings: CheckSettings, stop: Stop) -> CheckResult:
     """The result of a check that was cancelled outside its search."""
     names = model.properties if settings.properties is None else settings.properties
-    return replace(
-        CheckResult.unanswered(engine, stop),
-        properties=dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE),
-        peak_memory_bytes=peak_memory(),
-    )
+    return replace(CheckResult.unanswered(engine, stop, names), peak_memory_bytes=peak_memory())
 
 
 def _engine_for(model: Model, engine: str, limits: CheckLimits) -> str:

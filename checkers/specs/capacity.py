@@ -43,8 +43,10 @@ def _in_time(
     result = check(**options | shorter)
     rest = Stop.at(Limit.TIME, left)
     whole = Stop.at(Limit.TIME, seconds)
-    stopped_by = whole if result.stopped_by == rest else result.stopped_by
-    return replace(result, reason=result.reason.replace(rest, whole), stopped_by=stopped_by)
+    stop = result.stopped_by
+    if isinstance(stop, Stop) and stop.kind is Limit.TIME and stop.limit == left:
+        stop = whole
+    return replace(result, reason=result.reason.replace(rest, whole), stopped_by=stop)
 
 
 def _answer(

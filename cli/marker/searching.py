@@ -26,7 +26,8 @@ from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.harness.servers.leases import expecting_writes
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions.lists import has_interrupt
 
 from ..plugin import doubt_properties, from_root
 from . import kinds
@@ -199,7 +200,7 @@ class InterleavedTest:
                     program, assumption_of=lambda found: _outcome(found).assumption, **options
                 )
             wanted = program.wanted.value.decode(errors="ignore")
-            if not wanted or wanted in self._offered or INTERRUPTION in judged.found.omissions:
+            if not wanted or wanted in self._offered or has_interrupt(judged.found.omissions):
                 return program, judged
             self._offer(wanted)
 
@@ -217,7 +218,7 @@ class InterleavedTest:
         """Take the reports of the deciding run. Return a message if they do not show a failure."""
         found = judged.found
         outcome = _outcome(found)
-        if INTERRUPTION in found.omissions:
+        if has_interrupt(found.omissions):
             raise KeyboardInterrupt
         if outcome.exit is not None:
             pytest.exit(*outcome.exit)

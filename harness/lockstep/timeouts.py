@@ -27,6 +27,11 @@ class StopReason(Enum):
     INTERRUPTED = "interrupted"
     STUCK = "stuck"
 
+    def raise_if_interrupted(self) -> None:
+        """Pass an interrupt on to the caller who makes the result, and gives it a `Stop`."""
+        if self is StopReason.INTERRUPTED:
+            raise KeyboardInterrupt
+
 
 class CallTimer:
     """Times the current call. It promises to be asked again, which native code can prevent.

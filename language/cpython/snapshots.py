@@ -19,6 +19,8 @@ from itertools import chain
 from operator import attrgetter
 from typing import Any, cast
 
+from quorate.support.limits import Limit, Stop
+
 from ..collections.collections import Bag, Map, Seq, Set
 from ..machine import NestingError
 from ..values.core import Text
@@ -196,7 +198,8 @@ class SnapshotStore:
         try:
             return self._by_id.get(id(value)) or self._frozen(value)
         except RecursionError:
-            raise NestingError from None
+            stop = Stop("the limit on the nesting of objects was reached", Limit.CAPACITY)
+            raise NestingError(stop) from None
 
     def known(self, value: object) -> FrozenObject | None:
         """The `FrozenObject` whose `value` is this very object, if there is one."""

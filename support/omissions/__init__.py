@@ -1,5 +1,6 @@
 """Omissions: the things that a result does not cover, as data."""
 
+from ..limits import Cause
 from .kinds import INTERRUPTION, OmissionKind
 from .lists import (
     as_limits,
@@ -18,7 +19,6 @@ from .lists import (
 )
 from .omission import BaseKind, Omission
 from .places import CodeLine, SourceLine
-from .table import Cause
 
 __all__ = [
     "INTERRUPTION",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import auto
 
+from ..limits import INTERRUPTED
 from .omission import BaseKind
 
 
@@ -324,4 +325,4 @@ class OmissionKind(BaseKind):
     TRUSTED_ORDER = auto()
 
 
-INTERRUPTION = OmissionKind.STOPPED.of("interrupted")
+INTERRUPTION = OmissionKind.STOPPED.of(INTERRUPTED)

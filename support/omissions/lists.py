@@ -8,10 +8,10 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 
+from ..limits import Cause, Limit, cause_of, kind_of
 from .kinds import OmissionKind
 from .omission import Omission
 from .strictness import NEWEST_STRICT
-from .table import Cause
 
 TURNING_FAILURES = frozenset(
     {
@@ -61,6 +61,18 @@ def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     return tuple(
         one if one.kind in TURNING_FAILURES else replace(one, is_doubt=False) for one in omissions
     )
+
+
+def stopped(reason: str) -> Omission:
+    """The omission for the reason of an inconclusive result, which need not be a limit."""
+    cause = cause_of(reason)
+    remedy = "" if cause is Cause.OUT_OF_TIME else "change that, and run it again"
+    return replace(OmissionKind.STOPPED.of(reason, cause=cause), own_remedy=remedy)
+
+
+def has_interrupt(omissions: Iterable[Omission]) -> bool:
+    """True if one of them stands for the work that an interrupt has cut off."""
+    return any(kind_of(omission.subjects[0]) is Limit.INTERRUPT for omission in omissions)
 
 
 def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:

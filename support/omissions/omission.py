@@ -6,8 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import Enum
 
+from ..limits import Cause
 from .places import SourceLine
-from .table import RECORDS, Cause
+from .table import RECORDS
 
 _SHORT = 45  # characters
 

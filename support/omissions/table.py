@@ -3,23 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from enum import Enum
 from pathlib import Path
 
 from .. import toml
-
-
-class Cause(Enum):
-    """The reasons why a result leaves something out, in the order in which they are shown."""
-
-    GUESSED = "guessed"
-    NEVER_REACHED = "never_reached"
-    OUT_OF_TIME = "out_of_time"
-    UNSUPPORTED = "unsupported"
-    CHOSEN = "chosen"
-
-    def __str__(self) -> str:
-        return self.value.replace("_", " ")
+from ..limits import Cause
 
 
 @dataclass(frozen=True)

@@ -127,6 +127,10 @@ ONE_OF_EACH = (  # a pattern, its module in support, and code that may not impor
         "harness.evidence.lines",  # It looks for their imports.
     ),
 )
+STOP_TEXT = re.compile(r"interrupted|no initial state|(time|memory|the) limit|was reached")
+STOP_NAMES = {"INTERRUPTED", "INTERRUPTION", "NO_MEMORY", "NO_START", "NO_TIME"}
+OWN_STOP_NAMES = ("cli.tlc.",)  # `INTERRUPTED` is an exit status there.
+STOP_SENTENCE = r"\bthe (time|memory) limit (of .* )?was reached.*[\"']"
 CLOCK = re.compile(r"(time\.)?(monotonic|perf_counter)(_ns)?|time\.time")
 OWN_CLOCKS = (
     "support.limits",
@@ -679,6 +683,50 @@ def deadlines(root: Path) -> list[str]:
         for node in ast.walk(ast.parse(text))
         if _limits_time(node)
     ]
+
+
+def stops(root: Path) -> list[str]:
+    """A decision that reads the words of a `Stop`, or a second spelling of its usual sentence."""
+    found = []
+    for path in python_files(root):
+        if module_name(root, path).startswith((*NOT_SHIPPED, *CODE, "runtime.", *OWN_STOP_NAMES)):
+            continue
+        place = path.relative_to(root)
+        text = path.read_text(encoding="utf-8")
+        if STOP_TEXT.search(text) or any(name in text for name in ("Stop", *STOP_NAMES)):
+            lines = (node.lineno for node in ast.walk(ast.parse(text)) if _reads_stop(node))
+            found += [f"{place}:{number}: ask `kind_of` for the kind" for number in lines]
+        spelled = (at for at, line in _matching(STOP_SENTENCE, path) if '"""' not in line)
+        found += [f"{place}:{number}: use `Stop.at`" for number in spelled]
+    return found
+
+
+def _reads_stop(node: ast.AST) -> TypeGuard[ast.expr]:
+    match node:
+        case ast.Compare():
+            return any(map(_is_stop_text, (node.left, *node.comparators)))
+        case ast.MatchValue():
+            return _is_stop_text(node.value)
+        case ast.Call(func=ast.Attribute(attr="startswith" | "endswith" | "search" | "match")):
+            return any(map(_is_stop_text, node.args))
+    return False
+
+
+def _is_stop_text(node: ast.expr) -> bool:
+    match node:
+        case ast.Constant(value=str(text)):
+            return bool(STOP_TEXT.search(text))
+        case ast.Name(id=name) | ast.Attribute(value=ast.Name(id="limits"), attr=name):
+            return name in STOP_NAMES
+        case ast.Attribute(value=ast.Name(id="StopCause")):
+            return True
+        case ast.Call(func=ast.Name(id="str")):
+            return any(map(_is_stop_text, node.args))
+        case ast.Call(func=ast.Name(id="Stop") | ast.Attribute(value=ast.Name(id="Stop"))):
+            return True
+        case ast.Tuple() | ast.List() | ast.Set():
+            return any(map(_is_stop_text, node.elts))
+    return False
 
 
 def _limits_time(node: ast.AST) -> TypeGuard[ast.expr]:

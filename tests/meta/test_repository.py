@@ -33,6 +33,7 @@ RULES: list[Rule] = [
     repository.dead_modules,
     repository.machine_paths,
     repository.deadlines,
+    repository.stops,
     repository.one_of_each,
     repository.one_seam,
 ]
@@ -148,6 +149,14 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.deadlines, "cli/x.py", "end = time.monotonic() + 5\n", "x.py:1"),
         (repository.deadlines, "cli/x.py", "late = perf_counter() - began > 5\n", "x.py:1"),
         (repository.deadlines, "cli/x.py", "\nlate = end < time.time()\n", "x.py:2"),
+        (repository.stops, "api/x.py", "result.reason == INTERRUPTED\n", "x.py:1: ask"),
+        (repository.stops, "api/x.py", "reason in (NO_START, other)\n", "x.py:1: ask"),
+        (repository.stops, "api/x.py", "INTERRUPTION in omissions\n", "x.py:1: ask"),
+        (repository.stops, "api/x.py", "cause != StopCause.NO_START\n", "x.py:1: ask"),
+        (repository.stops, "api/x.py", "reason == Stop.at(kind)\n", "x.py:1: ask"),
+        (repository.stops, "api/x.py", "'memory limit' in reason\n", "x.py:1: ask"),
+        (repository.stops, "api/x.py", "reason.startswith('interrupted')\n", "x.py:1: ask"),
+        (repository.stops, "api/x.py", "why = 'the time limit was reached'\n", "`Stop.at`"),
     ],
 )
 def test_a_breach_is_found(tree: Path, rule: Rule, name: str, text: str, complaint: str) -> None:

@@ -15,16 +15,21 @@ from quorate.language.ir.capacity import Capacity, CapacityLimitReached, OutOfCa
 from quorate.support.limits import (
     INTERRUPTED,
     Cancelled,
+    Cause,
     Deadline,
     Limit,
     LimitReached,
     OverallLimit,
+    Reason,
     Stop,
+    cause_of,
     interrupting_after,
+    kind_of,
     limited_overall,
     overall_limit,
     raise_if_cancelled,
     repeat_if_dropped,
+    reworded,
 )
 
 
@@ -132,6 +137,19 @@ def test_a_stop_has_its_words_and_survives_the_way_from_a_worker(kind, limit, wo
 def test_a_copy_of_a_stop_is_the_same_reason(copied):
     for stop in INTERRUPTED, Stop.at(Limit.STATES, 5), OverallLimit(1, 0).reason:
         assert (copied(stop), vars(copied(stop))) == (stop, vars(stop))
+
+
+def test_other_words_keep_what_a_reason_knows():
+    stop = pickle.loads(pickle.dumps(reworded(Stop.at(Limit.STATES, 5), "too many")))
+    assert (stop, kind_of(stop), stop.limit) == ("too many", Limit.STATES, 5)
+    assert cause_of(stop) is Cause.OUT_OF_TIME
+    chosen = reworded(Reason("left out", Cause.CHOSEN), "not wanted")
+    assert (kind_of(chosen), cause_of(chosen)) == (None, Cause.CHOSEN)
+    assert kind_of(reworded("stuck", "interrupted")) is None
+
+
+def test_a_limit_can_be_shown_in_another_unit():
+    assert Stop.at(Limit.MEMORY, shown="5 MiB") == "the memory limit of 5 MiB was reached"
 
 
 def test_a_kind_that_is_named_counts_more_than_that_of_the_reason():

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from quorate.support.limits import Limit, Stop
 from quorate.support.omissions import (
     Cause,
     OmissionKind,
@@ -11,7 +12,7 @@ from quorate.support.omissions import (
     merged,
     sentences,
 )
-from quorate.support.omissions.reasons import Reason, stopped
+from quorate.support.omissions.lists import stopped
 from quorate.support.omissions.table import RECORDS
 
 HIDDEN = OmissionKind.HIDDEN_STATE
@@ -54,7 +55,7 @@ def test_the_cause_decides_the_order_and_the_form():
     limits = [
         OmissionKind.DEADLOCK.of(),
         OmissionKind.BOUND.of("more crashes"),
-        stopped(Reason("the limit of 5 states was reached", Cause.OUT_OF_TIME)),
+        stopped(Stop.at(Limit.STATES, 5)),
         stopped("the code reads the time"),
         OmissionKind.BOUND.of("more seats", cause=Cause.GUESSED),
     ]

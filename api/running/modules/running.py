@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from quorate.checkers.result import (
-    INTERRUPTED,
     POSTCONDITION,
     CheckResult,
     PropertyVerdict,
@@ -256,7 +255,7 @@ class ModuleRunner:
             reason="" if result.violations else result.reason,
             stopped_by=stopped_by,
             is_as_asked=self._is_as_asked(result, search),
-            is_interrupted=stopped_by == INTERRUPTED,
+            is_interrupted=result.interrupted,
             has_searched=True,
             initial=result.search.levels[0] if result.search.levels else 0,
             generated=result.generated_states or 0,

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from quorate.checkers.errors import SpecProblem
-from quorate.checkers.result import INTERRUPTED, PYTHON
+from quorate.checkers.result import PYTHON
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.support.errors import UsageError
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import NO_DEADLINE, Deadline, raise_if_cancelled
 from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.trace import Trace
 
@@ -139,8 +139,7 @@ def _search(model: Model, settings: CheckSettings, deadline: Deadline) -> dict[s
             result = answer(PYTHON, model, instance, settings, limits, quiet=True)
     except (UsageError, SpecProblem, CapacityLimitReached):
         return {}  # The result names the guides that are missing, and `check` says why.
-    if result.stopped_by == INTERRUPTED:
-        raise KeyboardInterrupt
+    raise_if_cancelled(result.stopped_by)
     traces = {found.property: found.trace for found in result.violations if found.trace}
     parameters = stored(instance.parameters)
     return {

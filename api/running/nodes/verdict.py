@@ -9,12 +9,12 @@ from pathlib import Path
 from quorate.checkers.code.nodes.results import ClaimCoverage, NodeResult
 from quorate.checkers.code.nodes.search import FAILED_WRITES, LASTING_PARTITIONS
 from quorate.checkers.code.nodes.tester import NodeTester
-from quorate.checkers.result import INTERRUPTED
 from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.harness.servers.leases import reset_in_place
 from quorate.language.instance import Instance
 from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs, counted_nodes
+from quorate.support.limits import INTERRUPTED, NO_TIME, Stop
 from quorate.support.omissions import INTERRUPTION, Cause, Omission, OmissionKind, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
@@ -162,7 +162,7 @@ def _why_undecided(result: NodeResult) -> str:
     if result.was_interrupted:
         return INTERRUPTED
     if result.is_late and result.runs < 2:
-        return "the time limit was reached in the first run"
+        return Stop(f"{NO_TIME} in the first run")
     if not (coverage.judged or coverage.judged_in_part):
         return "no claim could be judged on what the nodes report"
     if coverage.is_progress_judged:

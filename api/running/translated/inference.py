@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from quorate.checkers.result import PYTHON, CheckResult, PropertyVerdict, SecondOpinion
+from quorate.checkers.result import PYTHON, CheckResult, SecondOpinion
 from quorate.checkers.specs.excluded_runs import within_specification, without_excluded_runs
 from quorate.language.instance import Instance
 from quorate.language.translated import TranslatedInstance
@@ -58,10 +58,7 @@ class ModuleChecks:
             return _within_behaviours(outcome, instance, seconds)
         assert isinstance(outcome, SecondOpinion)  # Invariants say nothing of the start alone.
         reason = f"the translation differs from the evaluator: {outcome.difference}"
-        return replace(
-            CheckResult.unanswered(INDUCTION, reason),
-            properties=dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE),
-        )
+        return CheckResult.unanswered(INDUCTION, reason, names)
 
 
 def _within_behaviours(

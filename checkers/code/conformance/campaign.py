@@ -13,9 +13,8 @@ from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.result_record import WrongResult
 from quorate.language.instance import Instance
-from quorate.support.limits import NO_DEADLINE, Deadline
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
-from quorate.support.omissions.reasons import Reason
+from quorate.support.limits import INTERRUPTED, NO_DEADLINE, Deadline, Limit, Stop, kind_of
+from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.stalls import WorkerStalled
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import stored
@@ -86,7 +85,7 @@ def run_campaign(
     alone = replace(options, workers=1)
     found = _Campaign(CampaignWork(instances, adapter, alone, family, deadline)).completed()
     if found.conformance.is_cut_short and not found.conformance.divergences:
-        late = Reason("a failure did not repeat within the time limit")
+        late = Stop("a failure did not repeat within the time limit")
         reasons = *found.conformance.reasons, late
         return replace(found, conformance=replace(found.conformance, reasons=reasons))
     return found
@@ -123,7 +122,6 @@ class _Campaign:
         self._transitions = TransitionSearch(work, work.whole, amount=1)
         self._turns.tasks[0].searches[work.whole] = self._transitions
         self._turns.tasks[0].small.add(work.whole)
-        self._was_interrupted = False
         self._saved: Finding | None = None
 
     def completed(self) -> CampaignResult:
@@ -137,8 +135,7 @@ class _Campaign:
                     self._run()
                 late += () if self._turns.has_failure or self._saved else self._late_work()
             except KeyboardInterrupt:
-                self._was_interrupted = True
-                work.reasons.append(Reason(str(INTERRUPTION)))
+                work.reasons.append(INTERRUPTED)
             except WorkerStalled as stall:
                 work.reasons.append(str(stall))
         with strict_awaiting(work.adapter):
@@ -170,8 +167,9 @@ class _Campaign:
 
     def _can_run_again_alone(self) -> bool:
         work = self._work
+        is_interrupted = Limit.INTERRUPT in map(kind_of, work.reasons)
         has_workers = work.options.workers > 1 and work.plan.is_scheduled
-        return has_workers and not (work.deadline.is_over or self._was_interrupted)
+        return has_workers and not (work.deadline.is_over or is_interrupted)
 
     def may_be_disturbed(self, found: CampaignResult) -> bool:
         """True if a failure may stem from sessions in several workers that share a file."""
@@ -282,6 +280,6 @@ class _Campaign:
         if result.is_untried and not (result.groups or result.reasons):
             reason = "the selected stages have nothing to try"
             if result.is_cut_short:
-                reason = Reason("time ran out before anything was tried")
+                reason = Stop("time ran out before anything was tried")
             result = replace(result, reasons=(reason,))
         return replace(found, conformance=result)

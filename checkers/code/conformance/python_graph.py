@@ -10,7 +10,7 @@ from quorate.language.instance import Instance
 from quorate.language.outline import SpecOutline
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
-from quorate.support.limits import Limit, Stop, raise_if_cancelled
+from quorate.support.limits import Limit, kind_of, raise_if_cancelled
 
 from ...specs.cpython.search import OUTSIDE, CPythonStateSearch, PythonSearchLimits
 from ...specs.explorer.bfs.search import SearchEnd
@@ -58,8 +58,7 @@ def python_graph(
         steps += [one for one in edges.steps if one[0] != OUTSIDE]
         steps += [(numbers.setdefault(to, len(numbers)), label) for label, to in edges.leaving]  # type: ignore[arg-type]
         first.append(len(steps))
-    is_late = isinstance(stop, Stop) and stop.kind is Limit.TIME
-    limit = SearchEnd.TIME_LIMIT if is_late else SearchEnd.MEMORY
+    limit = SearchEnd.TIME_LIMIT if kind_of(stop) is Limit.TIME else SearchEnd.MEMORY
     if max_states is not None and len(search.states) > max_states:
         limit = SearchEnd.MAX_STATES
     actions = list(machine.rules.actions)

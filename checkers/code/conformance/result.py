@@ -21,7 +21,7 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
-from quorate.support.omissions.reasons import stopped
+from quorate.support.omissions.lists import stopped
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.differences import FieldDiff, unified

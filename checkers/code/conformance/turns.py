@@ -12,8 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
 
-from quorate.support.limits import Deadline, Limit
-from quorate.support.omissions.reasons import Reason
+from quorate.support.limits import Deadline, Limit, Stop
 from quorate.support.processes import CannotFork, ForkPool, ProcessDied, can_fork
 
 from ..stages import CampaignStage, progress_line
@@ -245,7 +244,7 @@ class Turns:
             work.reasons.append(f"stage {stage.value}: {refusal}")
             task.is_broken_off = True
         except Limit.TIME.reached():
-            work.reasons.append(Reason(f"stage {stage.value}: the code ran past the time limit"))
+            work.reasons.append(Stop(f"stage {stage.value}: the code ran past the time limit"))
             task.is_broken_off = True
         work.revise_plan()
         if stage is CampaignStage.TRANSITIONS:  # Its steps may be the first to use a server.

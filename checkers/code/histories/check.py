@@ -14,7 +14,7 @@ from os import PathLike
 from typing import Any
 
 from quorate.support.errors import UsageError
-from quorate.support.limits import Limit, LimitReached
+from quorate.support.limits import INTERRUPTED, Limit, LimitReached, Stop
 from quorate.support.omissions import Omission, OmissionKind
 
 from ...result import Verdict
@@ -178,11 +178,11 @@ class _LinearizabilityCheck:
             if self.found:
                 self._doubt_emptiness(judge_model)
         except LimitReached as stop:
-            self._note(reason=str(stop))
+            self._note(reason=Stop.of(stop))
         except KeyboardInterrupt:
             if self.found.verdict is not Verdict.VIOLATED:
                 raise
-            self._note(reason="interrupted")
+            self._note(reason=INTERRUPTED)
         for doubt in self._model.doubts():
             self._doubt(doubt)
         return self.found
@@ -311,7 +311,7 @@ class _LinearizabilityCheck:
             self._note(right=prefix.right)
         except LimitReached as stop:
             alone = len(parts) == 1 and parts[0] is part
-            self._note(reason=str(stop), right=prefix.right if alone else None)
+            self._note(reason=Stop.of(stop), right=prefix.right if alone else None)
         self._note(wrong=prefix.wrong)
         self._explain(judge, prefix.refuted, part)
 

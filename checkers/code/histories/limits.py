@@ -12,7 +12,7 @@ from itertools import chain
 from typing import TypeVar
 
 from quorate.language.base.attributes import replaced
-from quorate.support.limits import Deadline, Limit, LimitReached
+from quorate.support.limits import Deadline, Limit, LimitReached, Stop
 from quorate.support.memory import free_memory
 from quorate.support.system import resident_memory
 
@@ -47,10 +47,10 @@ class HistoryBudget:
         """Raise LimitReached at a limit, or if `more` bytes would exceed that of memory."""
         if more > 1 << 18 or self._next_check.is_over:
             if self._deadline.is_over:
-                raise LimitReached(f"the time limit of {self._deadline.seconds:g} s was reached")
+                raise LimitReached(Stop.at(Limit.TIME, shown=f"{self._deadline.seconds:g} s"))
             if resident_memory() + more > self._ceiling:
                 size = (self._ceiling - self._base) / 2**20
-                raise LimitReached(f"the memory limit of {size:,.0f} MiB was reached", Limit.MEMORY)
+                raise LimitReached(Stop.at(Limit.MEMORY, shown=f"{size:,.0f} MiB"))
             self._next_check = self._deadline.within(0.005)
 
     @property

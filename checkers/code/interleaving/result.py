@@ -15,6 +15,7 @@ from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text, write_whole
+from quorate.support.limits import Cause, Limit, Reason, Stop, kind_of
 from quorate.support.omissions import (
     Omission,
     OmissionKind,
@@ -23,7 +24,6 @@ from quorate.support.omissions import (
     merged,
     sentences,
 )
-from quorate.support.omissions.reasons import Reason
 from quorate.support.passwords import without_passwords
 from quorate.support.plurals import counted
 from quorate.support.results import Status, StrVerdictEnum
@@ -125,6 +125,12 @@ class SavedSchedule:
             raise UsageError(f"{path}: is not a saved schedule: {error}") from None
 
 
+def _reason(omission: Omission) -> Reason:
+    if omission.cause is Cause.OUT_OF_TIME:
+        return Stop(str(omission), kind_of(omission.subjects[0]) or Limit.TIME)
+    return Reason(str(omission), omission.cause)
+
+
 def _from_texts(arguments: dict[str, Any]) -> None:
     """Make omissions of the earlier arguments `notes`, `hindrances` and `is_doubtful`."""
     convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
@@ -193,11 +199,11 @@ class Interleaving:
     def hindrances(self) -> tuple[str, ...]:
         """The reasons why a failure may have been seen, but not reported."""
         hindering = merged(x for x in self.omissions if x.kind in _HINDERING)
-        found = tuple(Reason(str(omission), omission.cause) for omission in hindering)
+        found = tuple(map(_reason, hindering))
         if self.obstacle is None:
             return found
         is_late = self.obstacle.kind is AbortKind.OUT_OF_TIME
-        return Reason(self.obstacle.text) if is_late else self.obstacle.text, *found
+        return Stop(self.obstacle.text) if is_late else self.obstacle.text, *found
 
     @property
     def is_doubtful(self) -> bool:

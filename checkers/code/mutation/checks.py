@@ -96,8 +96,7 @@ class MutantConformanceCheck:
         """Return False if a call hangs: code may block on a forbidden step, as a lock does."""
         drive = self._drive()
         ended = drive.runner.watch(partial(drive, walks))
-        if ended is StopReason.INTERRUPTED:
-            raise KeyboardInterrupt
+        ended.raise_if_interrupted()
         return ended is StopReason.DONE
 
     def _drive(self) -> CodeWalkDriver:

@@ -12,7 +12,7 @@ from quorate.language.ir.nodes import TrapKind
 from quorate.language.ir.types import cardinality
 from quorate.language.values.core import FrozenBag, State, Value
 from quorate.language.values.labels import Label, Trap
-from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
+from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached, Stop
 from quorate.support.plurals import counted
 
 from .log import CandidateAction, LogEvent, LoggedValue
@@ -86,7 +86,7 @@ class LogStepper:
     def watch(self) -> None:
         """Raise LimitReached where a search has taken too long."""
         if (seconds := self.deadline.seconds) is not None and self.deadline.is_over:
-            raise LimitReached(f"the time limit of {counted(seconds, 'second')} was reached")
+            raise LimitReached(Stop.at(Limit.TIME, shown=counted(seconds, "second")))
         if self.effort > self.limits.effort:
             reason = f"{self.limits.effort:,} steps were tried to get past it"
             raise LimitReached(reason, Limit.STEPS)

@@ -19,7 +19,7 @@ from quorate.language.values.core import State
 from quorate.language.values.domains import values_of
 from quorate.language.values.universe import Universe
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, LimitReached
+from quorate.support.limits import Deadline, LimitReached, Stop
 from quorate.support.omissions import Omission, OmissionKind, as_limits
 from quorate.support.results import Status, VerdictEnum
 
@@ -205,7 +205,7 @@ class _RunValidator:
         try:
             return search, search.run(), ""
         except LimitReached as reached:
-            return search, None, str(reached)
+            return search, None, Stop.of(reached)
 
     def _search(self, growing: Mapping[str, float]) -> LogMatchSearch:
         instance = self.instance

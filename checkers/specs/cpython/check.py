@@ -18,6 +18,7 @@ from quorate.support.limits import (
     Stop,
     interrupting_after,
     raise_if_cancelled,
+    reworded,
 )
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
@@ -47,7 +48,7 @@ from ...result import (
 from .. import growth
 from ..unchecked import with_parts, with_unchecked
 from . import cycles, product
-from .search import CPythonStateSearch, EvidenceRun, PathToState, PythonSearchLimits, reason_for
+from .search import CPythonStateSearch, EvidenceRun, PathToState, PythonSearchLimits
 from .search_claims import SearchClaims
 
 DEEPEST = 10_000
@@ -253,7 +254,7 @@ class _CPythonModelCheck:
             try:
                 found = self._answer(claim)
             except (LimitReached, MemoryError) as stop:
-                found = cycles.LivenessVerdict(open=reason_for(stop))
+                found = cycles.LivenessVerdict(open=Stop.of(stop))
             if found.open:
                 self._open[claim.name] = found.open
             if found.open and found.is_unrefuted:
@@ -277,9 +278,7 @@ class _CPythonModelCheck:
         if stop or whole.failures:
             cause = stop or "a step fails there: use --no-symmetry"
             why = f"it needs a search without symmetry, and {cause}"
-            return cycles.LivenessVerdict(
-                open=Stop(why, stop.kind) if isinstance(stop, Stop) else why
-            )
+            return cycles.LivenessVerdict(open=reworded(stop, why))
         found = self._answer_of(whole, claim)
         return found._replace(finding=found.finding and whole.detached(found.finding))
 

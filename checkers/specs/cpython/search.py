@@ -14,7 +14,6 @@ from quorate.language.machine import (
     Machine,
     MachineState,
     MachineStep,
-    NestingError,
     Predicate,
     PropertyRule,
     PrunedStep,
@@ -168,7 +167,7 @@ class CPythonStateSearch:
         except STOPS as stop:
             self.levels += filter(None, [len(self.states) - sum(self.levels)])
             self.is_out_of_memory = Stop.of(stop).kind is Limit.MEMORY
-            return reason_for(stop)
+            return Stop.of(stop)
         return ""
 
     def require_limits(self) -> None:
@@ -376,10 +375,3 @@ class CPythonStateSearch:
             steps.append((self._labels[at], self.states[at]))
             at = self._parents[at]
         return [state for _, state in steps[::-1]], [one for one, _ in steps[::-1] if one]
-
-
-def reason_for(stop: BaseException) -> Stop:
-    """The reason to give for an exception that has ended a search."""
-    if isinstance(stop, NestingError):
-        return Stop("the limit on the nesting of objects was reached", Limit.CAPACITY)
-    return Stop.of(stop)

@@ -24,7 +24,6 @@ from .search import (
     OutgoingEdges,
     PathToState,
     PythonSearchLimits,
-    reason_for,
 )
 from .step_fairness import StepFairness
 
@@ -91,7 +90,7 @@ class UniformRuns(CPythonStateSearch):
             if starts and not self.failures and self._finds_violation(starts):
                 return ""
         except STOPS as stop:
-            return reason_for(stop)
+            return Stop.of(stop)
         if self.failures or not self.generated:
             return ""
         self.is_done = True

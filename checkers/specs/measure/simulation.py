@@ -17,7 +17,7 @@ from scipy import special
 from quorate.language.ir.bounds import bounds_of
 from quorate.language.ir.nodes import SpecIR
 from quorate.support.errors import FileError
-from quorate.support.limits import Limit, LimitReached
+from quorate.support.limits import NO_TIME, Limit, LimitReached
 from quorate.support.omissions import OmissionKind
 
 from .boundaries import PERMANENT, START_UP, bound_text, has_budget
@@ -300,7 +300,7 @@ class _MonteCarloEstimator:
         runs = _MonteCarloRuns(self.mover, self.count, self.random)
         down = np.zeros(self.count)
         length = 50
-        doubt = "the time limit was reached"
+        doubt: str = NO_TIME
         last = _MonteCarloTotals()
         with Limit.TIME.suppressed():
             while 2 * length * self.count <= self.budget:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from quorate.support.omissions import Cause
-from quorate.support.omissions.reasons import Reason
+from quorate.support.limits import Cause, Reason, Stop
 from quorate.traces.trace import Setting
 
 from .claims import ClaimStrengthReview
@@ -96,7 +95,7 @@ class NearbyInstanceChecker:
         while trial.open and trial.needs_more:
             asked = trial.changes, trial.open, trial.faults, self.session.effort(states)
             found = self.session.ask(InstanceReviewer.check_nearby, trial.case, *asked)
-            found = found or NearbyVerdicts(reason=Reason("the check has reached a limit"))
+            found = found or NearbyVerdicts(reason=Stop("the check has reached a limit"))
             trial.holding += found.holding
             for name, remark in found.violated.items():  # it may be an assertion
                 if not excuse(self.session.subject, trial.case, trial.changes, name):

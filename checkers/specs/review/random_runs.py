@@ -11,8 +11,8 @@ from quorate.language.base.diagnostics import Code, SpecErrors
 from quorate.language.base.kinds import ASSERTIONS
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
+from quorate.support.limits import Limit, Stop, kind_of
 from quorate.support.omissions import Omission, OmissionKind, sentences
-from quorate.support.omissions.reasons import Reason
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 
@@ -33,7 +33,7 @@ _SLOWER = 100
 """CPython takes one step for so many of compiled code."""
 _SHARE = 1 / 15
 """The part of the review's time that one search may take. It gets twice as much to compile."""
-_NO_TIME = Reason("there was no time for them")
+_NO_TIME = Stop("there was no time for them")
 _TOO_SLOW = "they are too slow at such sizes"
 
 
@@ -227,7 +227,7 @@ class RandomRunChecker:
         tried = {trial.case.name for trial in self._trials}
         for name in (review.case.name for review in self._sized):
             if name not in self._finished:
-                why = Reason("there was no time for all sizes") if name in tried else _NO_TIME
+                why = Stop("there was no time for all sizes") if name in tried else _NO_TIME
                 yield RandomRunsCheck(name, why=why)
 
 
@@ -279,5 +279,5 @@ def _summary(result: CheckResult, claims: Sequence[str], wanted_steps: int) -> _
         notes.append(result.stopped_by)
     why = "; ".join(notes)
     if late or is_cut_short:
-        why = Reason(why)
+        why = Stop(why, kind_of(result.stopped_by) or Limit.TIME)
     return _Sample(steps=steps, judged=judged, left_out=why)

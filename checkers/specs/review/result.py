@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
+from quorate.support.limits import cause_of
 from quorate.support.omissions import INTERRUPTION, Cause, Omission, OmissionKind, as_limits
-from quorate.support.omissions.reasons import cause_of
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 

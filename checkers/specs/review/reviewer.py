@@ -21,9 +21,8 @@ from quorate.language.outline import SpecOutline, class_machine_of, inspector_of
 from quorate.language.progress import assumed_fairness
 from quorate.language.retries import with_capacity
 from quorate.support.errors import UsageError
-from quorate.support.limits import Limit, LimitReached
+from quorate.support.limits import Limit, LimitReached, reworded
 from quorate.support.omissions import OmissionKind
-from quorate.support.omissions.reasons import Reason
 
 from ...errors import SpecProblem
 from ...result import MAY_LIE_BEYOND, CheckResult, PropertyVerdict, Verdict, Violation
@@ -458,8 +457,7 @@ class InstanceReviewer:
         holding = (name for name in claims if result.properties.get(name) is PropertyVerdict.HOLDS)
         notes = (f"{one.property} is out of reach, but {MAY_LIE_BEYOND}" for one in doubtful)
         reason = result.reason or next(notes, "the check has stopped at a violation")
-        if result.stopped_by and not result.has_no_start():
-            reason = Reason(reason)
+        reason = reworded(result.stopped_by, reason)
         cut_short = result.cut_short and (result.distinct_states or 0) >= effort.states
         return NearbyVerdicts(tuple(holding), violated, reason, cut_short)
 

@@ -9,8 +9,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
-from quorate.support.limits import Deadline, Limit, LimitReached
-from quorate.support.omissions.reasons import Reason
+from quorate.support.limits import Deadline, Limit, LimitReached, Stop
 from quorate.support.processes import ForkedWorker, ProcessDied, ProcessPool
 
 from ..explorer.jit.native import NativeCompileError
@@ -21,7 +20,7 @@ from .violations import CheckBudget
 P = ParamSpec("P")
 R = TypeVar("R")
 
-NO_TIME = Reason("there was no time to check the instance")
+NO_TIME = Stop("there was no time to check the instance")
 
 _SHARE = 1 / 3
 """The part of the whole time that one step may take."""

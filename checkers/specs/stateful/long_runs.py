@@ -8,10 +8,11 @@ from dataclasses import replace
 
 from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds
+from quorate.support.limits import Limit, kind_of
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 
-from ...result import INTERRUPTED, NO_START, CheckResult, PropertyVerdict, Violation
+from ...result import CheckResult, PropertyVerdict, Violation
 from ..capacity import retries_with_capacity
 from ..explorer.compiled import names_of, restricted_to
 from ..second_opinion.entry_points import entry_point
@@ -110,7 +111,7 @@ class _LongRandomWalks(RandomSearch):
         yield from OmissionKind.BOUND.each(bounds(self.ir))
 
     def _explained(self, reason: str) -> str:
-        if reason in (NO_START, INTERRUPTED):
+        if kind_of(reason) in (Limit.NO_START, Limit.INTERRUPT):
             return reason
         if self._asked and self._unanswered() == list(self._asked):
             return f"random walks do not show {', '.join(self._asked)}"

@@ -11,14 +11,13 @@ from quorate.language.ir.bounds import bounds
 from quorate.language.ir.nodes import PropertyKind, SpecIR
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit, Stop
+from quorate.support.limits import INTERRUPTED, Deadline, Limit, Stop, reworded
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
 from quorate.traces.trace import Outcome
 
 from ...result import (
-    INTERRUPTED,
     NO_START,
     WITNESSES_REACHED,
     CheckResult,
@@ -138,10 +137,9 @@ class RandomSearch:
         """Draw runs, and return the reason for stopping; empty if the question is settled."""
         if not self._starts():
             return NO_START
-        limit = self.budget.time_limit
         while self.coverage.runs < self.runs:
-            if limit is not None and self.deadline.is_over:
-                return Stop.at(Limit.TIME, limit)
+            if self.deadline.is_over:
+                return self.deadline.stop
             walk = self._draw()
             self._note(walk)
             if walk.finding is not None:
@@ -210,7 +208,8 @@ class RandomSearch:
             asked.append(PropertyVerdict.INCONCLUSIVE)
         unmet = self.fair.unmet()
         remarks = tuple(self.fair.remarks())
-        verdict, reason = of_random_runs(asked, "; ".join((self._explained(stop), *unmet.values())))
+        why = "; ".join((self._explained(stop), *unmet.values()))
+        verdict, reason = of_random_runs(asked, reworded(stop, why))
         if self.violations:
             verdict, reason = conclusion(self.violations)
             remarks = ()

@@ -22,14 +22,13 @@ from quorate.language.semantics import SAFETY, WITNESSES
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition
-from quorate.support.limits import Deadline, Limit, Stop, search_deadline
+from quorate.support.limits import INTERRUPTED, Deadline, Limit, Stop, search_deadline
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
 from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
 from quorate.traces.trace import Trace
 
 from ...result import (
-    INTERRUPTED,
     NO_START,
     NOT_EXPANDED,
     NOTHING_CLAIMED,

@@ -17,7 +17,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.core import State
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit, search_deadline
+from quorate.support.limits import INTERRUPTED, Deadline, Limit, search_deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory
@@ -25,7 +25,6 @@ from quorate.support.watchdog import deferring_interrupts
 from quorate.traces.formatting import show
 
 from ...result import (
-    INTERRUPTED,
     CheckResult,
     ProofDetails,
     ProofObligation,

@@ -16,7 +16,7 @@ from quorate.language.ir.walk import inner_types
 from quorate.language.translated import TranslatedInstance
 from quorate.support.system import peak_memory
 
-from ...result import CheckResult, PropertyVerdict
+from ...result import CheckResult
 from .shapes import is_dense
 
 PATIENCE = 10.0
@@ -82,8 +82,7 @@ def obstacle(instance: Instance) -> str:
 def refusal(engine: str, names: Iterable[str], reason: str) -> CheckResult:
     """The result of a proof that is out of reach."""
     return replace(
-        CheckResult.unanswered(engine, f"a proof is out of reach: {reason}"),
-        properties=dict.fromkeys(names, PropertyVerdict.INCONCLUSIVE),
+        CheckResult.unanswered(engine, f"a proof is out of reach: {reason}", names),
         peak_memory_bytes=peak_memory(),
         would_help=INSTEAD,
     )

@@ -79,8 +79,7 @@ class GuardTester:
             # The contacts get a new record, since a forbidden step may well block.
             with outside.recording(), strict_awaiting(self.adapter):
                 ended = self._drive(record, deadline)
-            if ended is StopReason.INTERRUPTED:
-                raise KeyboardInterrupt
+            ended.raise_if_interrupted()
             has_work = record.needs.is_late or self._current is not None
             record.is_late = has_work and not self._is_over(record)
             record.is_sample |= has_work and not record.is_late

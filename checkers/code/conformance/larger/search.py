@@ -25,6 +25,7 @@ from quorate.language.retries import with_capacity
 from quorate.language.values.labels import Trap
 from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
+from quorate.support.omissions.lists import has_interrupt
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
 from quorate.traces.spec_run import SpecRun
@@ -568,7 +569,7 @@ class _Search:
             code=code,
             size=size,
             failure=failure,
-            budget=0 if INTERRUPTION in self._omissions else self.budget,
+            budget=0 if has_interrupt(self._omissions) else self.budget,
             deadline=Deadline(max(self.code.deadline.remaining, self._shrinking)),
             progress=self.progress,
         )

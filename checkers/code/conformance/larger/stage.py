@@ -10,7 +10,7 @@ from quorate.harness.lockstep.collisions import COLLISION
 from quorate.harness.replay import CodeReplay
 from quorate.language.instance import Instance
 from quorate.support.limits import Deadline
-from quorate.support.omissions import INTERRUPTION
+from quorate.support.omissions.lists import has_interrupt
 from quorate.traces.trace import Outcome, stored
 
 from ...stages import CampaignStage
@@ -43,7 +43,7 @@ class LargerSearch(Search):
             else self._begun(work.plan.counts.runs, turn)
         )
         is_done = found.is_complete or (work.is_small and found.has_small_pass)
-        is_over = is_done or found.finding or INTERRUPTION in found.omissions
+        is_over = is_done or found.finding or has_interrupt(found.omissions)
         if not (is_over or found.steps or turn.may_pause):
             # Preparing many runs took all the time. A single one needs little preparation.
             again = Turn(Deadline(turn.deadline.seconds))
@@ -59,7 +59,7 @@ class LargerSearch(Search):
                 work.larger.append(StartStates(work.nearest(instance), instance, runs=runs))
         if found.finding is not None:
             self._note(*found.finding)
-        if INTERRUPTION in found.omissions:
+        if has_interrupt(found.omissions):
             raise KeyboardInterrupt
 
     def _begun(self, runs: int | None, turn: Turn) -> LargerRuns:

@@ -21,8 +21,9 @@ from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.roles.table import Guess
-from quorate.support.limits import NO_DEADLINE, Deadline
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
+from quorate.support.limits import NO_DEADLINE, NO_TIME, Deadline
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions.lists import has_interrupt
 from quorate.traces.formatting import step_text
 from quorate.traces.participants.events import SYSTEM
 from quorate.traces.participants.nodes import node_doubt
@@ -120,10 +121,10 @@ class OverlapTester(CaseRunner):
         may_have_cut_runs = search.deadline.is_over and (found.hindrances or has_failed_alone)
         effects: dict[Guess, str] = {}
         is_over = found.failure is not None or self.has_paused or self.was_interrupted
-        if sampler.guesses and not (is_over or INTERRUPTION in omissions):
+        if sampler.guesses and not (is_over or has_interrupt(omissions)):
             effects = self._despite(sampler.guesses, search, states, 1 + schedules // 4)
         if search.is_late or may_have_cut_runs:
-            omissions += (OmissionKind.STOPPED.of("the time limit was reached"),)
+            omissions += (OmissionKind.STOPPED.of(NO_TIME),)
         interrupted = sum(case.is_interrupted for case in search.ran[:aimed])
         found = replace(
             found,
@@ -178,7 +179,7 @@ class OverlapTester(CaseRunner):
             if found.failure:
                 failed.append(self._case_of(found.failure.schedule))
             self.cases = counting
-            if INTERRUPTION in found.omissions:
+            if has_interrupt(found.omissions):
                 raise KeyboardInterrupt
         main.is_late |= search.is_late and not failed  # The next turn goes on with them.
         return effects | {case.guess: _FAILING for case in failed if case.guess}

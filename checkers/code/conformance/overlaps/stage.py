@@ -7,8 +7,9 @@ from dataclasses import replace
 from typing import Any, Self
 
 from quorate.harness.event_loop.scheduler import AbortKind
-from quorate.support.omissions import INTERRUPTION, OmissionKind
-from quorate.support.omissions.reasons import Reason, cause_of
+from quorate.support.limits import reworded
+from quorate.support.omissions import OmissionKind
+from quorate.support.omissions.lists import has_interrupt
 
 from ...stages import CampaignStage
 from ..campaign_work import CampaignWork, with_omissions
@@ -46,7 +47,7 @@ class OverlapSearch(CaseSearch[OverlapTester]):
             self.finding = self.found(CampaignStage.OVERLAPS, group)
         self.tested = found.search.schedules
         self.is_done = others == omissions or (group is not None and self.work.plan.fail_fast)
-        if INTERRUPTION in omissions:
+        if has_interrupt(omissions):
             raise KeyboardInterrupt
 
     def hindrances(self) -> list[str]:
@@ -59,7 +60,7 @@ class OverlapSearch(CaseSearch[OverlapTester]):
             search = replace(search, omissions=others)
             if search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME:
                 search = replace(search, obstacle=None)
-        return [Reason(f"while steps overlapped: {x}", cause_of(x)) for x in search.hindrances]
+        return [reworded(x, f"while steps overlapped: {x}") for x in search.hindrances]
 
     @classmethod
     def summed(

@@ -50,7 +50,7 @@ from quorate.language.roles.table import Role
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
-from quorate.support.omissions import INTERRUPTION
+from quorate.support.omissions.lists import has_interrupt
 from quorate.support.plurals import counted
 from quorate.support.processes import ForkPool, announce_finding
 from quorate.support.shrinking import shrink
@@ -376,7 +376,7 @@ class CaseRunner(ABC):
             fixed_clocks=True,
             preemptive=self._threaded,
         )
-        if INTERRUPTION in found.omissions:
+        if has_interrupt(found.omissions):
             raise KeyboardInterrupt
         return found
 

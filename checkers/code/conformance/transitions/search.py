@@ -10,7 +10,7 @@ from itertools import chain, takewhile
 
 import numpy as np
 
-from quorate.checkers.specs.explorer.bfs.search import SearchEnd
+from quorate.checkers.specs.explorer.bfs.search import SearchEnd, SearchLimits
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
@@ -22,9 +22,8 @@ from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds
 from quorate.language.ir.walk import state_written
 from quorate.language.outline import SpecOutline
-from quorate.support.limits import NO_DEADLINE, NO_MEMORY, Deadline, Limit, Stop
+from quorate.support.limits import NO_DEADLINE, Deadline, Limit, Stop, reworded
 from quorate.support.omissions import OmissionKind
-from quorate.support.omissions.reasons import Reason
 from quorate.support.system import shared_memory
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
@@ -75,6 +74,8 @@ class TransitionTester:
         self.seconds = 0.0
         self._pause = NO_DEADLINE
         self._has_paused = False
+        seconds = round(self.options.time_limit or 0, 6)
+        self._limits = SearchLimits(self.options.max_states, seconds=seconds)
         self.sample: Mask | None = None
         """The moves of the small pass, while only those are wanted."""
         self._rest: tuple[int, Iterator[PlannedWalk]] = 0, iter(())
@@ -292,8 +293,7 @@ class TransitionTester:
         """Repeat a walk in a new session, and return its failures. Raises KeyboardInterrupt."""
         self.options.progress(shrinking(len(walk.moves)))
         done, ended = self._driven([walk], lambda _: None, WalkResults.empty(self.moves.number))
-        if ended is StopReason.INTERRUPTED:
-            raise KeyboardInterrupt
+        ended.raise_if_interrupted()
         return done.failures
 
     def still_agrees(self, deadline: Deadline) -> bool:
@@ -308,8 +308,7 @@ class TransitionTester:
             lambda _: not (done.failures or deadline.is_over), plan_walks(tree, wanted)
         )
         walks = (PlannedWalk(int(self.moves.source[run[0]]), run, waits=False) for run in runs)
-        if self._driven(walks, lambda _: None, done)[1] is StopReason.INTERRUPTED:
-            raise KeyboardInterrupt
+        self._driven(walks, lambda _: None, done)[1].raise_if_interrupted()
         return not done.failures
 
     # -- the result --------------------------------------------------------------------------------
@@ -394,12 +393,7 @@ class TransitionTester:
     def late(self) -> Iterator[str]:
         """The reason for transitions that time has left undriven, unless exploring has given it."""
         if self.graph.reason is not SearchEnd.TIME_LIMIT:
-            yield self._time_is_up
-
-    @property
-    def _time_is_up(self) -> str:
-        seconds = round(self.options.time_limit or 0, 6)
-        return Reason(Stop.at(Limit.TIME, seconds))
+            yield Stop.at(Limit.TIME, self._limits.seconds)
 
     def _claimed(self) -> set[str]:
         """Return the variables that properties read; all of them if there are no properties."""
@@ -409,23 +403,14 @@ class TransitionTester:
         return set().union(*read) or set(self.spec.names)
 
     def _reasons(self) -> Iterable[str]:
-        options = self.options
         if self.done.covered.any() and not self.done.compared.stepped & self._claimed():
             yield "the adapter shows nothing that a claim reads, so little was compared"
         elif self.done.compared.idle:
             yield "the adapter shows nothing that a step changes, so little was compared"
-        match self.graph.reason:
-            case SearchEnd.MAX_STATES:
-                yield Reason(Stop.at(Limit.STATES, options.max_states))
-            case SearchEnd.TIME_LIMIT:
-                yield Reason(f"{self._time_is_up} while exploring")
-            case SearchEnd.MEMORY:
-                yield Reason(f"{NO_MEMORY} while exploring")
-        match self.ended:
-            case StopReason.INTERRUPTED:
-                yield Reason("interrupted")
-            case StopReason.STUCK:
-                yield f"{_STUCK} calls of the adapter did not return"
+        if stop := self.graph.reason.stop(self._limits):
+            yield stop if stop.kind is Limit.STATES else reworded(stop, f"{stop} while exploring")
+        if self.ended is StopReason.STUCK:
+            yield f"{_STUCK} calls of the adapter did not return"
 
 
 def _not_of_code(instance: Instance) -> frozenset[str]:

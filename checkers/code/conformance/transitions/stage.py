@@ -91,8 +91,7 @@ class TransitionSearch(Search):
         self._leave_out(unstarted)
         work.small = [self._starts[tester] for tester in self.failed or self.testers]
         self._take_stock()
-        if self.testers[-1].ended is StopReason.INTERRUPTED:
-            raise KeyboardInterrupt
+        self.testers[-1].ended.raise_if_interrupted()
         self._wrap_new_locks()
 
     def _resume_late(self, tester: TransitionTester) -> None:

@@ -56,8 +56,7 @@ class TimerTester:
         runner = self._runner
         with outside.recording() as record:
             ended = runner.watch(lambda: self._take_all(0 if is_rationed else _RUNS), deadline)
-        if ended is StopReason.INTERRUPTED:
-            raise KeyboardInterrupt
+        ended.raise_if_interrupted()
         if ended is StopReason.LATE:
             self._found.omissions.append(lack_of_time("the code's timers", len(self._runs)))
         elif ended is StopReason.STUCK:

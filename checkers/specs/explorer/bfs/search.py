@@ -18,6 +18,7 @@ from quorate.support.limits import (
     INTERRUPTED,
     NO_DEADLINE,
     Deadline,
+    Limit,
     Stop,
     search_deadline,
 )
@@ -48,6 +49,11 @@ _LONGEST = 1 << 20  # and in any call
 _EVERY = 0.2  # seconds between reports of progress
 _DEEP = 10_000  # levels from which on their sizes take too long to list in every report
 _PROBED = 256  # restored states whose canonical form is looked at
+_ENDLESS = Stop(
+    "values still grow at the default limit of states; "
+    "--max-states raises it, or `max_states` for `quorate ci`",
+    Limit.STATES,
+)
 
 
 class SearchEnd(Enum):
@@ -63,6 +69,16 @@ class SearchEnd(Enum):
     STORE = "store"  # see `BreadthFirstSearch.failure`
     ENDLESS = "endless"
     RECODE = "recode"  # another search is to go on, with other code
+
+    def stop(self, limits: SearchLimits) -> Stop | None:
+        """The value that a result gets, if the search ended at a limit."""
+        return {
+            SearchEnd.MAX_STATES: Stop.at(Limit.STATES, limits.max_states),
+            SearchEnd.MAX_DEPTH: Stop.at(Limit.DEPTH, limits.max_depth),
+            SearchEnd.TIME_LIMIT: Stop.at(Limit.TIME, limits.seconds),
+            SearchEnd.MEMORY: Stop.at(Limit.MEMORY),
+            SearchEnd.ENDLESS: _ENDLESS,
+        }.get(self)
 
 
 def _from_texts(arguments: dict[str, Any]) -> None:

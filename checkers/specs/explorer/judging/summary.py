@@ -25,7 +25,7 @@ from quorate.checkers.result import (
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.evaluation.traps import ASSERTIONS
 from quorate.language.ir.bounds import bounds_of
-from quorate.support.limits import NO_MEMORY, Limit, Stop
+from quorate.support.limits import Limit, Stop, reworded
 from quorate.support.memory import size
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
@@ -43,12 +43,6 @@ if TYPE_CHECKING:
     from ..store.checkpoint import Checkpoint
 
 ENGINE = "explore"
-
-_ENDLESS = Stop(
-    "values still grow at the default limit of states; "
-    "--max-states raises it, or `max_states` for `quorate ci`",
-    Limit.STATES,
-)
 
 
 def result_of(
@@ -135,17 +129,11 @@ def _resumable(checkpoint: Checkpoint | None, verdict: Verdict) -> str:
 
 def _stop(search: BreadthFirstSearch, reason: SearchEnd, verdicts: PropertyVerdicts) -> str:
     """The cause that ended a search without violations; empty if it came to its end."""
-    if reason is not SearchEnd.COMPLETE:
+    if stop := reason.stop(search.limits):
         memory = ": ".join(filter(None, (size(search.budget), search.failure)))
-        return {
-            SearchEnd.MAX_STATES: Stop.at(Limit.STATES, search.limits.max_states),
-            SearchEnd.MAX_DEPTH: Stop.at(Limit.DEPTH, search.limits.max_depth),
-            SearchEnd.TIME_LIMIT: Stop.at(Limit.TIME, search.limits.seconds),
-            SearchEnd.MEMORY: Stop(f"{NO_MEMORY} at {memory}", Limit.MEMORY),
-            SearchEnd.STORE: search.failure,
-            SearchEnd.ENDLESS: _ENDLESS,
-            SearchEnd.INTERRUPTED: search.cancellation,
-        }[reason]
+        return reworded(stop, f"{stop} at {memory}") if stop.kind is Limit.MEMORY else stop
+    if reason is not SearchEnd.COMPLETE:
+        return {SearchEnd.STORE: search.failure, SearchEnd.INTERRUPTED: search.cancellation}[reason]
     if not search.figures.generated:
         return NO_START
     return next((stop for stop in Stop.among(verdicts.open.values()) if stop.cancels), "")

@@ -13,7 +13,7 @@ from quorate.language.instance import Instance
 from quorate.language.machine import Machine, MachineState, MachineStep, PrunedStep
 from quorate.language.outline import SpecOutline
 from quorate.language.values.labels import Label, Trap
-from quorate.support.limits import STOPS, Deadline, LimitReached
+from quorate.support.limits import STOPS, Deadline, LimitReached, Stop
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.shrinking import shrink
@@ -24,7 +24,6 @@ from ...cpython.search import (
     EvidenceRun,
     PathToState,
     PythonSearchLimits,
-    reason_for,
 )
 from ...second_opinion.plain_search import search_under_cpython
 from .limits import NOT_SHRUNK, SwarmLimits
@@ -108,7 +107,7 @@ class _PlainRuns(CPythonStateSearch):
                 if self.failures:
                     self._shrink(start)
         except STOPS as stop:
-            return reason_for(stop)
+            return Stop.of(stop)
         return "no initial state is inside the constraint" if self.generated and not starts else ""
 
     def omissions(self) -> list[Omission]:

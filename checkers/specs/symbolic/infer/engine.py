@@ -23,7 +23,7 @@ from quorate.checkers.result import INTERRUPTED, CheckResult, SolverQuery, Verdi
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import PropertyKind
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit, Stop
+from quorate.support.limits import Deadline, Limit, Stop, kind_of
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
@@ -157,7 +157,7 @@ class _InvariantSearch:
         best = self.search.chosen if self.search else []
         grammar = self.grammar if self.seen else InvariantGrammar(self.instance)
         found = module(grammar, best, f"Not proved: {reason}.\n\nFound by: {self.command}")
-        longer = ("a higher --time-limit",) * (reason != INTERRUPTED)
+        longer = () if kind_of(reason) is Limit.INTERRUPT else ("a higher --time-limit",)
         result = replace(first.stopped(reason), seconds=self.deadline.elapsed, would_help=longer)
         with loaded(found) as lemmas:
             return InferenceResult(found, result, self.build({}, lemmas), self._learnt(len(best)))

@@ -21,7 +21,6 @@ from dataclasses import dataclass, replace
 
 from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.result import (
-    INTERRUPTED,
     CheckResult,
     ClaimDetails,
     OtherSizeCheck,
@@ -42,7 +41,7 @@ from quorate.language.ir.nodes import Apply, Const, Op, Property, PropertyKind, 
 from quorate.language.ir.types import BOOL
 from quorate.language.ir.walk import find, types_of
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit, search_deadline
+from quorate.support.limits import INTERRUPTED, Deadline, Limit, kind_of, search_deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.system import peak_memory
 from quorate.support.watchdog import deferring_interrupts
@@ -478,7 +477,7 @@ class _ProofForAllSizes:
     def _would_help(self, stop: str) -> Iterator[str]:
         """Name the changes that may finish the proof. Commands add the search for invariants."""
         if stop:
-            yield from ["a higher --time-limit"] * (stop != INTERRUPTED)
+            yield from ["a higher --time-limit"] * (kind_of(stop) is not Limit.INTERRUPT)
             return
         yield from self.ranked.would_help
         unshown = [

@@ -11,7 +11,6 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from quorate.checkers.result import (
-    INTERRUPTED,
     CheckResult,
     ProofDetails,
     ProofObligation,
@@ -27,7 +26,7 @@ from quorate.language.ir.capacity import OutOfCapacity
 from quorate.language.ir.nodes import PropertyKind
 from quorate.language.translated import TranslatedInstance
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit, search_deadline
+from quorate.support.limits import INTERRUPTED, Deadline, Limit, search_deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.system import peak_memory

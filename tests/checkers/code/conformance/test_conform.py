@@ -26,6 +26,7 @@ from quorate.language import (
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
+from quorate.support.limits import Limit, kind_of
 from quorate.traces import Outcome
 
 
@@ -274,6 +275,7 @@ def test_limits_say_what_was_driven(manual_clock) -> None:
     assert late.agreement is ConformanceVerdict.INCONCLUSIVE
     assert 0 < late.driven < 5
     assert late.reasons == ("the limit of 0.5 seconds was reached",)
+    assert kind_of(late.reasons[0]) is Limit.TIME
     for wrong in ({"max_states": 0}, {"time_limit": -1.0}, {"workers": 0}):
         with pytest.raises(UsageError, match=next(iter(wrong))):
             conform(LIFT, Building(), **wrong)
@@ -285,6 +287,7 @@ def test_an_interrupt_leaves_what_was_driven() -> None:
 
     found = held_until(interrupt)
     assert found.reasons == ("interrupted",)
+    assert kind_of(found.reasons[0]) is Limit.INTERRUPT
     assert found.agreement is ConformanceVerdict.INCONCLUSIVE
     assert found.driven < 5
 

@@ -5,8 +5,8 @@ import pickle
 import pytest
 
 from quorate.checkers.specs.review.result import NearbyAnswer, NearbyCheck, ReviewResult
+from quorate.support.limits import Reason
 from quorate.support.omissions import Cause
-from quorate.support.omissions.reasons import Reason
 
 
 def cause_of(why: str) -> Cause:

@@ -26,7 +26,7 @@ from quorate.language.tlaplus.instance import ModuleInstance
 from quorate.language.translated import TranslatedInstance
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
-from quorate.support.limits import Deadline, Limit
+from quorate.support.limits import Deadline, Limit, kind_of
 from quorate.support.plurals import counted
 from quorate.support.watchdog import allowing_interrupts, deferring_interrupts
 
@@ -344,9 +344,8 @@ class _ModuleInference:
     def _stopped(self, reason: str) -> InferenceResult:
         """The clauses chosen when the search was ended, of which nothing is proved."""
         result = replace(
-            CheckResult.unanswered(ENGINE, reason),
-            properties=dict.fromkeys(self.goals, PropertyVerdict.INCONCLUSIVE),
-            would_help=() if reason == INTERRUPTED else ("a higher --time-limit",),
+            CheckResult.unanswered(ENGINE, reason, self.goals),
+            would_help=() if kind_of(reason) is Limit.INTERRUPT else ("a higher --time-limit",),
         )
         chosen: Sequence[CandidateClause] = self.strengthening.chosen if self.strengthening else ()
         if not chosen:
