@@ -102,7 +102,7 @@ class SequenceDiagram:
         trace = self.trace
         last = failure(self.trace)
         self._events = events_of(trace, self.participants, forbidden=True)
-        self._labels = [*trace.labels, *(last[:1] if last else ())]
+        self._labels: list[Label] = [*trace.labels, *(last[:1] if last else ())]
         self._centres: dict[str, int] = {}
         self._head = ""
         for name in lanes(self._events):
