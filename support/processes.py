@@ -208,11 +208,11 @@ class ProcessPool:
 
 
 class ForkPool(ProcessPool):
-    """A pool for the user's code, which needs the memory of this process. Raises CannotFork."""
+    """A pool for work that cannot be pickled, such as the user's code. Raises CannotFork."""
 
     def _assign(self, workers: list[_WorkerProcess], *task: Any) -> None:
         if all(worker.busy for worker in workers) and (obstacle := fork_obstacle()):
-            raise CannotFork(f"a run of the code {obstacle}")
+            raise CannotFork(f"this test {obstacle}")
         super()._assign(workers, *task)
 
 

@@ -41,7 +41,7 @@ def test_a_campaign_names_the_stages_for_which_it_made_no_fork(project):
     words = "conform", "election", "--quick", "--workers", "1", "--stages", "crashes"
     status, said = run(project, *QUORATE, *words)
     assert status == 3, said
-    assert f"stage crashes: a run of the code {OBSTACLE}" in said
+    assert f"stage crashes: this test {OBSTACLE}" in said
     assert "SIGSEGV" not in said
 
 
@@ -68,6 +68,11 @@ def test_a_script_that_has_used_a_framework_has_its_specs_judged(project):
     assert status == 0, said
     assert f"a test of code {OBSTACLE}" in said
     assert said.count("'verdict': 'holds'") == 2
+
+
+def test_a_script_that_has_used_a_framework_learns_why_it_cannot_mutate(project):
+    script = f"{FRAMEWORK}; from quorate import api; api.mutate('election')"
+    assert f"this test {OBSTACLE}" in run(project, "-c", script)[1]
 
 
 def test_a_command_lets_objective_c_run_in_its_forks(tmp_path):
