@@ -99,7 +99,8 @@ class Stop(Reason):
     def at(cls, kind: Limit, limit: float | None = None, *, shown: str = "") -> Self:
         """The stop at a limit, in the usual words. `shown` is an amount in the caller's unit."""
         if limit is None:
-            return cls(f"the {kind.value} limit {shown and f'of {shown} '}was reached", kind)
+            name = f"{kind.value} limit of {shown}" if shown else f"{kind.value} limit"
+            return cls(f"the {name} was reached", kind)
         amount = counted(limit, _UNITS[kind]) if kind in _UNITS else f"{kind.value} {limit}"
         stop = cls(f"the limit of {amount} was reached", kind)
         stop.limit = limit
@@ -136,7 +137,7 @@ def kind_of(reason: str) -> Limit | None:
 
 
 def reworded(reason: str, text: str) -> str:
-    """Other words for a reason. Unlike a formatted string, they keep its attributes."""
+    """Give a reason another text. Unlike a formatted string, the result keeps its attributes."""
     if isinstance(reason, Reason):
         text = type(reason)(text)
         vars(text).update(vars(reason))

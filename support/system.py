@@ -61,7 +61,7 @@ def require_unix(what: str) -> None:
 
 
 def fork_obstacle() -> str:
-    """Why this process cannot fork now, as the end of a sentence. Empty if it can.
+    """The reason why this process cannot fork now, as the end of a sentence. Empty if it can.
 
     On macOS, libdispatch crashes in the fork of a process that has used it (python/cpython#72529).
     Frameworks use it behind calls such as `getaddrinfo`, and ask it this same question.
@@ -75,7 +75,8 @@ def fork_obstacle() -> str:
 def fork_settings() -> dict[str, str]:
     """The environment with which to start a Python that forks.
 
-    Objective-C ends the fork of a process with threads, lest one was using it. Ours never do.
+    Objective-C aborts in the fork of a process with threads, since one of them may have been
+    using it. Our threads never use it.
     """
     return {"OBJC_DISABLE_INITIALIZE_FORK_SAFETY": "YES"} if _PLATFORM == "darwin" else {}
 

@@ -28,7 +28,7 @@ class StopReason(Enum):
     STUCK = "stuck"
 
     def raise_if_interrupted(self) -> None:
-        """Pass an interrupt on to the caller who makes the result, and gives it a `Stop`."""
+        """Raise KeyboardInterrupt after an interrupt, so that the campaign records a `Stop`."""
         if self is StopReason.INTERRUPTED:
             raise KeyboardInterrupt
 

@@ -62,7 +62,7 @@ class NativeLanguage(ABC):
     collections: ClassVar[Mapping[ShapeKind, str]]
     """The templates of a list and of a map."""
     optional: ClassVar[str]
-    """The template of a type that also has no value."""
+    """The template of an optional type."""
     keywords: ClassVar[Collection[str]]
     taken_types: ClassVar[Collection[str]]
     taken_methods: ClassVar[Collection[str]]
