@@ -405,6 +405,20 @@ def prepare_stream(stream: Any) -> None:
         stream.reconfigure(encoding="utf-8")
 
 
+def has_unix_shell() -> bool:
+    """False on Windows, whose shells do not continue a line after a backslash."""
+    return _PLATFORM != "win32"
+
+
+def shell_word(word: str) -> str:
+    """Quote a word for the user's shell. `cmd` knows only double quotes, where others expand."""
+    import shlex
+
+    quoted = shlex.quote(word)
+    is_literal = set(word).isdisjoint('"$`') and not word.endswith("\\")
+    return f'"{word}"' if quoted != word and is_literal and not has_unix_shell() else quoted
+
+
 def has_lost_its_reader() -> bool:
     """True if stdout or stderr is a pipe that nobody reads any more, as after `| head`."""
     if sys.platform == "win32":

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -18,6 +17,7 @@ from quorate.api.catalog.registry import find
 from quorate.api.catalog.schema import schema_text
 from quorate.support.errors import UsageError
 from quorate.support.results import CommandResult, Status
+from quorate.support.system import shell_word
 from quorate.traces.display.fitting import Line
 
 from ..scaffolding.languages import LANGUAGES
@@ -124,12 +124,12 @@ def _test_details(plan: ProjectScaffold, test: str) -> Iterator[Line]:
 def _spec_details(plan: ProjectScaffold, spec: Path) -> Iterator[Line]:
     yield from _written(plan)
     yield heading("Fill in the adapter. This names the next step that it lacks:")
-    yield Text(f"  quorate conform {shlex.quote(str(spec))}", no_wrap=True)
+    yield Text(f"  quorate conform {shell_word(str(spec))}", no_wrap=True)
     yield heading("Then check every instance, and the code:")
     words = ["quorate", "ci"]
     if (plan.folder / PROJECT).exists() and not plan.folder.samefile("."):
         words += ["--config", str(plan.folder / PROJECT)]
-    yield Text(f"  {shlex.join(words)}", no_wrap=True)
+    yield Text(f"  {' '.join(map(shell_word, words))}", no_wrap=True)
 
 
 def _written(plan: ProjectScaffold) -> Iterator[Line]:
@@ -146,7 +146,7 @@ def _details(plan: ProjectScaffold, nodes: str | None) -> Iterator[Line]:
     yield heading("Try:")
     if not plan.folder.samefile("."):
         here = "./" if str(plan.folder).startswith("-") else ""
-        yield Text(f"  cd {here}{shlex.quote(str(plan.folder))}", no_wrap=True)
+        yield Text(f"  cd {here}{shell_word(str(plan.folder))}", no_wrap=True)
     if nodes is None:
         yield _NEXT
     else:

@@ -53,12 +53,13 @@ class ExploreSession:
 
     def _traces(self) -> Iterator[str]:
         """Yield the names of the model's traces in the folder."""
+        names = Path(self.model.name), Path(self._opened[""].written_as)  # with either slash
         for path in sorted(self._options.trace_dir.glob(f"*{SUFFIX}")):
             if path not in self._models:
                 self._models[path] = ""
                 with contextlib.suppress(TraceError):
                     self._models[path] = read_document(path).required_header().model
-            if self._models[path] in (self.model.name, self._opened[""].written_as):
+            if Path(self._models[path]) in names:
                 yield path.name
 
     def _view(self, opened: OpenedInstance, question: WebUiRequest) -> dict[str, Any]:

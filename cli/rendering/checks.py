@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
@@ -32,6 +31,7 @@ from quorate.support.memory import size
 from quorate.support.omissions import Omission, OmissionKind, limits_among, sentences
 from quorate.support.omissions.lists import limits_by_cause
 from quorate.support.plurals import counted
+from quorate.support.system import shell_word
 from quorate.traces.claims.explanation import Explanation, explain_violation
 from quorate.traces.display.fitting import Line
 from quorate.traces.trace import OF_RUNS, TEMPORAL, Setting, Trace, setting_text
@@ -131,7 +131,7 @@ def _warnings(report: CheckReport) -> Iterator[Line]:
         else:
             yield f"would help: {advice}"
     if result.search.checkpoint:
-        yield f"to go on, run this check with --resume {shlex.quote(result.search.checkpoint)}"
+        yield f"to go on, run this check with --resume {shell_word(result.search.checkpoint)}"
 
 
 def _savings(result: CheckResult) -> Iterator[str]:

@@ -18,6 +18,7 @@ from quorate.support.omissions import Cause, Omission, doubt_lines
 from quorate.support.omissions.lists import limits_by_cause
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
+from quorate.support.system import has_unix_shell, shell_word
 from quorate.traces.display.fitting import Line, TextSizeLimit, all_wrapped, shortened
 from quorate.traces.display.lines import has_colour, write_plainly
 
@@ -215,6 +216,8 @@ def more(what: str) -> Iterator[Text]:
 
 def to_copy(label: str, command: str) -> Text:
     """A labelled command. One that is too long is continued as shells read it."""
+    if not has_unix_shell():
+        return Text(" ".join([label, *map(shell_word, shlex.split(command))]), no_wrap=True)
     width = window().width
     line = f"{label} {command}"
     if cell_len(line) <= width:

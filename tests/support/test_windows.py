@@ -8,6 +8,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 import time
 from contextlib import closing
 from pathlib import Path
@@ -39,6 +40,25 @@ variables on = FALSE;
 begin Flip: on := ~on;
 end algorithm *)
 ====
+"""
+CTRL_C = """
+import ctypes, signal, subprocess, sys
+
+streams = {"stdin": subprocess.DEVNULL, "stdout": sys.stdout, "stderr": subprocess.STDOUT}
+if sys.argv[1] != "inside":  # The key reaches all processes of a console, so take a new one.
+    again = [sys.executable, __file__, "inside", *sys.argv[1:]]
+    sys.exit(subprocess.call(again, creationflags=subprocess.CREATE_NO_WINDOW, **streams))
+ctypes.windll.kernel32.SetConsoleCtrlHandler(None, False)
+signal.signal(signal.SIGINT, lambda *_: None)
+command = [sys.executable, "-m", "quorate.cli.main", *sys.argv[3:]]
+with subprocess.Popen(command, **streams | {"stdout": subprocess.PIPE}) as process:
+    for line in process.stdout:
+        sys.stdout.buffer.write(line)
+        if sys.argv[2].encode() in line:
+            break
+    ctypes.windll.kernel32.GenerateConsoleCtrlEvent(signal.CTRL_C_EVENT, 0)
+    sys.stdout.buffer.write(process.stdout.read())
+sys.exit(process.returncode)
 """
 
 
@@ -101,6 +121,29 @@ def test_a_violation_is_saved_for_a_path_with_a_drive(folder):
     assert status == 1, said
     assert "mes modèles" in " ".join(said.split())  # A long path is wrapped.
     assert (folder / "quorate-traces/Count.Small.itf.json").exists()
+
+
+def test_a_trace_of_a_module_from_notepad_is_replayed_by_cmd_and_on_linux(folder):
+    for file in (folder / "Count.tla", folder / "Count.cfg"):
+        file.write_text(file.read_text(), encoding="utf-8-sig", newline="\r\n")
+    above = folder.parent
+    status, said = run(above, *QUORATE, "check", r"mes modèles\Count.tla")
+    assert status == 1, said
+    words = re.search(r"(?m)^replay: quorate (.+)", said)[1]
+    python = with_drive(WINDOWS.parent / "conda/python.exe")
+    (above / "again.bat").write_text(f'"{python}" -m quorate.cli.main {words}\n')
+    status, said = run(above, WINDOWS.with_name("wine"), "cmd", "/c", "again.bat")
+    assert status == 0, said
+    status, said = run(above, sys.executable, *QUORATE[1:], "replay", "quorate-traces")
+    assert status == 0, said
+
+
+def test_ctrl_c_ends_a_search_with_a_result(folder):
+    (folder / "ctrl_c.py").write_text(CTRL_C)
+    words = "check", "Count.tla:Endless.cfg"
+    status, said = run(folder, WINDOWS, "ctrl_c.py", "states", *words)
+    assert status == 3, said
+    assert "inconclusive: interrupted" in said
 
 
 def test_the_launcher_is_a_program_that_an_editor_can_start(folder):

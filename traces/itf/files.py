@@ -7,6 +7,7 @@ belongs to; `decode` makes a `Trace` of the document, given the IR of that spec.
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -67,7 +68,7 @@ def encode_header(meta: TraceMeta) -> dict[str, Json]:
         "format": FORMAT,
         "version": VERSION,
         "format-description": FORMAT_DESCRIPTION,
-        "model": meta.model,
+        "model": meta.model.replace(os.sep, "/"),  # A trace from Windows is replayed in WSL.
         "instance": meta.instance,
         "parameters": dict(meta.parameters),
         "flaws": list(meta.flaws),

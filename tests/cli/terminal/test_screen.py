@@ -14,6 +14,7 @@ import pytest
 
 from quorate.cli.terminal import stages
 from quorate.cli.terminal.screen import present, to_copy
+from quorate.support import system
 from quorate.support.results import CommandResult, Status
 
 
@@ -27,6 +28,14 @@ def test_a_shell_reads_a_continued_command_as_one(columns, monkeypatch):
     assert printed.count("\n") > 1
     ran = [subprocess.check_output(["sh", "-c", one]) for one in (command, printed[6:])]
     assert ran[0] == ran[1]
+
+
+def test_on_windows_a_command_is_one_line_with_the_quotes_of_cmd(monkeypatch):
+    monkeypatch.setenv("COLUMNS", "40")
+    monkeypatch.setattr(system, "_PLATFORM", "win32")
+    command = r"""quorate check 'mes modèles\A.tla' --flaw "it's" --set 'S="a"' '$x' 'out\'"""
+    expected = r"""quorate check "mes modèles\A.tla" --flaw "it's" --set 'S="a"' '$x' 'out\'"""
+    assert to_copy("again:", command).plain == f"again: {expected}"
 
 
 def test_a_result_fits_the_terminal_and_takes_the_place_of_the_stage(monkeypatch):
