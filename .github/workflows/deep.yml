@@ -70,3 +70,33 @@ jobs:
         with:
           path: out/deep
           key: deep-journal-${{ github.run_id }}-${{ matrix.shard }}-${{ github.run_attempt }}
+
+  # The built-in protocols, judged as a user's project is.
+  protocols:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.11"
+          cache: pip
+          cache-dependency-path: constraints.txt
+      - run: make install PYTHON=python
+      - run: >-
+          .venv/bin/quorate ci --part ${{ matrix.shard }}/${{ strategy.job-total }}
+          --markdown quorate.md --json quorate.json
+      - uses: actions/upload-artifact@v7
+        if: success() || failure()
+        with:
+          name: protocols-${{ matrix.shard }}
+          path: |
+            quorate.md
+            quorate.json
+            quorate-traces
