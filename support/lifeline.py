@@ -183,5 +183,6 @@ def blocked(signals: Iterable[int]) -> Iterator[None]:
 
 
 def unblock_interrupts() -> None:
-    """Let them reach a fork that was made within `blocked`, once it has its handlers."""
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, INTERRUPTS)
+    """Let them reach a child that was started within `blocked`, once it has its handlers."""
+    if sys.platform != "win32":
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, INTERRUPTS)

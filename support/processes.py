@@ -442,6 +442,7 @@ def _serve_afresh(
     multiprocessing.current_process().daemon = False
     if capture:
         redirect_output(os.open(os.devnull, os.O_WRONLY))
+    lifeline.unblock_interrupts()
     _answer_tasks(pipe, work, task)
 
 
