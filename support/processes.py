@@ -352,7 +352,7 @@ class BackgroundTask(Generic[Result]):
 class _WorkerProcess:
     """A forked process and its current task."""
 
-    busy: bool
+    busy = False  # An interrupt may come before its task is noted.
     number: int
     task: Any
     deadline: Deadline

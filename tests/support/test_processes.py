@@ -223,3 +223,22 @@ def test_a_fork_beside_a_call_that_hangs_is_allowed() -> None:
     lifeline.start(int).join()
     ending.set()
     assert not unsafe_forks()
+
+
+def test_an_interrupt_during_the_start_of_a_worker_ends_it(monkeypatch):
+    start = lifeline.start
+    started = []
+
+    def interrupted_start(*given):
+        started.append(start(*given))
+        signal.raise_signal(signal.SIGINT)
+        return started[0]
+
+    monkeypatch.setattr(lifeline, "start", interrupted_start)
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            list(ProcessPool().run(abs, [1]))
+    finally:
+        signal.signal(signal.SIGINT, before)
+    assert not started[0].is_alive()
