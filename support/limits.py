@@ -130,6 +130,11 @@ def cause_of(reason: str) -> Cause:
     return reason.cause if isinstance(reason, Reason) else Cause.NEVER_REACHED
 
 
+def is_lasting(reason: str) -> bool:
+    """True for a reason that neither another attempt nor a smaller task would remove."""
+    return cause_of(reason) is Cause.UNSUPPORTED
+
+
 def kind_of(reason: str) -> Limit | None:
     """The kind of a `Stop`. Any other text has none."""
     return reason.kind if isinstance(reason, Stop) else None

@@ -33,6 +33,7 @@ from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
+from quorate.support.limits import is_lasting
 from quorate.support.omissions import OmissionKind, SourceLine, bug_phrase, sentences
 from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
@@ -361,7 +362,8 @@ def _why_undecided(report: conform.ConformanceReport) -> str:
     wanted = counted(result.transitions.wanted, "step was tried", "steps were tried")
     reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
     is_blocked = any(omission.kind is OmissionKind.BLOCKED_CALL for omission in result.left_out)
-    if not (result.groups or is_blocked or NO_CODE in reasons):  # No size would change those.
+    has_obstacle = NO_CODE in reasons or any(map(is_lasting, reasons))
+    if not (result.groups or is_blocked or has_obstacle):  # No size would change those.
         reasons.append("a smaller `instance` under [[implementations]] may help")
     return f"{result.transitions.covered:,} of {wanted}: {'; '.join(reasons)}"
 

@@ -31,6 +31,7 @@ from quorate.language.retries import with_capacity
 from quorate.reports.summaries import ReplaySummary
 from quorate.support.errors import UsageError
 from quorate.support.omissions.strictness import Strictness
+from quorate.support.processes import CannotFork
 from quorate.support.results import Status
 from quorate.traces import itf
 from quorate.traces.claims.lifted import LiftedTrace
@@ -342,11 +343,14 @@ def _repeated(
         repeated = partial(repeated_in, ProgramSubjects.of(loaded.instance, adapter, flaws=flaws))
     else:
         raise UsageError(f"{loaded.path}: its steps overlap, which needs `Control.SCHEDULED`")
+    ended = replace(ended, on=IMPLEMENTATION, control=adapter.control)
     try:
         found, group = repeated(loaded.trace)
+    except CannotFork as refusal:
+        return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=str(refusal))
     except ValueError as error:
         raise TraceError(f"{loaded.path}: #meta, overlap, schedule: {error}") from None
-    ended = replace(ended, on=IMPLEMENTATION, control=adapter.control, notes=found.notes)
+    ended = replace(ended, notes=found.notes)
     if found.obstacle is not None:
         return replace(ended, outcome=Outcome.INCONCLUSIVE, reason=found.obstacle.text)
     if group is None:

@@ -45,6 +45,46 @@ def test_a_campaign_names_the_stages_for_which_it_made_no_fork(project):
     assert "SIGSEGV" not in said
 
 
+def edit(path, old, new):
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+def test_a_saved_failure_that_needs_a_fork_hides_no_other_and_is_not_called_damaged(project):
+    server = project / "specs/server.py"
+    save = "await self.save(candidate)"
+    edit(server, '            self.send("vote", candidate)', "            pass")
+    edit(server, save, f"self.send('vote', candidate) if candidate != self.name else None; {save}")
+    words = "conform", "election", "--quick", "--workers", "1", "--stages"
+    status, said = run(project, *QUORATE, *words, "crashes")
+    assert status == 1, said
+    (saved,) = project.glob("quorate-traces/*.itf.json")
+
+    edit(server, "class Server:", f"{FRAMEWORK}\nclass Server:")
+    status, said = run(project, *QUORATE, "replay", saved, "--against", "server")
+    assert status == 3, said
+    assert OBSTACLE in said
+
+    edit(server, "self.votes.add(voter)", "pass")
+    status, said = run(project, *QUORATE, *words, "transitions,crashes")
+    assert status == 1, said
+
+
+def test_the_lack_of_a_fork_is_not_blamed_on_the_size_of_the_instance(project):
+    edit(project / "specs/server.py", "class Server:", f"{FRAMEWORK}\nclass Server:")
+    status, said = run(project, *QUORATE, "ci", "--quick", "--stages", "transitions,crashes")
+    assert status == 3, said
+    assert OBSTACLE in said
+    assert "may help" not in said
+
+
+def test_a_spec_that_has_used_a_framework_is_not_mutated(project):
+    edit(project / "specs/election.py", "class Election(", f"{FRAMEWORK}\nclass Election(")
+    status, said = run(project, *QUORATE, "mutate", "election")
+    assert status == 2, said
+    assert OBSTACLE in said
+
+
 @pytest.mark.parametrize(
     ("on_import", "in_run", "settings", "expected"),
     [

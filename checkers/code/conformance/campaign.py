@@ -13,7 +13,15 @@ from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.result_record import WrongResult
 from quorate.language.instance import Instance
-from quorate.support.limits import INTERRUPTED, NO_DEADLINE, Deadline, Limit, Stop, kind_of
+from quorate.support.limits import (
+    INTERRUPTED,
+    NO_DEADLINE,
+    Deadline,
+    Limit,
+    Stop,
+    is_lasting,
+    kind_of,
+)
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.stalls import WorkerStalled
 from quorate.traces.spec_run import SpecRun
@@ -163,7 +171,8 @@ class _Campaign:
             turns.soak()
 
     def _is_hindered(self) -> bool:
-        return bool(self._work.reasons) or any(x.hindrances() for x in self._turns.searches)
+        may_pass = not all(map(is_lasting, self._work.reasons))
+        return may_pass or any(x.hindrances() for x in self._turns.searches)
 
     def _can_run_again_alone(self) -> bool:
         work = self._work

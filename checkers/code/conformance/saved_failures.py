@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from quorate.language.instance import Instance
-from quorate.support.limits import NO_DEADLINE
+from quorate.support.limits import NO_DEADLINE, Cause, Reason
+from quorate.support.processes import CannotFork
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace, stored
 
@@ -31,7 +32,11 @@ def first_failure(work: CampaignWork) -> Finding | None:
             continue
         if not is_small and {"--set", "--instance"} & {*trace.meta.command.split()}:
             continue  # The user chose those parameters, and no stage would.
-        group = _repeated(work, instance, trace)
+        try:
+            group = _repeated(work, instance, trace)
+        except CannotFork as refusal:
+            work.reasons.append(Reason(f"stage {stage.value}: {refusal}", Cause.UNSUPPORTED))
+            continue
         work.repeated += 1
         if group is None or group.first.outcome in _UNDECIDED:
             continue

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
 
-from quorate.support.limits import Deadline, Limit, Stop
+from quorate.support.limits import Cause, Deadline, Limit, Reason, Stop
 from quorate.support.processes import CannotFork, ForkPool, ProcessDied, can_fork
 
 from ..stages import CampaignStage, progress_line
@@ -241,7 +241,7 @@ class Turns:
             work.reasons.append(f"stage {stage.value}: the code's process ended with {died}")
             task.is_broken_off = True
         except CannotFork as refusal:
-            work.reasons.append(f"stage {stage.value}: {refusal}")
+            work.reasons.append(Reason(f"stage {stage.value}: {refusal}", Cause.UNSUPPORTED))
             task.is_broken_off = True
         except Limit.TIME.reached():
             work.reasons.append(Stop(f"stage {stage.value}: the code ran past the time limit"))

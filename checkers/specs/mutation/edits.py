@@ -17,7 +17,7 @@ from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.omissions import OmissionKind
-from quorate.support.processes import ProcessDied, ProcessPool
+from quorate.support.processes import ForkPool, ProcessDied
 
 from ...result import CheckResult, Verdict, Violation
 from ..cpython.search import CPythonStateSearch, PythonSearchLimits
@@ -95,7 +95,7 @@ class EditJudge:
     ) -> None:
         self._instances = sorted(instances, key=lambda one: one.expected.states)
         self._progress = progress
-        self._pool = ProcessPool(
+        self._pool = ForkPool(
             workers,
             time_limit=lambda _: judging.DEADLINE * len(self._instances),
             deadline=deadline,

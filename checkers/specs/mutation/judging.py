@@ -15,7 +15,7 @@ from quorate.language.ir.analysis.guarded_parameters import to_try
 from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached
 from quorate.support.plurals import counted
-from quorate.support.processes import ProcessPool
+from quorate.support.processes import ForkPool
 
 from ...errors import InternalDisagreement, SpecProblem
 from ...result import CheckResult, Verdict
@@ -160,7 +160,7 @@ def _in_time(
     expected: MutationBaseline, mistake: SpecMutation, deadline: Deadline
 ) -> MutantDetection:
     """Run `_noticed` in a process that is ended at the deadline."""
-    pool = ProcessPool(time_limit=lambda _: DEADLINE, deadline=deadline)
+    pool = ForkPool(time_limit=lambda _: DEADLINE, deadline=deadline)
     (trial,) = pool.run(partial(_noticed, expected), [mistake])
     try:
         return trial.result()
