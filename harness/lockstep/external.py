@@ -9,7 +9,7 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
 from quorate.traces.trace import Setting
 
-from ..adapter import Control, Session
+from ..adapter import Control, LayeredAdapter, Session
 
 
 class ExternalAdapter(ABC):
@@ -34,7 +34,7 @@ class ExternalAdapter(ABC):
 
 def semantics_for(adapter: object, semantics: Semantics) -> Semantics | None:
     """The semantics if an adapter needs them, for a caller that only compares states."""
-    return semantics if isinstance(adapter, ExternalAdapter) else None
+    return semantics if isinstance(adapter, ExternalAdapter | LayeredAdapter) else None
 
 
 class ExternalResult(ABC):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from quorate import api
 from quorate.harness.system import Network, System, host
 from quorate.language import Node, Nodes, Spec, action, choose, crash
 from quorate.support.errors import UsageError
@@ -44,6 +45,17 @@ class Fitting(System):
 
 def never(*_):
     raise AssertionError("it has been started")
+
+
+class Dim(Fitting):
+    def turn_up(self, user):
+        self.lamp.handle({"number": 0, "secret": "known"})
+
+
+@pytest.mark.parametrize(("adapter", "status"), [(Fitting, 3), (Dim, 1)])
+def test_the_random_runs_of_a_check_drive_a_system(adapter, status):
+    options = {"parameters": {"users": 1}, "engine": "stateful", "runs": 5, "seed": 1}
+    assert api.check(Lamp, against=adapter, **options).status == status
 
 
 def test_methods_get_names_and_choices(tested):
