@@ -11,8 +11,8 @@ import typer
 
 from quorate.support.errors import UsageError
 from quorate.support.files import write_whole
+from quorate.support.launch import PROGRAM_SUFFIX
 from quorate.support.results import Status
-from quorate.support.system import PROGRAM_SUFFIX
 
 from ..terminal.options import path_option
 from ..terminal.status import quit_with, tell
