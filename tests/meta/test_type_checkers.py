@@ -55,7 +55,8 @@ def mypy_cache(tmp_path_factory):
 )
 def test_mypy_checks_a_path(tmp_path, mypy_cache, name, inside, path):
     folder = clone(tmp_path / name) / inside
-    command = [sys.executable, "-m", "mypy", "--cache-dir", mypy_cache, path]
+    # Without PYTHONPATH, which may take away calls that mypy was compiled to expect.
+    command = [sys.executable, "-E", "-m", "mypy", "--cache-dir", mypy_cache, path]
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
     errors = [line for line in done.stdout.splitlines() if ": error: " in line]
     assert len(errors) == 1, done.stdout + done.stderr

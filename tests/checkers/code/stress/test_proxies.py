@@ -12,11 +12,14 @@ from quorate.checkers.code.stress.calls import HOST
 from quorate.checkers.code.stress.links.proxies import FaultProxyNetwork
 from quorate.checkers.code.stress.processes import socket_between
 from quorate.checkers.code.stress.schedule import ScheduledFault
+from quorate.support.system import can_trace_processes
 
 
 @pytest.fixture(params=["n1", None])
 def link(request):
     """The proxies, and both ends of a connection from n1 to n2."""
+    if request.param is None and not can_trace_processes():
+        pytest.skip("only Linux tells which process has made a connection")
     proxies = FaultProxyNetwork(lambda port, remote: "n1" if socket_between(port, remote) else None)
     with closing(proxies), socket.create_server((HOST, 0)) as server:
         port = proxies.port(request.param, "n2", server.getsockname()[1])
