@@ -21,7 +21,7 @@ on = --no-print-directory VENV=.pythons/$(1)/venv PYTHON=.pythons/$(1)/conda/bin
 
 .PHONY: install demo test pytest test-quick test-deep test-long test-changed lint types kernels \
 	bench browser browser-test picture bytecode site clean test-pythons test-newest test-lowest wheels \
-	deep-programs newest-servers
+	deep-programs newest-servers test-layouts
 
 install: $(STAMP)
 	@$(BIN)/python .ci/stubs.py
@@ -71,6 +71,17 @@ test-pythons:
 		$(call fetch,$$version) && $(MAKE) $(call on,$$version) test || failed="$$failed $$version"; \
 	done; \
 	if [ -n "$$failed" ]; then echo "make test failed on Python$$failed" >&2; exit 1; fi
+
+# The quick tests without the calls that only Linux has, on each layout of Python, or on some:
+# make test-layouts LAYOUTS=uv
+LAYOUTS := homebrew uv conda pyenv
+test-layouts: bytecode
+	@for layout in $(LAYOUTS); do \
+		echo "On the layout of $$layout:"; \
+		sh .ci/on-layout $$layout $(VENV) .pythons/layouts -m quorate.tests.tiers.quick $(OPTIONS) || \
+			failed="$$failed $$layout"; \
+	done; \
+	if [ -n "$$failed" ]; then echo "The quick tests failed on$$failed" >&2; exit 1; fi
 
 # The tests that depend on the interpreter, on the newest Python.
 test-newest:

@@ -56,7 +56,8 @@ class Outcome:
 
 
 def workers():
-    return usable_cores() + 1  # many tests wait for a server or a timer
+    usual = usable_cores() + 1  # many tests wait for a server or a timer
+    return int(os.environ.get("QUORATE_TEST_WORKERS") or usual)
 
 
 def with_added(options):
