@@ -21,7 +21,7 @@ from quorate.language.base.sources import is_generated
 from quorate.language.values.labels import Label
 from quorate.traces.partial_states import IGNORE, Named
 
-from ..adapter import AnyAdapter, Control
+from ..adapter import AnyAdapter, Control, StepRefused
 from ..assumptions import played_actions
 from ..direct import DirectAdapter
 from ..user_errors import BUGS, is_adapters_module, is_own, module_of, raised_by_code
@@ -523,6 +523,13 @@ def _origin(error: BaseException) -> tuple[str, ...]:
 def current_record() -> StepRecord | None:
     """The record that is being made."""
     return _record
+
+
+def impossible(refusal: StepRefused) -> StepRefused:
+    """Record that a refusal follows from the state of the code, and is no choice of the adapter."""
+    if _record is not None:
+        _record.note_impossible()
+    return refusal
 
 
 def hosted_objects() -> HostedObjects | None:

@@ -18,6 +18,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Setting
 
 from ..adapter import RunningTimer, StepRefused, TornStep
+from ..evidence.record import impossible
 from .bindings import OpaqueValueBindings
 from .clients import ClientHistory
 from .clocks import DriftingClocks
@@ -343,7 +344,7 @@ class CoreSession(Generic[N]):
             advice = ": give a node by its `.name`" if isinstance(name, Node) else ""
             raise UsageError(f"feed() takes a site of {list(self.sites)}, not {name!r}{advice}")
         if not site.up:
-            raise StepRefused(f"{name} is down")
+            raise impossible(StepRefused(f"{name} is down"))
         late = self._partial_refusal.is_late(len(self.chronicle))
         before = glimpse(self.project) if late else None
         try:

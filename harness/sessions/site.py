@@ -11,6 +11,7 @@ from quorate.runtime import contract
 from quorate.runtime.storage import MemoryLog, StorageLog
 
 from ..adapter import StepRefused
+from ..evidence.record import impossible
 
 T = TypeVar("T")
 
@@ -115,7 +116,8 @@ class NodeUnderTest:
                 raise LookupError(f"{self.name} has several timers: {self.timers}")
             key = next(iter(self.timers), None)
         if key not in self.timers:
-            raise StepRefused(f"no timer is running at {self.name}" + (f": {key}" if key else ""))
+            named = f": {key}" if key else ""
+            raise impossible(StepRefused(f"no timer is running at {self.name}{named}"))
         self.timers.remove(key)
         return key
 

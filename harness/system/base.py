@@ -17,9 +17,10 @@ from quorate.traces.trace import Setting
 
 from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused, Timing
 from ..event_loop.scheduler import HostDied, here
+from ..evidence.record import impossible
 from ..host import Host
 from .calls import Calls
-from .hosts import HostMethod, called, host_behind, impossible
+from .hosts import HostMethod, called, host_behind
 from .methods import declared, method_name, own_methods, timing_of
 from .network import Network
 from .plan import SystemPlan

@@ -12,7 +12,8 @@ from ..adapter import StepRefused
 from ..event_loop.frames import program_frames
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.threaded.threads import current_group, local, wait
-from .hosts import HostDown, called, impossible
+from ..evidence.record import impossible
+from .hosts import HostDown, called
 from .timers import HeldTimers, HostTimer, enclosing_limits
 
 __tracebackhide__ = True  # for pytest

@@ -14,7 +14,7 @@ from quorate.traces.partial_states import IGNORE
 
 from ..adapter import StepRefused
 from ..event_loop.threaded.threads import in_thread, local
-from ..evidence.record import current_record
+from ..evidence.record import impossible
 from ..host import Host
 from .keys import KEY, on_key
 
@@ -28,13 +28,6 @@ IS_PROJECTING = ContextVar("is projecting", default=False)
 
 class HostDown(StepRefused, ConnectionRefusedError):
     """A call of a host that is down. Another host's code may handle it as a refused connection."""
-
-
-def impossible(refusal: StepRefused) -> StepRefused:
-    """Record that a refusal follows from the state of the code, and is no choice of the adapter."""
-    if (record := current_record()) is not None:
-        record.note_impossible()
-    return refusal
 
 
 async def called(function: Callable[[], Any]) -> Any:

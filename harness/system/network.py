@@ -18,7 +18,7 @@ from quorate.traces.formatting import show
 from quorate.traces.plain_values import as_mapping
 
 from ..adapter import StepRefused
-from .hosts import impossible
+from ..evidence.record import impossible
 from .keys import current_key
 from .sockets import Packet
 from .values import SpecValues

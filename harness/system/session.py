@@ -26,12 +26,12 @@ from ..assumptions import played_actions
 from ..event_loop.hosts import task_of
 from ..event_loop.scheduler import unscheduled
 from ..event_loop.sessions import LATE, SessionDriver, quick_copy
-from ..evidence.record import REBOOTS
+from ..evidence.record import REBOOTS, impossible
 from ..lockstep.setup import NO_NUMBER
 from ..lockstep.steps import BY_ENVIRONMENT
 from ..user_errors import raised_by_code
 from .calls import Calls
-from .hosts import IS_PROJECTING, HostGroup, RunningHost, called, impossible
+from .hosts import IS_PROJECTING, HostGroup, RunningHost, called
 from .keys import KEY, on_key
 from .network import Network, Taken, put_back
 from .plan import CHOICES, INTERCEPT, PAYLOAD, Method, StepPlan, SystemPlan
