@@ -56,6 +56,7 @@ class CoordinatorTransaction:
 
 
 _Step = tuple[CoordinatorTransaction, tuple[Effect, ...]]
+_DECISIONS = {SiteState.COMMITTED: Decision.COMMIT, SiteState.ABORTED: Decision.ABORT}
 
 
 class Coordinator(contract.BaseCore[Effect]):
@@ -290,15 +291,7 @@ def _remembered(record: StateRecord) -> CoordinatorTransaction:
 
 def decision_of(state: SiteState) -> Decision | None:
     """The decision that a state stands for, None where there is none yet."""
-    match state:
-        case SiteState.COMMITTED:
-            return Decision.COMMIT
-        case SiteState.ABORTED:
-            return Decision.ABORT
-        case SiteState.INITIAL | SiteState.UNCERTAIN | SiteState.PREPARED:
-            return None
-        case _:
-            assert_never(state)
+    return _DECISIONS.get(state)
 
 
 def settled_state(decision: Decision) -> SiteState:

@@ -45,4 +45,5 @@ class LateMessageSession(QuorumSites[sessions.UnorderedNetwork]):
         return {**super().state(), "regroupings": self.taken[Kind.INTERNAL]}
 
 
-adapter = sessions.InProcess(LateMessageSession)
+# `Elected` has one set of members, so it cannot name the leader twice.
+adapter = sessions.InProcess(LateMessageSession, assumed=("elect: leader not in others",))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from copy import deepcopy
 from functools import lru_cache
 from typing import Any, TypeVar
 
@@ -83,8 +84,10 @@ class QuorumSession(
 
     def elect(self, name: str) -> None:
         """Announce a new view to its leader."""
-        if not self.due(name) or last_record(self.sites[name]).state is wire.QuorumState.INITIAL:
+        if not self.due(name):
             raise StepRefused(f"no election of {name} is due")
+        # A view cannot be undone, so a copy of the core is asked first, and may refuse.
+        deepcopy(self.sites[name].core).handle(wire.Elected(T, frozenset({name})))
         self.feed(name, wire.Elected(T, self.view(name)))
 
     def due(self, name: str) -> bool:
@@ -136,4 +139,7 @@ def vote(site: sessions.NodeUnderTest) -> spec.Vote | None:
     return next((VOTES[cast.yes] for cast in site.past(VoteCast)), None)
 
 
-adapter = sessions.InProcess(QuorumSession, simulated=SimulatedQuorumCommit)
+# Only the membership service knows that the connections have changed.
+adapter = sessions.InProcess(
+    QuorumSession, simulated=SimulatedQuorumCommit, assumed=("elect: self.changed[leader]",)
+)
