@@ -270,12 +270,9 @@ class Coordinator(BaseCore[Effect]):
 
     def _proceed(self, transaction: str, state: _State) -> _Step:
         """FORWARDING: everybody is told, so the coordinator may decide itself."""
-        if (
-            state is None
-            or state.decision is None
-            or state.phase is not CoordinatorPhase.FORWARDING
-        ):
+        if state is None or state.phase is not CoordinatorPhase.FORWARDING:
             raise LocalError(f"nothing is being forwarded for {transaction!r}")
+        assert state.decision is not None
         after = replace(state, phase=CoordinatorPhase.DECIDED)
         logged = state.decision is Decision.ABORT
         record = () if logged else self._decision_record(transaction, after)

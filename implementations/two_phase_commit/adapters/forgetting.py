@@ -16,6 +16,8 @@ from ... import two_phase_commit as core
 from .system import CAST, VOCABULARY, C, T, TwoPhaseCommitSession, called, known
 
 YES = CAST["vote_yes"]
+# No participant can see how far the others are: `Forget` demands this of the driver.
+CONTRACT = ("erase: self.ended()", "erase: self.released == self.participants")
 
 
 class ForgettingSession(TwoPhaseCommitSession):
@@ -118,4 +120,4 @@ def discard(site: sessions.NodeUnderTest) -> None:
     site.log.force()
 
 
-adapter = sessions.InProcess(ForgettingSession)
+adapter = sessions.InProcess(ForgettingSession, assumed=CONTRACT)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -43,6 +43,13 @@ class ForwardingSession(TwoPhaseCommitSession):
     def recover(self, name: str, log: StorageLog) -> tuple[Any, tuple[core.Effect, ...]]:
         """Refused: the spec has no restarts."""
         raise StepRefused(f"{name} stays down")
+
+    def effects(self) -> Iterable[str]:
+        """The spec has no acknowledgements, but each promises a decision."""
+        yield from super().effects()
+        for name, site in self.sites.items():
+            if site.sent(core.Acknowledgement) and not site.past(core.Decided):
+                yield f"{name} acknowledges before it has decided"
 
     def state(self) -> Mapping[str, Any]:
         """The spec's variables. A decided transaction without anybody to await is forgotten."""

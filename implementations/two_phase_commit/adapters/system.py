@@ -8,6 +8,7 @@ from typing import Any
 from quorate.harness import sessions
 from quorate.language.ir.nodes import Kind
 from quorate.models.atomic_commit import two_phase_system as spec
+from quorate.runtime.contract import FollowUpEffect
 from quorate.runtime.storage import StorageLog
 
 from ... import two_phase_commit as core
@@ -67,10 +68,15 @@ class TwoPhaseCommitSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         super().crash(name)
 
     def effects(self) -> Iterable[str]:
-        """A decision that the coordinator has not said it is ready for: no driver asks for it."""
-        ready = any(isinstance(one, core.DecisionReady) for one in self.sites[C].history)
-        decides = self.label.action == "decide" and self.caused
-        return ("decides before it is ready",) if decides and not ready else ()
+        """A step that no driver would ask for, or an `Ended` that is early or missing."""
+        for name, site in self.sites.items():
+            asked = {effect.event for effect in site.past(FollowUpEffect)}
+            if not asked >= {*site.past(core.Decide), *site.past(core.Proceed)}:
+                yield f"{name} goes on before it has said that it is ready"
+        site = self.sites[C]
+        has_forgotten = bool(site.past(core.Request)) and not known(site)
+        if not site.crashes and has_forgotten != bool(site.past(core.Ended)):
+            yield "the coordinator does not end the transaction when it forgets it"
 
     def unsettled(self) -> str:
         """A running participant without a decision, or a coordinator that has not ended."""
