@@ -77,11 +77,11 @@ class MultiPaxosSession(MultiPaxosSites):
         self.pass_on(leader, name, core.Chosen, slot=accept.slot)
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables."""
-        leaders = [self.sites[name].core.leadership for name in LEADERS]
+        """The spec's variables. A leader announces itself with a heartbeat."""
+        leaders = enumerate(self.sites[name] for name in LEADERS)
         return {
             **self.each_field(lambda site: site.core.ledger, max_bal=None, votes={}),
-            "leading": {one.ballot.round for one in leaders if one and one.leads},
+            "leading": {ballot for ballot, site in leaders if site.sent(core.Heartbeat)},
             **self.in_flight("prepares", "promises", "accepts", "accepted"),
             "last_slot": self.each(lambda site: site.core.ledger.executed, of="replicas"),
             "executed": self.each(executed, of="replicas"),

@@ -103,10 +103,8 @@ class Acceptor(PaxosRole[AcceptorInstance, AcceptorEvent]):
             case messages.Inquiry(instance):
                 if state.vote is None:
                     return state, ()
-                vote = state.vote
-                return state, (
-                    Send(event.sender, messages.Accepted(instance, vote.ballot, vote.value)),
-                )
+                told = messages.Accepted(instance, state.vote.ballot, state.vote.value)
+                return state, (Send(event.sender, told),)
             case messages.Promise() | messages.Accepted() | messages.Refused() | messages.Chosen():
                 kind = type(event.message).__name__
                 raise RemoteError(f"{event.sender!r} sends {kind} to an acceptor")

@@ -40,13 +40,10 @@ class SystemSession(MultiPaxosSession):
         self.pass_on(name, leader, core.Refused)
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables. `leading` has the leaders that have given up too."""
+        """The spec's variables."""
         begun = {event.round: self.sites[name] for name, event in self.past(core.TakeOver)}
-        return {
-            **super().state(),
-            "leading": {ballot for ballot, site in begun.items() if site.sent(core.Heartbeat)},
-            "resigned": {ballot for ballot, site in begun.items() if not site.core.leadership},
-        }
+        resigned = {ballot for ballot, site in begun.items() if not site.core.leadership}
+        return {**super().state(), "resigned": resigned}
 
 
 class SystemCluster(MultiPaxosCluster):

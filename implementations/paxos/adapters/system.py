@@ -58,11 +58,8 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         """A client asks; refused where the spec's number would be two ballots of the code."""
         event = core.Propose(T, value.name, ballot)
         others = {own for name, own in self.used() if own.round == ballot and name != proposer.name}
-        if (
-            others
-            and self.sites[proposer.name].up
-            and others.isdisjoint(self._ballots_for(proposer.name, event))
-        ):
+        is_up = self.sites[proposer.name].up
+        if others and is_up and others.isdisjoint(self._ballots_for(proposer.name, event)):
             raise StepRefused(f"another proposer has used {ballot} in a ballot of its own")
         self.feed(proposer.name, event)
 
@@ -84,11 +81,9 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def state(self) -> Mapping[str, Any]:
         """The spec's variables. Logs are checked through restarts."""
-        # Code that counts acceptors has no count of promises.
-        counted = {"counted": 0} if "promises_counted_twice" in self.flaws else {}
         return {
             **self.each_field(self.proposer, tried=None, phase=None, proposal=None),
-            **self.each_field(self.proposer, latest=None, promised_by=(), **counted),
+            **self.each_field(self.proposer, latest=None, promised_by=(), counted=0),
             "proposer_up": self.each(lambda site: site.up, of="proposers"),
             **self.each_field(
                 lambda site: site.core.instance(T), max_bal=None, vote=None, heard={}
@@ -96,7 +91,7 @@ class PaxosSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             "owner": {ballot.round: name for name, ballot in self.used()},
             "requested": {event.value for _, event in self.past(core.Propose)},
             "votes": self.each(lambda site: site.sent(core.Accepted), of="acceptors"),
-            "decided": self.each(lambda site: site.core.instance(T).learned, of="learners"),
+            "decided": self.each(sessions.ever(core.Learned, "value"), of="learners"),
         }
 
     def proposer(self, site: sessions.NodeUnderTest) -> Any:
