@@ -21,13 +21,14 @@ class InProcess:
     `synchronous` says that time-outs are accurate: they occur only where the spec allows them.
     `simulated` is another session class for simulations, needed if `session` scripts steps that
     deployed cores take by themselves. `assumed` names actions whose guards are assumptions about
-    the environment, which no core can enforce.
+    the environment, which no core can enforce. `plays` names those that give no core an event.
     """
 
     session: Callable[[Mapping[str, Setting], tuple[str, ...]], CoreSession[Any]]
     synchronous: bool = False
     simulated: type[CoreSession[Any]] | None = None
     assumed: tuple[str, ...] = ()
+    plays: tuple[str, ...] = ()
     control: ClassVar[Control] = Control.IN_PROCESS
 
     @property

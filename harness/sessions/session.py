@@ -349,7 +349,8 @@ class CoreSession(Generic[N]):
         before = glimpse(self.project) if late else None
         try:
             effects = effects_of(site.core.handle(event))
-        except self.vocabulary.refusal:
+        except self.vocabulary.refusal as error:
+            impossible(StepRefused(error))  # The core has refused, if only in `BaseCore`.
             self._partial_refusal.spoilt = late and glimpse(self.project) != before
             raise
         site.history.append(event)

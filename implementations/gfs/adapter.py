@@ -172,11 +172,11 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.pass_on(server, "master", Heartbeat)
 
     def append(self, primary: str) -> None:
-        """Push the next byte, under its number."""
-        if not self.sites[primary].core.is_primary(HANDLE) or self.appends == 255:
-            raise StepRefused(f"{primary} has no lease, or all bytes are used")
-        self.appends += 1
-        push = Push(str(self.appends), HANDLE, bytes([self.appends]))
+        """Push the next byte, under its number. A server without a lease has to ignore it."""
+        if self.appends == 255:
+            raise StepRefused("all bytes are used")
+        push = Push(str(self.appends + 1), HANDLE, bytes([self.appends + 1]))
+        self.appends += self.sites[primary].core.is_primary(HANDLE)
         self.feed(primary, Received("client", push))
 
     def read(self, server: str) -> None:

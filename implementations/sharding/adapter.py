@@ -9,7 +9,7 @@ from quorate.models.sharding.spec import Sharding
 from quorate.runtime.contract import LocalError
 from quorate.runtime.storage import StorageLog
 
-from .core import CODEC, Give, Put, ShardServer
+from .core import CODEC, Give, Put, ShardServer, Written
 
 
 def _number(value: Any) -> int:
@@ -37,6 +37,7 @@ class ShardingSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             ),
             "give": sessions.at_first(lambda to: Give(str(to))),
         },
+        demands={"write": Written},
     )
 
     def recover(self, name: str, log: StorageLog) -> tuple[ShardServer, tuple[object, ...]]:

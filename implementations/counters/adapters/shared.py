@@ -30,16 +30,21 @@ class SharedCounterSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return client, client.resume()
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables. Logs are checked through restarts."""
+        """The spec's variables. Restarts check the logs. A crash may swallow an answer."""
         server = self.sites["server"].core
         none = core.Written("", 0, 0)
+
+        def result(site: sessions.NodeUnderTest) -> Any:
+            *_, told = none, *site.past(core.Written)
+            return site.core.finished.value if site.crashes else told.value
+
         return {
             "value": server.value,
             "applied": self.each(lambda site: server.last.get(site.name, none).serial),
             "answer": self.each(lambda site: server.last.get(site.name, none).value),
             "begun": self.each(lambda site: site.core.begun.serial),
             "finished": self.each(lambda site: site.core.finished.serial),
-            "result": self.each(lambda site: site.core.finished.value),
+            "result": self.each(result),
         }
 
 

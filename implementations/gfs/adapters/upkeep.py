@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import cached_property
-from typing import Any, Self
+from typing import Any
 
 from quorate.harness import sessions
-from quorate.harness.sessions.networks import Envelope, StepArguments
+from quorate.harness.sessions.networks import StepArguments
 from quorate.models.gfs.messages import Control
 from quorate.models.gfs.upkeep import Upkeep
 from quorate.runtime.contract import Persist
@@ -21,37 +21,13 @@ from ..chunkserver import PrimaryLease
 from ..messages import Collect
 
 
-class _MergedNetworks(sessions.UnorderedNetwork):
-    """The spec's two networks as one set of messages. Either may duplicate."""
-
-    parameters: StepArguments
-
-    @classmethod
-    def of(cls, parameters: StepArguments) -> Self:
-        made = cls(duplicating=True)
-        made.parameters = parameters
-        return made
-
-    def __deepcopy__(self, memo: object) -> Self:
-        copied = super().__deepcopy__(memo)
-        copied.parameters = self.parameters
-        return copied
-
-    def receive(self, given: StepArguments) -> Envelope:
-        envelope = super().receive(given)
-        prefix = "control_" if isinstance(envelope.image, Control) else ""
-        if not self.parameters[f"{prefix}duplicating"]:
-            self.lose(given)
-        return envelope
-
-
 class UpkeepSession(GfsSession):
     """A chunkserver's incarnation is the number of its restarts."""
 
     vocabulary = replace(
         GfsSession.vocabulary,
         spec=Upkeep,
-        network=_MergedNetworks,
+        network=sessions.GrowingNetwork,
         actions={
             **GfsSession.vocabulary.actions,
             "lose_files": lambda self, given: self.lose_files(given["server"].name),
@@ -87,6 +63,13 @@ class UpkeepSession(GfsSession):
         if name in self.names:
             self.lives[name] += 1
         super().restart(name)
+
+    def receive(self, given: StepArguments, to: str = "") -> None:
+        """The spec's two networks are one set here. A message stays if its network duplicates."""
+        super().receive(given, to)
+        prefix = "control_" if isinstance(given["message"], Control) else ""
+        if not self.parameters[f"{prefix}duplicating"]:
+            self.network.lose(given)
 
     def lose_files(self, server: str) -> None:
         """Delete the replica behind the core's back, and crash."""

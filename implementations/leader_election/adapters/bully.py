@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
 from quorate.models.leader_election import bully as spec
 from quorate.runtime.contract import Start
 from quorate.runtime.storage import StorageLog
@@ -39,6 +40,16 @@ class BullySession(sessions.CoreSession[sessions.UnorderedNetwork]):
         super().restart(name)
         self.feed(name, Start())
 
+    def feed(self, name: str, event: Any) -> None:
+        """A node may act on a death only if it has asked to `Watch` that peer."""
+        site = self.sites[name]
+        is_news = isinstance(event, core.Suspected) and event.peer not in site.core.suspected
+        watches = site.past(core.Watch) if is_news else ()
+        super().feed(name, event)
+        watched = watches[-1].peers if watches else ()
+        if is_news and event.peer in site.core.suspected and event.peer not in watched:
+            raise StepRefused(f"{name} waits for {event.peer}, and does not watch it")
+
     def state(self) -> Mapping[str, Any]:
         """The spec's variables. Logs are checked through restarts."""
         return {
@@ -51,4 +62,4 @@ class BullySession(sessions.CoreSession[sessions.UnorderedNetwork]):
         }
 
 
-adapter = sessions.InProcess(BullySession)
+adapter = sessions.InProcess(BullySession, assumed=("suspect: not self.alive(node)",))

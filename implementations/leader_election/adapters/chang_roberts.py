@@ -6,9 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from quorate.harness import sessions
-from quorate.harness.adapter import StepRefused
 from quorate.models.leader_election import chang_roberts as spec
-from quorate.runtime.contract import Start
+from quorate.runtime.contract import NodeSetup, Start
 from quorate.runtime.storage import StorageLog
 from quorate.traces.partial_states import Named
 
@@ -29,21 +28,14 @@ class ChangRobertsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
 
     def recover(self, name: str, log: StorageLog) -> tuple[core.RingElector, tuple[()]]:
         """A process stores nothing."""
-        place = self.names.index(name)
-        stands = name not in self.relays
-        successor = self.names[place - 1]
-        elector = core.RingElector(
-            name, place, successor, initiator=stands, turns_passive=True, flaws=self.flaws
-        )
-        return elector, ()
+        options = {"initiator": name not in self.relays}
+        setup = NodeSetup(name, self.names, options, frozenset(self.flaws))
+        return core.RingElector.open(setup), ()
 
     def feed(self, name: str, event: Any) -> None:
-        """The driver starts a process once, and reads the network only afterwards."""
-        site = self.sites[name]
-        if not site.up or isinstance(event, Start) == ("awake" in site.memory):
-            raise StepRefused(f"{name} cannot take {event} now")
-        site.memory["awake"] = True
+        """A process is awake once it has taken an event: it refuses all others before `Start`."""
         super().feed(name, event)
+        self.sites[name].memory["awake"] = True
 
     def send(self, sender: str, to: str, message: Any) -> None:
         """Leave out the announcement where the spec does."""

@@ -44,14 +44,14 @@ class RingSession(sessions.CoreSession[sessions.GrowingNetwork]):
         self.feed(name, Start())
 
     def state(self) -> Mapping[str, Any]:
-        """The spec's variables."""
-        cores = [site.core for site in self.sites.values() if site.core]
+        """The spec's variables. A process is a leader once it has been announced."""
+        sites = self.sites.values()
         return {
             "number": self.each(lambda site: site.core.token.number if site.core else 0),
-            "numbered": bool(cores),
+            "numbered": any(site.core for site in sites),
             "messages": self.network.contents(),
-            "leaders": {one.name for one in cores if one.leader == one.name},
+            "leaders": {one.leader for site in sites for one in site.sent(core.Elected)},
         }
 
 
-adapter = sessions.InProcess(RingSession)
+adapter = sessions.InProcess(RingSession, assumed=("start_election: self.numbered",))

@@ -39,6 +39,12 @@ def phase(site: sessions.NodeUnderTest) -> spec.Phase:
     return spec.Phase.WAITING if LOCK in site.core.wanted else spec.Phase.IDLE
 
 
+def _token(site: sessions.NodeUnderTest) -> Any:
+    """A client's newest token; while it has the lock, the one that its application was given."""
+    *_, grant = locks.Acquired(LOCK, 0), *site.past(locks.Acquired)
+    return grant.token if LOCK in site.core.held else site.core.tokens.get(LOCK, 0)
+
+
 class ChubbySession(sessions.CoreSession[sessions.UnorderedNetwork]):
     """The clients and the file server of either kind of cell."""
 
@@ -159,13 +165,21 @@ class MasterSession(ChubbySession):
             lambda one: one.to == FILES and self.sites[one.sender].memory.get("due", now) < now
         )
 
+    def _trusted(self, site: sessions.NodeUnderTest) -> int:
+        """The ticks left of a client's lease. Its application relies on it until it is warned."""
+        is_safe = site.past(locks.Status)[-1:] == (locks.Status.SAFE,)
+        return max(self.left(site.name, site.core.trusted_until), 1) if is_safe else 0
+
     def state(self) -> Mapping[str, Any]:
         """The spec's variables, except `slips`, which only limits the drift of clocks."""
         master = self.sites[MASTER]
         deadline = master.core.deadlines.get
+        written = self.sites[FILES].sent(files.Written, accepted=True)
         return self.shown(master.core.database) | {
+            "token": self.each(_token),
+            "last": written[-1].token if written else 0,
             "promised": self.each(lambda s: self.left(MASTER, deadline(self.session(s.name)))),
-            "trusted": self.each(lambda s: self.left(s.name, s.core.trusted_until)),
+            "trusted": self.each(self._trusted),
             "requested": self.each(lambda s: self.left(s.name, s.core.requested_until)),
             "write_ticks": self.each(lambda s: self.left(FILES, s.memory.get("due"))),
             "delay": self.left(MASTER, deadline(LockDelayTimer(LOCK))),

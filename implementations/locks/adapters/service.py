@@ -10,6 +10,7 @@ from quorate.harness import sessions
 from quorate.harness.adapter import StepRefused
 from quorate.models.locks import service as spec
 from quorate.models.locks.service_progress import LockServiceProgress
+from quorate.runtime.contract import Received
 from quorate.runtime.storage import StorageLog
 
 from ... import locks
@@ -19,6 +20,12 @@ from .. import service as core
 SERVICE = "service"
 FILES = "files"
 LOCK = "lock"
+
+
+def _believed(site: sessions.NodeUnderTest) -> int:
+    """The token that a client's application was last given, until it unlocks."""
+    grants = site.past(locks.Acquired)
+    return grants[-1].token if grants and site.core.token else 0
 
 
 class LockServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
@@ -84,18 +91,20 @@ class LockServiceSession(sessions.CoreSession[sessions.GrowingNetwork]):
         return super().image(sender, to, replace(message, token=message.token - self.offset))
 
     def state(self) -> Mapping[str, Any]:
-        """All variables of the spec. A lease is active while its timer runs."""
+        """All variables. A lease is active while its timer runs, a write accepted by its reply."""
         service = self.sites[SERVICE]
         store = self.sites[FILES]
         leases = [one for one in service.timers if isinstance(one, core.Lease)]
-        stored = store.surviving(files.CODEC.load)
+        replies = zip(store.past(Received), store.sent(files.Written), strict=True)
+        accepted = (write for write, reply in replies if reply.accepted)
+        stored = files.FileServer(store.surviving(files.CODEC.load))
         return {
             "leases": {self.image(SERVICE, one.to, one) for one in leases},
             "locked": service.core.locked,
             "newest": service.core.state.newest - self.offset,
-            "believed": self.each(lambda site: max(site.core.token - self.offset, 0)),
-            "accepted": {self.image(one.writer, FILES, one.write) for one in stored} - {None},
-            "last": max(store.core.token(LOCK) - self.offset, 0),
+            "believed": self.each(lambda site: max(_believed(site) - self.offset, 0)),
+            "accepted": {self.image(one.sender, FILES, one.message) for one in accepted} - {None},
+            "last": max(stored.token(LOCK) - self.offset, 0),
             "messages": self.network.contents(),
         }
 
@@ -142,4 +151,4 @@ class LockProgressSession(LockServiceSession):
 
 
 adapter = sessions.InProcess(LockServiceSession)
-progress = sessions.InProcess(LockProgressSession, assumed=("renumber",))
+progress = sessions.InProcess(LockProgressSession, assumed=("renumber",), plays=("renumber",))

@@ -15,7 +15,7 @@ from quorate.runtime.contract import Received, Send, SetTimer
 from quorate.traces.trace import Setting
 
 from ..chord import ChordMember
-from ..chord_peer import Answer, ChordPeer, ChordTimer, Found, Join, Query
+from ..chord_peer import Answer, ChordPeer, ChordTimer, Found, Join, Joined, JoinFailed, Query
 from .chord import pointers_of
 
 
@@ -29,6 +29,7 @@ class ChordSystemSession(sessions.CoreSession[sessions.UnorderedNetwork]):
     vocabulary = sessions.Vocabulary(
         spec=spec.ChordSystem,
         once=("found",),
+        demands={"found": Joined},
         actions={
             "found": lambda self, given: self.found(frozenset(given["base"])),
             "join": sessions.at_first(Join),
@@ -67,8 +68,13 @@ class ChordSystemSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.sites[name].timers.clear()
 
     def step(self, given: StepArguments) -> None:
-        """Take the step, and drop the messages of queries that have ended."""
+        """Take the step. A join that ends needs an answer; a query's messages are dropped."""
+        joining = [site.core for site in self.sites.values() if site.core.contact is not None]
         super().step(given)
+        for peer in (one for one in joining if one.contact is None):
+            answers = self.past(Joined) if peer.joined else self.past(JoinFailed)
+            if not any(answer in self.caused for _, answer in answers):
+                raise StepRefused(f"the join of {peer.member.me} ends without its answer")
         self.network.lose_where(self._has_ended)
 
     def _has_ended(self, envelope: Envelope) -> bool:

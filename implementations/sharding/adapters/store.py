@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from copy import deepcopy
 from functools import cache
 from itertools import count
 from types import SimpleNamespace
@@ -13,7 +14,7 @@ from quorate.harness.adapter import StepRefused
 from quorate.harness.sessions.clients import ClientHistory
 from quorate.models.sharding import store_messages as spec
 from quorate.models.sharding.store import ShardedStore
-from quorate.runtime.contract import Received, Start
+from quorate.runtime.contract import Persist, Received, Start
 from quorate.runtime.storage import StorageLog
 from quorate.traces.trace import Setting
 
@@ -122,14 +123,17 @@ class StoreSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         self.feed(name, Received(_DIRECTORY, answers[0].message))
 
     def ask(self, name: str, arc: int, *, writes: bool) -> None:
-        """Make a request, unless it would be queued or redirected: the spec has neither."""
+        """Make a request, unless a copy of the replica begins no round: the spec has no queue."""
         replica = self.sites[name].core.replicas[arc]
-        if not (self.sites[name].up and replica.owns) or replica.waiting:
-            raise StepRefused(f"{name} cannot begin a round")
         number = str(len(self.asked) + 1)
         key = _key(arc, self.arcs)
+        request = Write(number, key, number) if writes else Read(number, key)
+        is_ready = replica.owns and not replica.waiting
+        is_taken = is_ready or Persist in map(type, deepcopy(replica).request(request))
+        if not (self.sites[name].up and is_taken):
+            raise StepRefused(f"{name} cannot begin a round")
         self.asked[number] = arc, self.latest[arc]
-        self.feed(name, Write(number, key, number) if writes else Read(number, key))
+        self.feed(name, request)
 
     def carry_out_one(self, site: sessions.NodeUnderTest, effect: Any) -> None:
         """Note the answers that clients get."""
