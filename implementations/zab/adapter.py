@@ -17,6 +17,16 @@ from .adapters.cluster import ZabCluster
 from .disk import CurrentEpoch
 from .messages import Change
 
+ASSUMED = (
+    # The oracle names a server as its own leader only together with a follower.
+    "join: server != leader",
+    "join: node != peer",
+    # These only name the step after the oldest of `writes`. A replica has one event for all.
+    "save_history: isinstance(write, m.Change)",
+    "save_epoch: isinstance(write, m.CurrentEpoch)",
+    "save_proposal: isinstance(write, m.Transaction)",
+)
+
 
 class ZabSession(BroadcastSession, sessions.DialingSession):
     """A replica for each server."""
@@ -45,10 +55,9 @@ class ZabSession(BroadcastSession, sessions.DialingSession):
 
     def join(self, name: str, leader: str) -> None:
         """The oracle names a leader: to that server unless it leads, then to the follower."""
-        free = self.sites[name].up and self.replica(name).leader is None
-        if name == leader or not (free and self.sites[leader].up):
+        if name == leader or not (self.sites[name].up and self.sites[leader].up):
             raise StepRefused(f"{name} cannot connect to {leader}")
-        if not self.replica(leader).leads:
+        if self.replica(name).leader is None and not self.replica(leader).leads:
             self.feed(leader, core.Elected(leader))
         self.feed(name, core.Elected(leader))
 
@@ -71,4 +80,4 @@ class ZabSession(BroadcastSession, sessions.DialingSession):
         return {**super().state(), "joins": len(list(self.past(core.Connect)))}
 
 
-adapter = sessions.InProcess(ZabSession, simulated=ZabCluster)
+adapter = sessions.InProcess(ZabSession, simulated=ZabCluster, assumed=ASSUMED)

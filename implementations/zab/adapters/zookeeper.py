@@ -5,7 +5,7 @@ from dataclasses import replace
 from quorate.harness import sessions
 from quorate.models.zab.zookeeper import ZooKeeper
 
-from ..adapter import ZabSession
+from ..adapter import ASSUMED, ZabSession
 from .cluster import ZabCluster
 
 
@@ -21,4 +21,4 @@ class DiffCluster(ZabCluster):
     vocabulary = replace(ZabCluster.vocabulary, spec=ZooKeeper)
 
 
-adapter = sessions.InProcess(DiffSession, simulated=DiffCluster)
+adapter = sessions.InProcess(DiffSession, simulated=DiffCluster, assumed=ASSUMED)

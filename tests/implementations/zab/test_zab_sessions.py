@@ -16,7 +16,7 @@ def test_a_refused_join_elects_nobody(who):
         session.crash(server)
     elif who == "following":
         session.join(server, other)
-    with pytest.raises(StepRefused):
+    with pytest.raises(session.vocabulary.refusal if who == "following" else StepRefused):
         session.join(leader if who == "itself" else server, leader)
     assert not session.replica(leader).leads
 
