@@ -67,4 +67,6 @@ class RaftProgressSession(PreVoteSession):
         }
 
 
-adapter = sessions.InProcess(RaftProgressSession, synchronous=True, assumed=("renumber",))
+adapter = sessions.InProcess(
+    RaftProgressSession, synchronous=True, assumed=("renumber",), plays=("renumber",)
+)
