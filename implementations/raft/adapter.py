@@ -9,7 +9,6 @@ from typing import Any
 from quorate.harness import sessions
 from quorate.models.raft import spec
 from quorate.runtime.storage import StorageLog
-from quorate.traces.partial_states import IGNORE
 from quorate.traces.trace import Setting
 
 from .. import raft as core
@@ -70,8 +69,9 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             self.run_out(leader, core.RaftTimer.QUORUM)
 
     def observe(self, site: sessions.NodeUnderTest) -> None:
-        """Record the leaders of each term."""
+        """Record the leaders of each term, and the index at which the term of each begins."""
         if site.core.role is not core.RaftRole.LEADER:
+            site.memory["term_begins"] = site.core.last_index + 1
             return
         elected = self.common.get("elected", {})
         term = site.core.current_term
@@ -108,9 +108,10 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         return tuple(spec.Entry(one.term, nodes[one.payload.data.decode()]) for one in entries)
 
     def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
-        """A server's variables. Its nextIndex for itself is unused, and so ignored."""
+        """A server's variables. The spec never moves a leader's nextIndex for itself."""
         # A crashed server shows the volatile state of a new one.
         volatile: Any = site.running or core.RaftCore(site.name, ())
+        own = site.memory.get("term_begins", 1) if volatile.role is core.RaftRole.LEADER else 1
         return {
             "up": site.up,
             "current_term": site.core.current_term,
@@ -120,7 +121,7 @@ class RaftSession(sessions.CoreSession[sessions.UnorderedNetwork]):
             "commit_index": volatile.commit_index,
             "votes": volatile.votes,
             "repeated_votes": len(volatile.votes) - len(set(volatile.votes)),
-            "next_index": dict.fromkeys(self.names, 1) | volatile.next_index | {site.name: IGNORE},
+            "next_index": dict.fromkeys(self.names, 1) | volatile.next_index | {site.name: own},
             "match_index": dict.fromkeys(self.names, 0) | volatile.match_index,
         }
 

@@ -262,6 +262,11 @@ class RaftCore(contract.BaseCore[Effect]):
         return {peer: one.match_index for peer, one in known.items() if peer != learner}
 
     @property
+    def lease_ends(self) -> Mapping[str, int]:
+        """On a leader: the time until which it counts on each follower's NOTE(promise), or 0."""
+        return {peer: one.promised_until for peer, one in self._server.progress.items()}
+
+    @property
     def learner(self) -> str | None:
         """On a leader: the server that is catching up before it becomes a member."""
         return self._server.learner

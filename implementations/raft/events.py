@@ -106,17 +106,16 @@ class TransferLeadership:
     to: str
 
 
-Request: TypeAlias = (
+LeaderRequest: TypeAlias = (
     ClientRequest
     | ReadRequest
     | Replicate
     | Heartbeat
-    | ApplyCommitted
-    | Compact
     | CatchUp
     | AddServer
     | RemoveServer
     | Reconfigure
     | TransferLeadership
 )
+Request: TypeAlias = LeaderRequest | ApplyCommitted | Compact
 Event: TypeAlias = TimedOut[RaftTimer] | Clock | Received[Message] | Request

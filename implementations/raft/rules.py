@@ -48,18 +48,7 @@ class RaftRules(ElectionRules, CompactionRules, MembershipChanges, MessageChecks
         self._settle()
         return self.end_step()
 
-    def _lead(
-        self,
-        event: events.ClientRequest
-        | events.ReadRequest
-        | events.Replicate
-        | events.Heartbeat
-        | events.CatchUp
-        | events.AddServer
-        | events.RemoveServer
-        | events.Reconfigure
-        | events.TransferLeadership,
-    ) -> None:
+    def _lead(self, event: events.LeaderRequest) -> None:
         """Handle a request that only a leader accepts."""
         if self.role is not RaftRole.LEADER:
             raise NotLeaderError(self.leader)

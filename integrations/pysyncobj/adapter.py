@@ -79,10 +79,11 @@ class PySyncObjSession(sessions.ConnectedSession):
 
 
 def of_others(site: sessions.NodeUnderTest, name: str, initially: int) -> dict[str, Any]:
-    """A leader's index for each peer. Its own entry is unused, and is not compared."""
+    """A leader's index for each peer. Its own nextIndex stays at the NO_OP of its term."""
     known = site.core.known(name, only="leader") or {}
     peers = site.core.known("otherNodes")
-    return {p.id: max(known.get(p, 0) - 1, initially) for p in peers} | {site.name: IGNORE}
+    own = site.core.known("noopIDx") - 1 if known and name == "raftNextIndex" else initially
+    return {p.id: max(known.get(p, 0) - 1, initially) for p in peers} | {site.name: own}
 
 
 adapter = sessions.InProcess(PySyncObjSession)

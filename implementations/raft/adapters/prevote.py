@@ -55,26 +55,17 @@ class PreVoteSession(RaftSession):
         super().crash(name)
         self.network.lose_where(lambda one: self.is_gone(one.to))
 
+    def share(self, site: sessions.NodeUnderTest) -> Mapping[str, Any]:
+        """Add the pre-votes, which the core keeps in `votes`."""
+        hears_leader = self.parameters["pre_vote"] and site.up and site.core.hears_leader
+        shown = {**super().share(site), "pre_votes": (), "hears_leader": hears_leader}
+        if shown["role"] is core.RaftRole.PRE_CANDIDATE:
+            shown.update(role=raft.Role.FOLLOWER, pre_votes=shown["votes"], votes=())
+        return shown
+
     def state(self) -> Mapping[str, Any]:
-        """Add the pre-votes, which the core keeps in `votes`, and their messages."""
-        seen = super().state()
-        roles = dict(seen["role"])
-        votes = dict(seen["votes"])
-        pre_votes = dict.fromkeys(votes, ())
-        for node, role in seen["role"].items():
-            if role is core.RaftRole.PRE_CANDIDATE:
-                roles[node] = raft.Role.FOLLOWER
-                pre_votes[node] = votes[node]
-                votes[node] = ()
-        enabled = self.parameters["pre_vote"]
-        return {
-            **seen,
-            "role": roles,
-            "votes": votes,
-            "pre_votes": pre_votes,
-            "hears_leader": self.each(lambda site: enabled and site.up and site.core.hears_leader),
-            **self.in_flight("network", "polls"),
-        }
+        """Add the messages of pre-votes."""
+        return {**super().state(), **self.in_flight("network", "polls")}
 
 
 adapter = sessions.InProcess(PreVoteSession)

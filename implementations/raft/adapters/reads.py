@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from quorate.harness import sessions
+from quorate.harness.adapter import StepRefused
 from quorate.models.raft import reads as spec
 from quorate.traces.partial_states import IGNORE, any_of
 
@@ -15,7 +16,7 @@ from ..adapter import RaftSession
 
 
 class ReadsSession(RaftSession):
-    """A cluster with clocks and reading clients. A lease is visible only by the reads it allows."""
+    """A cluster with clocks and reading clients."""
 
     vocabulary = replace(
         RaftSession.vocabulary,
@@ -50,12 +51,18 @@ class ReadsSession(RaftSession):
 
     def read(self, server: Any) -> None:
         """Send a read. The client retries under the same request number."""
+        site = self.sites[server.name]
+        before = self.asked, dict(site.memory)
         if self.parameters["reads"] is spec.ReadMode.READ_INDEX:
             self.asked += 1
         number = 1 if core.RaftFlaw.READINDEX_ACK_REUSED.value in self.flaws else self.asked
         confirmed_by: Any = IGNORE  # The core does not expose it.
-        self.sites[server.name].memory["read"] = spec.Waiting(number, confirmed_by, self.known)
-        self.feed(server.name, core.ReadRequest(1))
+        site.memory["read"] = spec.Waiting(number, confirmed_by, self.known)
+        try:
+            self.feed(server.name, core.ReadRequest(1))
+        except (StepRefused, core.ProtocolError):
+            self.asked, site.memory = before
+            raise
 
     def observe(self, site: sessions.NodeUnderTest) -> None:
         """Track the highest applied index: clients may have seen its result."""
@@ -93,6 +100,17 @@ class ReadsSession(RaftSession):
         now = self.clocks.shows(site.name)
         return any_of(*range(now + 1, now + self.parameters["election_timeout"] + 1))
 
+    def support(self, site: sessions.NodeUnderTest) -> dict[str, Any]:
+        """The ends of the promises to a leader. Those that have passed or left may linger."""
+        ignores_drift = core.RaftFlaw.LEASE_IGNORES_SKEW.value in self.flaws
+        drift = 0 if ignores_drift else self.parameters["clock_drift"]
+        now = self.clocks.shows(site.name)
+        left = site.core.configuration.retired
+        shown: dict[str, Any] = dict.fromkeys(self.names, 0) | dict.fromkeys(left, IGNORE)
+        for peer, end in site.core.lease_ends.items() if site.up else ():
+            shown[peer] = end + drift if end and end + drift > now else any_of(*range(now + 1))
+        return shown
+
     def state(self) -> Mapping[str, Any]:
         """Add the variables for reads and leases."""
         return {
@@ -100,6 +118,7 @@ class ReadsSession(RaftSession):
             **self.in_flight("network", "exchanges"),
             "waiting": self.each(lambda site: site.memory.get("read")),
             "promised": self.each(self.promise),
+            "support": self.each(self.support),
             "asked": self.asked,
             "known": 0 if self.parameters["reads"] is spec.ReadMode.NONE else self.known,
             "answer": self.answer,
