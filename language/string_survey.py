@@ -9,6 +9,7 @@ import contextlib
 from collections import Counter
 from itertools import permutations
 
+from .base.attributes import assigned
 from .declare.members import DeclarationError
 from .ir.capacity import OutOfCapacity, surveyed
 from .ir.nodes import PropertyKind, SpecIR
@@ -29,31 +30,28 @@ def new_strings(reference: ReferenceSemantics, spec: SpecIR, most: int) -> tuple
         return found, False
     invariants = (one for one in spec.properties if one.kind is PropertyKind.ALWAYS)
     claims = [machine.rules.claims[one.name].function for one in invariants]
-    token = surveyed.set(found)
     steps = 0
-    try:
-        with (
-            contextlib.suppress(OutOfCapacity, Trapped, DeclarationError, TypeError),
-            machine.entered(),
-        ):
-            level = [one for one in machine.initial_states() if not isinstance(one, Trap)]
-            seen = set(level)
-            for one in level:
-                reference.checked(reference.values(one))
-            while level and all(machine.is_true(claim, [one]) for one in level for claim in claims):
-                expanded = filter(machine.allowed, level)
-                level = []
-                for end in (step.target for state in expanded for step in machine.steps(state)):
-                    steps += 1
-                    too_long = any(len(one) > LONGEST for one in found)
-                    if steps > MOST_STEPS or len(found) >= most or too_long:
-                        return found, steps > MOST_STEPS
-                    if not isinstance(end, Trap) and end not in seen:
-                        reference.checked(reference.values(end))  # adds its strings to `found`
-                        seen.add(end)
-                        level.append(end)
-    finally:
-        surveyed.reset(token)
+    with (
+        assigned(surveyed, found),
+        contextlib.suppress(OutOfCapacity, Trapped, DeclarationError, TypeError),
+        machine.entered(),
+    ):
+        level = [one for one in machine.initial_states() if not isinstance(one, Trap)]
+        seen = set(level)
+        for one in level:
+            reference.checked(reference.values(one))
+        while level and all(machine.is_true(claim, [one]) for one in level for claim in claims):
+            expanded = filter(machine.allowed, level)
+            level = []
+            for end in (step.target for state in expanded for step in machine.steps(state)):
+                steps += 1
+                too_long = any(len(one) > LONGEST for one in found)
+                if steps > MOST_STEPS or len(found) >= most or too_long:
+                    return found, steps > MOST_STEPS
+                if not isinstance(end, Trap) and end not in seen:
+                    reference.checked(reference.values(end))  # adds its strings to `found`
+                    seen.add(end)
+                    level.append(end)
     return found, False
 
 
