@@ -56,8 +56,8 @@ of_process = functools.cache(pair)
 def start(work: Callable[..., object], *given: object, daemon: bool = True) -> BaseProcess:
     """Start a child that runs `work` and dies with this process. Without forks, all is pickled."""
     context: Any = multiprocessing.get_context("spawn" if fork_obstacle() else "fork")
-    watched = of_process()[0]
-    process: BaseProcess = context.Process(None, _work, args=(watched, work, *given), daemon=daemon)
+    arguments = of_process()[0], work, *given
+    process: BaseProcess = context.Process(target=_work, args=arguments, daemon=daemon)
     with _forking_ourselves():
         process.start()
     tie_to_this_process(process.sentinel)

@@ -18,7 +18,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Setting
 
 from ..adapter import RunningTimer, StepRefused, TornStep
-from ..evidence.record import impossible
+from ..evidence.record import current_record, impossible
 from .bindings import OpaqueValueBindings
 from .clients import ClientHistory
 from .clocks import DriftingClocks
@@ -349,8 +349,9 @@ class CoreSession(Generic[N]):
         before = glimpse(self.project) if late else None
         try:
             effects = effects_of(site.core.handle(event))
-        except self.vocabulary.refusal as error:
-            impossible(StepRefused(error))  # The core has refused, if only in `BaseCore`.
+        except self.vocabulary.refusal:
+            if record := current_record():  # It counts for the core, even if `BaseCore` raised it.
+                record.note_impossible()
             self._partial_refusal.spoilt = late and glimpse(self.project) != before
             raise
         site.history.append(event)

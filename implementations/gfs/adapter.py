@@ -176,7 +176,8 @@ class GfsSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         if self.appends == 255:
             raise StepRefused("all bytes are used")
         push = Push(str(self.appends + 1), HANDLE, bytes([self.appends + 1]))
-        self.appends += self.sites[primary].core.is_primary(HANDLE)
+        if self.sites[primary].core.is_primary(HANDLE):
+            self.appends += 1
         self.feed(primary, Received("client", push))
 
     def read(self, server: str) -> None:

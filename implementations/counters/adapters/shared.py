@@ -35,8 +35,8 @@ class SharedCounterSession(sessions.CoreSession[sessions.UnorderedNetwork]):
         none = core.Written("", 0, 0)
 
         def result(site: sessions.NodeUnderTest) -> Any:
-            *_, told = none, *site.past(core.Written)
-            return site.core.finished.value if site.crashes else told.value
+            answers = site.past(core.Written) or (none,)
+            return site.core.finished.value if site.crashes else answers[-1].value
 
         return {
             "value": server.value,

@@ -41,8 +41,8 @@ def phase(site: sessions.NodeUnderTest) -> spec.Phase:
 
 def _token(site: sessions.NodeUnderTest) -> Any:
     """A client's newest token; while it has the lock, the one that its application was given."""
-    *_, grant = locks.Acquired(LOCK, 0), *site.past(locks.Acquired)
-    return grant.token if LOCK in site.core.held else site.core.tokens.get(LOCK, 0)
+    grants = site.past(locks.Acquired) or (locks.Acquired(LOCK, 0),)
+    return grants[-1].token if LOCK in site.core.held else site.core.tokens.get(LOCK, 0)
 
 
 class ChubbySession(sessions.CoreSession[sessions.UnorderedNetwork]):
