@@ -115,6 +115,7 @@ class SessionRun:
         self.compared = ComparedVariableCounts() if compared is None else compared
         self.background = BackgroundTasks()
         self.has_raised = False
+        self.has_begin = False  # The adapter's session has taken the initial state.
         self.pending: list[str] = []  # the scheduled tasks and threads, after the last step
         self.timers: set[str] = set()  # those and the callbacks, if a timer is pending
         self.evidence = StepEvidence()  # of the last step
@@ -162,6 +163,7 @@ class SessionRun:
             reason = f"start returned {own!r}, which has no {', '.join(missing)}"
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         self._hold(made)
+        self.has_begin = _having(own, "begin") is not None
         begins: TakesInitialState | None = _having(made, "begin")
         if begins is not None:
             self._work("begin", lambda: begins.begin(dict(initial)))
@@ -410,11 +412,6 @@ class SessionRun:
         return self._scheduled is not None and self._scheduled.has_drawn
 
     @property
-    def has_begin(self) -> bool:
-        """True if the adapter's session takes the initial state."""
-        return _having(self._own, "begin") is not None
-
-    @property
     def forks(self) -> bool:
         """True if the session can be copied."""
         return _having(self._session, "fork") is not None
@@ -426,6 +423,7 @@ class SessionRun:
         copied = SessionRun(self._setup, self.calls, self.compared)
         copied._notes = self._notes and self._notes.forked()
         copied.trail = self.trail
+        copied.has_begin = self.has_begin
         copied.background.enter()
         copied._hold(self._call("fork", session.fork))
         return copied

@@ -239,10 +239,8 @@ class Adapter:
     ("cells", "choice", "code", "found"),
     [
         ("0", r"\in {x, x + 1}", 'after["x"] % 4', "at step 4, Next"),
-        *when_deep(
-            ("0", r"\in 1..N", 'after["x"] % 3', "with N=3"),
-            ("1..N", "= N", "len(self.cells) % 3", "with N=3"),
-        ),
+        ("1..N", "= N", "len(self.cells) % 3", "with N=3"),
+        *when_deep(("0", r"\in 1..N", 'after["x"] % 3', "with N=3")),
     ],
 )
 def test_a_mistake_that_no_label_shows_is_not_taken_for_a_fixed_size(
