@@ -5,6 +5,7 @@ import shutil
 import sqlite3
 import sys
 import threading
+import time
 from contextlib import nullcontext, suppress
 
 from steps_library import Refusal, serve
@@ -44,6 +45,7 @@ class Log:
             log.write(f"{name} {user}\n")
         if "late_sync" in WORDS:
             threading.Thread(target=self.sync_late).start()
+            time.sleep(0.07)  # So the sync comes first unless it is held, on a busy machine too.
         else:
             sync(self.path, "no_sync")
         self.owners[name] = user
