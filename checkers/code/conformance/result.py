@@ -384,7 +384,9 @@ class Conformance(EarlierConformanceFields):
             yield replace(never, own_remedy="run the stage `overlaps`") if is_unselected else never
         else:
             yield OmissionKind.SAMPLE.of("other schedules of overlapping steps")
-            if not self.is_program:
+            if self.is_program:
+                yield OmissionKind.SAMPLE.of("races without a file call, which show only by luck")
+            else:
                 yield OmissionKind.FIXED_SLEEPS.of()
         is_named = any(x.kind is OmissionKind.SAME_NODE_OVERLAP for x in self.left_out)
         if overlaps is not None and not (overlaps.same_node or is_named):

@@ -78,6 +78,7 @@ def test_right_code_survives_each_overlap(conform):
     ran = conform("", "overlaps", "--json", "-")
     assert ran.status == 0, ran
     assert ran.json["overlaps"]["cases"] > 5
+    assert "which show only by luck" in ran.out
 
 
 def test_a_race_is_found_while_a_step_is_held_and_says_how_often_it_repeats(run, conform):
