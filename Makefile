@@ -135,6 +135,9 @@ deep-programs: browser newest-servers $(UV) $(if $(QUORATE_TLC),,$(TLC))
 		libmaven-resources-plugin-java
 	@sh .ci/system-package node nodejs
 	@sh .ci/system-package tsc node-typescript
+	@sh .ci/system-package ruby ruby
+	@sh .ci/system-package zsh zsh
+	@sh .ci/system-package fish fish
 	@sh .ci/system-package etcd etcd-server
 	@sh .ci/system-package /usr/share/zookeeper/bin/zkServer.sh zookeeper
 	@sh .ci/system-package qemu-aarch64 qemu-user
