@@ -147,24 +147,28 @@ class Runner:
         thread = threading.Thread(target=work_for, args=(future, work, self.calls), daemon=True)
         ended = StopReason.DONE
         with closing(CallTimer(self.calls, self.setup.call_limit, self.setup.idle_limit)) as timer:
-            thread.start()
             while True:
                 try:
-                    if wait([future], _EVERY).done:
-                        thread.join()  # before anybody forks
-                        future.result()
-                        return ended
-                    tell(self.steps)
+                    if ended is StopReason.DONE:  # Only an interrupt leads here again.
+                        thread.start()
+                    while not wait([future], _EVERY).done:
+                        if timer.is_over():
+                            self.given_up = True
+                            leave_behind(thread)
+                            return ended if ended is StopReason.INTERRUPTED else StopReason.STUCK
+                        if ended is StopReason.DONE and deadline.is_over:
+                            ended = StopReason.LATE
+                            self.given_up = True
+                        tell(self.steps)
+                    thread.join()  # before anybody forks
+                    break
                 except KeyboardInterrupt:
                     ended = StopReason.INTERRUPTED
                     self.given_up = True
-                if timer.is_over():
-                    self.given_up = True
-                    leave_behind(thread)
-                    return ended if ended is StopReason.INTERRUPTED else StopReason.STUCK
-                if ended is StopReason.DONE and deadline.is_over:
-                    ended = StopReason.LATE
-                    self.given_up = True
+                    if future.cancel():  # The thread may never have started.
+                        return ended
+        future.result()
+        return ended
 
     def stuck(self) -> ReplayStopped:
         """The failure of the call that does not return, or of the step that has left it stuck."""

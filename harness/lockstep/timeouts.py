@@ -73,7 +73,9 @@ class CallTimer:
 
 
 def work_for(future: Future[None], work: Callable[[], None], calls: InlineExecutor) -> None:
-    """Do work that makes calls, and hand its end to a future."""
+    """Do work that makes calls, and hand its end to a future, unless that was cancelled."""
+    if not future.set_running_or_notify_cancel():
+        return
     try:
         with closing(calls):
             on_large_stack(work)
