@@ -73,6 +73,7 @@ class HeldTimers:
         self._max_latency = max_latency
         self.callers: set[object] = set()
         """The tasks that are in a method of the adapter."""
+        self._is_overlap = False
         self._is_released = False
         self._rounds = Counter[frozenset[CodeType]]()
         self._free: list[HostTimer] = []
@@ -97,12 +98,16 @@ class HeldTimers:
         if not is_long:
             self._rounds[timer.functions] += 1
             return
-        timer.is_fresh = not self.callers
         timer.is_limit = _is_time_limit(handle)
+        timer.is_fresh = not self.callers or (timer.is_limit and self._is_beside_callers())
         timer.firing = self._firing_of(timer)
         if timer.is_limit:
             _limits.set((*enclosing_limits(), timer))
         self.hold()
+
+    def _is_beside_callers(self) -> bool:
+        """True in an overlap, for work that is none of the `callers`."""
+        return self._is_overlap and asyncio.current_task(self._loop) not in self.callers
 
     def _firing_of(self, timer: HostTimer) -> Callable[..., Firing]:
         if local.thread is not None and local.thread.until is not None:
@@ -123,6 +128,7 @@ class HeldTimers:
         """Count the running task among the `callers` within a block, or leave it out."""
         task = asyncio.current_task()
         was_calling = task in self.callers
+        self._is_overlap = FIRINGS.get() is not None
         self._set_calling(task, is_calling)
         try:
             yield
@@ -155,9 +161,10 @@ class HeldTimers:
         return any(self._rounds[timer.functions] <= _POLLING for timer in short)
 
     def note_rest(self) -> None:
-        """Hear that no work is under way."""
+        """Hear that no work is ready. In an overlap, some may still be on its way to a call."""
+        is_delayed = self._is_overlap and self.has_short_ones
         for timer in (*self._held.values(), *self._free):
-            timer.is_fresh = False
+            timer.is_fresh &= timer.is_limit and is_delayed
 
     def holds(self, handle: object) -> bool:
         """See `TimerHolder`."""

@@ -1,7 +1,10 @@
 """A call stays open until a step answers it, fails it or lets it time out."""
 
+import asyncio
+from contextlib import suppress
+
 from quorate.harness.system import System, host
-from quorate.language import Spec, action, crash, drop, require, timeout
+from quorate.language import Spec, action, crash, drop, request, require, timeout
 from quorate.tests.harness.system.outcomes import reason, varied
 from quorate.tests.harness.system.services import (
     Bank,
@@ -117,3 +120,63 @@ def test_code_without_a_time_limit_cannot_time_out(tested):
 
 def test_a_time_limit_may_be_set_after_the_calls_task_has_been_made(tested):
     assert reason(tested(Payment, varied(Adapter, code=GatheringShop))) == ""
+
+
+class Collection(Spec):
+    is_due: bool = False
+    is_open: bool = False
+
+    @request
+    def place(self) -> None:
+        require(not self.is_due)
+        self.is_due = True
+
+    @timeout
+    def collect(self) -> None:
+        require(not self.is_open)
+        self.is_open = self.is_due
+
+
+class Collector:
+    is_due = False
+
+    def __init__(self, bank):
+        self.bank = bank
+        self.task = asyncio.create_task(self.collect())
+
+    async def place(self):
+        await asyncio.sleep(0.01)
+        self.is_due = True
+
+    async def collect(self):
+        while True:
+            await asyncio.sleep(5)
+            if self.is_due:
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(self.charge(), 3)
+
+    async def charge(self):
+        await asyncio.sleep(0.02)
+        await self.bank.charge("order")
+
+
+class Collecting(System):
+    concurrent = True
+
+    @host
+    def shop(self):
+        return Collector(self.calls.stub(Bank()))
+
+    async def place(self):
+        await self.shop.place()
+
+    def collect(self):
+        self.fire(self.shop.collect)
+
+    def project(self):
+        return {"is_due": self.shop.is_due, "is_open": any(self.calls.time_limits())}
+
+
+def test_an_overlapping_step_does_not_fire_the_limit_of_a_call_that_is_yet_to_open(tested):
+    result = tested(Collection, Collecting, stages=["overlaps"], options={"schedules": 200})
+    assert reason(result) == ""
