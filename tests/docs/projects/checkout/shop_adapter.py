@@ -5,6 +5,7 @@ from quorate.harness.system import System, host
 
 class Adapter(System):
     concurrent = True
+    trusted = {"answer": "the bank answers only after it has charged"}
 
     @host(crash="reboot")
     def shop(self, folder):
