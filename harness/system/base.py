@@ -82,9 +82,10 @@ class System(LayeredAdapter):
         of_calls = self.calls.time_limits()
         for timer in timers.running():
             is_its = not isinstance(target, HostMethod) or target.code in timer.functions
-            is_ready = not timer.is_fresh and timer not in of_calls
+            is_ready = not (timer.is_fresh or timer.is_awaited or timer in of_calls)
             if is_its and is_ready and timer.host.name == host.name:
-                timers.fire(timer, may_do_nothing=may_do_nothing)
+                is_named = isinstance(target, HostMethod)
+                timers.fire(timer, may_do_nothing=may_do_nothing, is_named=is_named)
                 return
         place = f" in `{target.name}`" if isinstance(target, HostMethod) else ""
         raise impossible(StepRefused(f"{host.name} has set no timer{place}"))

@@ -25,6 +25,8 @@ class Firing:
 
     def __init__(self, *, may_do_nothing: bool) -> None:
         self.may_do_nothing = may_do_nothing
+        self.is_ambiguous = False
+        """True if the adapter has named only the host, and no step has left this timer behind."""
         self._is_overtaken = False
 
     def is_overtaken(self) -> bool:

@@ -66,6 +66,10 @@ _IN_VAIN = (
     "the work of a timer is missing; if the code may rightly find nothing to do when it wakes,"
     " give `fire` the option `may_do_nothing=True`"
 )
+_AMBIGUOUS = (
+    "`fire` has taken a timer that was set during the overlap, and that may be the wrong one;"
+    " give it the method that sets the right timer, in place of the host"
+)
 
 
 @dataclass
@@ -210,6 +214,11 @@ class LaneRun:
                 call = cast(Call, self.history.events[number])
                 note_limit(OmissionKind.UNJUDGED_STATE, [call.label.action])
 
+    def _advice_on_firing(self) -> str:
+        """What to tell if a failure may come from the adapter's choice of a timer."""
+        is_ambiguous = any(one.is_ambiguous for own in self._firings.values() for one in own)
+        return _AMBIGUOUS if is_ambiguous else ""
+
     def _droppable(self, numbers: Iterable[int]) -> History:
         """The history in which some calls may come to nothing."""
         events = [*self.history.events]
@@ -267,7 +276,7 @@ class LaneRun:
             if self._time_out is not None and not isinstance(error, NondeterministicStep):
                 self._is_void = True  # A server, a pool or a lock may rightly give up by now.
                 return
-            self._advise(error, remedy(log[logged:]))
+            self._advise(error, remedy(log[logged:]) or self._advice_on_firing())
             raise
         if (trips := log[logged:]) and number not in self._errors:
             is_in_vain = any(entry.trip and entry.trip.request.is_in_vain for entry in trips)
@@ -328,11 +337,14 @@ class LaneRun:
 
     def _advise(self, error: Exception, advice: str) -> None:
         """End the run for an exception, with some advice in place of its further lines."""
-        loop = self.driver.loop
         if advice and not isinstance(error, NondeterministicStep):
-            loop.raised(actor(), error, handled=True)
-            if (ending := loop.scheduler.ending) is not None:
-                loop.scheduler.ending = replace(ending, details=(advice,))
+            self._end(actor(), error, advice)
+
+    def _end(self, who: str, error: Exception, advice: str) -> None:
+        loop = self.driver.loop
+        loop.raised(who, error, handled=True)
+        if advice and (ending := loop.scheduler.ending) is not None:
+            loop.scheduler.ending = replace(ending, details=(advice,))
 
     async def _conclude(self, *, is_done: bool) -> None:
         """Observe the state, then look for late changes, then take the steps that follow."""
@@ -399,7 +411,7 @@ class LaneRun:
         loop = self.driver.loop
         told = self._answers()
         if self._errors:
-            loop.raised(ADAPTER, self._errors[min(self._errors)], handled=True)
+            self._end(ADAPTER, self._errors[min(self._errors)], self._advice_on_firing())
             return
         nearest = self._nearest(shown, then)[0].showing(shown)
         texts = [step_text(label) + result for label, result in told.values()]
@@ -423,6 +435,8 @@ class LaneRun:
         fired = [at for at, own in self._firings.items() if own]
         if fired and self._judge.judge(self._droppable(fired)):
             details = (_IN_VAIN,)
+        if advice := self._advice_on_firing():
+            details = (advice, *details)
         loop.scheduler.end(AbortReason(AbortKind.RAISED, reason, signature, details, data=nearest))
 
     # -- processes ---------------------------------------------------------------------------------

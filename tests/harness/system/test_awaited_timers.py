@@ -1,0 +1,170 @@
+"""In an overlap, `fire` leaves alone the timers for which another step waits."""
+
+import asyncio
+import threading
+import time
+
+import pytest
+
+from quorate.harness.system import System, host
+from quorate.language import Spec, request, require, timeout
+from quorate.tests.harness.system.outcomes import reason, varied
+
+
+class Sale(Spec):
+    is_paid: bool = False
+    is_shipped: bool = False
+
+    @request
+    def pay(self) -> None:
+        require(not self.is_paid)
+        self.is_paid = True
+
+    @timeout
+    def ship(self) -> None:
+        require(self.is_paid and not self.is_shipped)
+        self.is_shipped = True
+
+
+class Shop:
+    """Ships a minute after it is paid, and waits for a slow bank before."""
+
+    is_paid = is_shipped = False
+
+    async def pay(self):
+        await self.charge()
+        self.is_paid = True
+        self.task = asyncio.create_task(self.ship())
+
+    async def charge(self):
+        await asyncio.sleep(1)
+
+    async def ship(self):
+        await asyncio.sleep(60)
+        self.is_shipped = self.is_paid
+
+
+class LimitedShop(Shop):
+    async def charge(self):
+        await asyncio.wait_for(asyncio.sleep(0.02), 3)
+
+
+class DelegatingShop(Shop):
+    async def charge(self):
+        await asyncio.create_task(super().charge())
+
+
+class GatheringShop(Shop):
+    async def charge(self):
+        await asyncio.gather(super().charge(), super().charge())
+
+
+class GroupingShop(Shop):
+    async def charge(self):
+        async with asyncio.TaskGroup() as group:
+            group.create_task(super().charge())
+
+
+class ThreadedShop(Shop):
+    def pay(self):
+        time.sleep(1)
+        self.is_paid = True
+        threading.Timer(60, self.ship).start()
+
+    def ship(self):
+        self.is_shipped = self.is_paid
+
+
+class OffloadingShop(Shop):
+    async def charge(self):
+        await asyncio.to_thread(time.sleep, 1)
+
+
+class ExecutorShop(Shop):
+    async def charge(self):
+        await asyncio.get_running_loop().run_in_executor(None, time.sleep, 1)
+
+
+class EagerShop(LimitedShop):
+    """Waits for its task only later, so that the timer seems to be left behind."""
+
+    async def charge(self):
+        task = asyncio.create_task(super().charge())
+        await asyncio.sleep(0.01)
+        await task
+
+
+class SleepingEagerShop(Shop):
+    async def charge(self):
+        task = asyncio.create_task(super().charge())
+        await asyncio.sleep(0.01)
+        await task
+
+
+class HastyShop(Shop):
+    async def pay(self):
+        self.tasks = {task := asyncio.create_task(self.ship())}
+        task.add_done_callback(self.tasks.discard)
+        await self.charge()
+        self.is_paid = True
+
+
+class HastyThreadedShop(ThreadedShop):
+    def pay(self):
+        threading.Timer(60, self.ship).start()
+        time.sleep(1)
+        self.is_paid = True
+
+
+class Adapter(System):
+    concurrent = True
+    code = Shop
+
+    @host
+    def shop(self):
+        return self.code()
+
+    def pay(self):
+        return self.shop.pay()
+
+    def ship(self):
+        self.fire(self.shop)
+
+    def project(self):
+        return {"is_paid": self.shop.is_paid, "is_shipped": self.shop.is_shipped}
+
+
+def race_of(tested, code, **changes):
+    is_threaded = issubclass(code, ThreadedShop | OffloadingShop | ExecutorShop)
+    adapter = varied(Adapter, code=code, threaded=is_threaded, **changes)
+    return reason(tested(Sale, adapter, stages=["overlaps"], options={"schedules": 100}))
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        Shop,
+        LimitedShop,
+        DelegatingShop,
+        GatheringShop,
+        GroupingShop,
+        ThreadedShop,
+        OffloadingShop,
+    ],
+)
+def test_a_request_that_waits_for_its_own_timer_has_no_race(tested, code):
+    assert race_of(tested, code) == ""
+
+
+@pytest.mark.parametrize("code", [HastyShop, HastyThreadedShop])
+def test_a_timer_that_a_request_leaves_behind_can_fire_before_it_ends(tested, code):
+    assert "pay() and ship() overlap" in race_of(tested, code)
+
+
+@pytest.mark.parametrize("code", [ExecutorShop, EagerShop, SleepingEagerShop])
+def test_a_failure_says_so_if_the_host_alone_may_have_named_the_wrong_timer(tested, code):
+    def ship(self):
+        self.fire(self.shop.ship)
+
+    assert "give it the method that sets the right timer" in race_of(tested, code)
+    assert race_of(tested, code, ship=ship) == ""
