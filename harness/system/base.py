@@ -82,7 +82,7 @@ class System(LayeredAdapter):
         of_calls = self.calls.time_limits()
         for timer in timers.running():
             is_its = not isinstance(target, HostMethod) or target.code in timer.functions
-            is_ready = not (timer.is_fresh or timer.is_awaited or timer in of_calls)
+            is_ready = timer not in of_calls and timers.may_fire(timer)
             if is_its and is_ready and timer.host.name == host.name:
                 is_named = isinstance(target, HostMethod)
                 timers.fire(timer, may_do_nothing=may_do_nothing, is_named=is_named)

@@ -26,7 +26,7 @@ class Firing:
     def __init__(self, *, may_do_nothing: bool) -> None:
         self.may_do_nothing = may_do_nothing
         self.is_ambiguous = False
-        """True if the adapter has named only the host, and no step has left this timer behind."""
+        """True if the timer is new in this overlap, and the adapter may have meant another."""
         self._is_overtaken = False
 
     def is_overtaken(self) -> bool:

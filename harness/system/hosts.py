@@ -16,9 +16,8 @@ from ..adapter import StepRefused
 from ..event_loop.threaded.threads import in_thread, local
 from ..evidence.record import impossible
 from ..host import Host
-from .firings import FIRINGS
+from .firings import FIRINGS, Firing
 from .keys import KEY, on_key
-from .timers import ADAPTER_CALL
 
 __tracebackhide__ = True  # for pytest
 
@@ -35,16 +34,14 @@ class HostDown(StepRefused, ConnectionRefusedError):
 async def called(function: Callable[[], Any]) -> Any:
     """The result of a function of the adapter. In threaded code, a plain one gets a thread."""
     needs_thread = local.threads.service and not inspect.iscoroutinefunction(function)
-    step = {variable: variable.get() for variable in (FIRINGS, ADAPTER_CALL)}
-    within_step = partial(_within_step, KEY.get(), step, function)
+    within_step = partial(_within_step, KEY.get(), FIRINGS.get(), function)
     result = await in_thread(within_step) if needs_thread else function()
     return await result if inspect.iscoroutine(result) else result
 
 
-def _within_step(key: int | None, step: dict[Any, object], function: Callable[[], T]) -> T:
+def _within_step(key: int | None, firings: list[Firing] | None, function: Callable[[], T]) -> T:
     """A thread does not inherit its task's context."""
-    for variable, value in step.items():
-        variable.set(value)
+    FIRINGS.set(firings)
     with on_key(key):
         return function()
 

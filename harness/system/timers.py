@@ -25,20 +25,12 @@ from ..event_loop.scheduler import NEVER, TaskGroup
 from ..event_loop.threaded.threads import current_group, local
 from ..user_errors import is_own
 from .firings import FIRINGS, Firing, LoopFiring, ThreadFiring
+from .waits import waits_for
 
 _HELD = 4 * NEVER
 _POLLING = 10  # short timers from the same functions, after which they count as a polling loop
 _INSTANT = 0.001  # seconds
 _limits: ContextVar[tuple[HostTimer, ...]] = ContextVar("time limits", default=())
-ADAPTER_CALL: ContextVar[AdapterCall | None] = ContextVar("adapter's call", default=None)
-
-
-@dataclass
-class AdapterCall:
-    """One call of a method of the adapter. The tasks that it starts inherit it."""
-
-    task: object
-    is_open: bool = True
 
 
 @dataclass(eq=False)
@@ -58,10 +50,8 @@ class HostTimer:
     """True while the work that has set it is under way, so that it may yet guard a call."""
     firing: Callable[..., Firing] = Firing
     """Makes the object that follows it once it fires."""
-    call: AdapterCall | None = None
-    """The call whose work stands in a wait that this timer ends."""
-    task: Any = None
-    """The task that stands in that wait, unless a thread does."""
+    waiter: object = None
+    """The task whose wait it ends, even if that task waits in a thread."""
 
     @property
     def name(self) -> str:
@@ -73,13 +63,6 @@ class HostTimer:
         """True until it fires, is cancelled, or dies with its host."""
         has_ended = self.is_fired or self.handle.cancelled() or self.host.dead
         return self.handle._scheduled and not has_ended
-
-    @property
-    def is_awaited(self) -> bool:
-        """True if a step that is under way waits for it, and so will not leave it behind."""
-        if self.call is None or not self.call.is_open:
-            return False
-        return self.task in (None, self.call.task) or _is_awaited(self.task)
 
 
 class HeldTimers:
@@ -119,23 +102,39 @@ class HeldTimers:
             self._rounds[timer.functions] += 1
             return
         timer.is_limit = _is_time_limit(handle)
-        timer.is_fresh = not self.callers or (timer.is_limit and self._is_overlap)
         if local.thread is not None:
-            timer.call = ADAPTER_CALL.get()
+            timer.waiter = local.thread.task
         elif timer.is_limit or is_sleep(handle):
-            timer.call = ADAPTER_CALL.get()
-            timer.task = asyncio.current_task(self._loop)
+            timer.waiter = asyncio.current_task(self._loop)
+        timer.is_fresh = not self.callers or (timer.is_limit and self._is_overlap)
         timer.firing = self._firing_of(timer)
         if timer.is_limit:
             _limits.set((*enclosing_limits(), timer))
         self.hold()
+
+    def may_fire(self, timer: HostTimer) -> bool:
+        """False for a timer that belongs to work under way, which will not leave it behind."""
+        if not self.holds(timer.handle) and waits_for(self.callers, timer.waiter):
+            return False
+        if timer.is_fresh and timer.is_limit and self._is_overlap:
+            return not self._has_work_within(timer)
+        return not timer.is_fresh
+
+    def _has_work_within(self, limit: HostTimer) -> bool:
+        """True if the work that a time limit bounds is ready, or only delayed by a short timer."""
+        short = (timer.handle for timer in self._free if timer.is_running and not timer.is_long)
+        return any(
+            limit in handle._context.get(_limits, ()) or waits_for([limit.waiter], handle)
+            for handle in (*self._loop._ready, *short)
+        )
 
     def _firing_of(self, timer: HostTimer) -> Callable[..., Firing]:
         if local.thread is not None and local.thread.until is not None:
             codes = (frame.f_code for frame in calling_frames(sys._getframe()))
             is_condition = threading.Condition.wait.__code__ in codes
             return partial(ThreadFiring, local.thread.until, is_condition=is_condition)
-        task = timer.task
+        ends_wait = timer.is_limit or is_sleep(timer.handle)
+        task = asyncio.current_task(self._loop) if ends_wait else None
         return partial(LoopFiring, timer.handle, task, task.cancelling() if task else 0)
 
     def note_met(self, until: object) -> None:
@@ -150,13 +149,9 @@ class HeldTimers:
         was_calling = task in self.callers
         self._is_overlap = FIRINGS.get() is not None
         self._set_calling(task, is_calling)
-        call = AdapterCall(task)
-        if is_calling:
-            ADAPTER_CALL.set(call)
         try:
             yield
         finally:
-            call.is_open = False
             self._set_calling(task, was_calling)
 
     def _set_calling(self, task: object, is_calling: bool) -> None:
@@ -213,7 +208,7 @@ class HeldTimers:
         timer.is_fired = True
         if (firings := FIRINGS.get()) is not None:
             firing = timer.firing(may_do_nothing=may_do_nothing)
-            firing.is_ambiguous = not (is_named or self.holds(timer.handle))
+            firing.is_ambiguous = timer.is_fresh or not (is_named or self.holds(timer.handle))
             firings.append(firing)
             self._firings.append(firing)
         self._let_go(timer)
@@ -251,14 +246,6 @@ class HeldTimers:
 def enclosing_limits() -> list[HostTimer]:
     """The time limits of this task, and of the one that started it."""
     return [timer for timer in _limits.get() if timer.is_running]
-
-
-def _is_awaited(task: Any) -> bool:
-    """True if another task waits for it: directly, or through `gather` and its like."""
-    callbacks = [callback for callback, _ in task._callbacks or ()]
-    wakes_task = any(asyncio.isfuture(getattr(one, "__self__", None)) for one in callbacks)
-    files = [code.co_filename for callback in callbacks for code in _callees(callback)]
-    return wakes_task or any(file.startswith(asyncio.__path__[0]) for file in files)
 
 
 def _is_time_limit(handle: Any) -> bool:

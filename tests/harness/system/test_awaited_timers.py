@@ -3,6 +3,7 @@
 import asyncio
 import threading
 import time
+from contextlib import suppress
 
 import pytest
 
@@ -109,6 +110,34 @@ class HastyShop(Shop):
         self.is_paid = True
 
 
+class HastyGroup(Shop):
+    """The group waits for the task, but the request does not."""
+
+    def __init__(self):
+        self.task = asyncio.create_task(self.serve())
+
+    async def serve(self):
+        async with asyncio.TaskGroup() as self.group:
+            await asyncio.Event().wait()
+
+    async def pay(self):
+        self.group.create_task(self.ship())
+        await self.charge()
+        self.is_paid = True
+
+
+class HastyLimit(HastyShop):
+    """The time limit guards no call. It is itself the timer of the spec."""
+
+    async def charge(self):
+        await asyncio.sleep(0.01)
+
+    async def ship(self):
+        with suppress(TimeoutError):
+            await asyncio.wait_for(asyncio.Event().wait(), 60)
+        self.is_shipped = self.is_paid
+
+
 class HastyThreadedShop(ThreadedShop):
     def pay(self):
         threading.Timer(60, self.ship).start()
@@ -134,6 +163,10 @@ class Adapter(System):
         return {"is_paid": self.shop.is_paid, "is_shipped": self.shop.is_shipped}
 
 
+def by_method(adapter):
+    adapter.fire(adapter.shop.ship)
+
+
 def race_of(tested, code, **changes):
     is_threaded = issubclass(code, ThreadedShop | OffloadingShop | ExecutorShop)
     adapter = varied(Adapter, code=code, threaded=is_threaded, **changes)
@@ -142,29 +175,19 @@ def race_of(tested, code, **changes):
 
 @pytest.mark.parametrize(
     "code",
-    [
-        Shop,
-        LimitedShop,
-        DelegatingShop,
-        GatheringShop,
-        GroupingShop,
-        ThreadedShop,
-        OffloadingShop,
-    ],
+    [Shop, LimitedShop, DelegatingShop, GatheringShop, GroupingShop, ThreadedShop],
 )
 def test_a_request_that_waits_for_its_own_timer_has_no_race(tested, code):
     assert race_of(tested, code) == ""
 
 
-@pytest.mark.parametrize("code", [HastyShop, HastyThreadedShop])
+@pytest.mark.parametrize("code", [HastyShop, HastyGroup, HastyLimit, HastyThreadedShop])
 def test_a_timer_that_a_request_leaves_behind_can_fire_before_it_ends(tested, code):
     assert "pay() and ship() overlap" in race_of(tested, code)
+    assert "pay() and ship() overlap" in race_of(tested, code, ship=by_method)
 
 
-@pytest.mark.parametrize("code", [ExecutorShop, EagerShop, SleepingEagerShop])
+@pytest.mark.parametrize("code", [OffloadingShop, ExecutorShop, EagerShop, SleepingEagerShop])
 def test_a_failure_says_so_if_the_host_alone_may_have_named_the_wrong_timer(tested, code):
-    def ship(self):
-        self.fire(self.shop.ship)
-
-    assert "give it the method that sets the right timer" in race_of(tested, code)
-    assert race_of(tested, code, ship=ship) == ""
+    assert "a method that sets only the right timer" in race_of(tested, code)
+    assert race_of(tested, code, ship=by_method) == ""

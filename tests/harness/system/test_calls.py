@@ -3,6 +3,8 @@
 import asyncio
 from contextlib import suppress
 
+import pytest
+
 from quorate.harness.system import System, host
 from quorate.language import Spec, action, crash, drop, request, require, timeout
 from quorate.tests.harness.system.outcomes import reason, varied
@@ -160,12 +162,23 @@ class Collector:
         await self.bank.charge("order")
 
 
+class CallbackCollector(Collector):
+    """No task stands in its short wait."""
+
+    async def charge(self):
+        is_ready = asyncio.Event()
+        asyncio.get_running_loop().call_later(0.02, is_ready.set)
+        await is_ready.wait()
+        await self.bank.charge("order")
+
+
 class Collecting(System):
     concurrent = True
+    code = Collector
 
     @host
     def shop(self):
-        return Collector(self.calls.stub(Bank()))
+        return self.code(self.calls.stub(Bank()))
 
     async def place(self):
         await self.shop.place()
@@ -177,6 +190,8 @@ class Collecting(System):
         return {"is_due": self.shop.is_due, "is_open": any(self.calls.time_limits())}
 
 
-def test_an_overlapping_step_does_not_fire_the_limit_of_a_call_that_is_yet_to_open(tested):
-    result = tested(Collection, Collecting, stages=["overlaps"], options={"schedules": 200})
+@pytest.mark.parametrize("code", [Collector, CallbackCollector])
+def test_an_overlapping_step_does_not_fire_the_limit_of_a_call_that_is_yet_to_open(tested, code):
+    adapter = varied(Collecting, code=code)
+    result = tested(Collection, adapter, stages=["overlaps"], options={"schedules": 200})
     assert reason(result) == ""

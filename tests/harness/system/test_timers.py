@@ -192,6 +192,16 @@ class PausingWorker(Worker):
             await asyncio.sleep(0.01)
 
 
+class GatheringWorker(Worker):
+    """Its task is older than the time limit around it."""
+
+    async def work(self):
+        while True:
+            await asyncio.sleep(60)
+            await asyncio.wait_for(asyncio.gather(asyncio.sleep(0.01)), 3)
+            self.take()
+
+
 class ThreadedWorker(Worker):
     def start(self):
         threading.Thread(target=self.work, daemon=True).start()
@@ -388,7 +398,7 @@ def race_of(tested, code, spec=Backlog):
     return reason(tested(spec, adapter, stages=["overlaps"], options={"schedules": 150}))
 
 
-@pytest.mark.parametrize("code", [Worker, PausingWorker, ThreadedWorker])
+@pytest.mark.parametrize("code", [Worker, PausingWorker, GatheringWorker, ThreadedWorker])
 def test_a_worker_that_an_overlap_delays_has_no_race(tested, code):
     assert race_of(tested, code) == ""
 

@@ -67,8 +67,8 @@ _IN_VAIN = (
     " give `fire` the option `may_do_nothing=True`"
 )
 _AMBIGUOUS = (
-    "`fire` has taken a timer that was set during the overlap, and that may be the wrong one;"
-    " give it the method that sets the right timer, in place of the host"
+    "`fire` took a timer that was set during the overlap (if that is the wrong one,"
+    " give it a method that sets only the right timer)"
 )
 
 
@@ -194,6 +194,7 @@ class LaneRun:
         driver.loop.scheduler.fault_free = True
         await driver.rest()
         driver.loop.find_unretrieved()
+        self._name_ambiguity()
         await driver.settle()
         self._excuse_firings()
         if self._is_void or (self._time_out is not None and self._errors):
@@ -214,10 +215,16 @@ class LaneRun:
                 call = cast(Call, self.history.events[number])
                 note_limit(OmissionKind.UNJUDGED_STATE, [call.label.action])
 
-    def _advice_on_firing(self) -> str:
-        """What to tell if a failure may come from the adapter's choice of a timer."""
-        is_ambiguous = any(one.is_ambiguous for own in self._firings.values() for one in own)
-        return _AMBIGUOUS if is_ambiguous else ""
+    @property
+    def _is_ambiguous(self) -> bool:
+        return any(one.is_ambiguous for own in self._firings.values() for one in own)
+
+    def _name_ambiguity(self) -> None:
+        """Say so if the run's failure may come from the adapter's choice of a timer."""
+        scheduler = self.driver.loop.scheduler
+        ending = scheduler.ending
+        if self._is_ambiguous and ending is not None and _AMBIGUOUS not in ending.details:
+            scheduler.ending = replace(ending, details=(*ending.details, _AMBIGUOUS))
 
     def _droppable(self, numbers: Iterable[int]) -> History:
         """The history in which some calls may come to nothing."""
@@ -276,7 +283,7 @@ class LaneRun:
             if self._time_out is not None and not isinstance(error, NondeterministicStep):
                 self._is_void = True  # A server, a pool or a lock may rightly give up by now.
                 return
-            self._advise(error, remedy(log[logged:]) or self._advice_on_firing())
+            self._advise(error, remedy(log[logged:]))
             raise
         if (trips := log[logged:]) and number not in self._errors:
             is_in_vain = any(entry.trip and entry.trip.request.is_in_vain for entry in trips)
@@ -337,14 +344,12 @@ class LaneRun:
 
     def _advise(self, error: Exception, advice: str) -> None:
         """End the run for an exception, with some advice in place of its further lines."""
-        if advice and not isinstance(error, NondeterministicStep):
-            self._end(actor(), error, advice)
-
-    def _end(self, who: str, error: Exception, advice: str) -> None:
         loop = self.driver.loop
-        loop.raised(who, error, handled=True)
-        if advice and (ending := loop.scheduler.ending) is not None:
-            loop.scheduler.ending = replace(ending, details=(advice,))
+        if (advice or self._is_ambiguous) and not isinstance(error, NondeterministicStep):
+            loop.raised(actor(), error, handled=True)
+            if advice and (ending := loop.scheduler.ending) is not None:
+                loop.scheduler.ending = replace(ending, details=(advice,))
+            self._name_ambiguity()
 
     async def _conclude(self, *, is_done: bool) -> None:
         """Observe the state, then look for late changes, then take the steps that follow."""
@@ -411,7 +416,8 @@ class LaneRun:
         loop = self.driver.loop
         told = self._answers()
         if self._errors:
-            self._end(ADAPTER, self._errors[min(self._errors)], self._advice_on_firing())
+            loop.raised(ADAPTER, self._errors[min(self._errors)], handled=True)
+            self._name_ambiguity()
             return
         nearest = self._nearest(shown, then)[0].showing(shown)
         texts = [step_text(label) + result for label, result in told.values()]
@@ -433,11 +439,10 @@ class LaneRun:
         signature = f"unexplained {fields_of(nearest.differences)}"
         details: tuple[str, ...] = ()
         fired = [at for at, own in self._firings.items() if own]
-        if fired and self._judge.judge(self._droppable(fired)):
+        if fired and not self._is_ambiguous and self._judge.judge(self._droppable(fired)):
             details = (_IN_VAIN,)
-        if advice := self._advice_on_firing():
-            details = (advice, *details)
         loop.scheduler.end(AbortReason(AbortKind.RAISED, reason, signature, details, data=nearest))
+        self._name_ambiguity()
 
     # -- processes ---------------------------------------------------------------------------------
 
