@@ -93,7 +93,7 @@ def test_the_mistake_in_the_guide_is_found(quorate, repeat, request):
         assert_golden(request, "stress", f"{steady}\n")
     assert quorate(*re.search("history: +quorate (.*)", ran.out)[1].split()).status == 1
     assert len(found["successes"]) == found["operations"]["ok"]
-    assert found["usage"]["n2"][-1][1] > 1 << 20
+    assert max(memory or 0 for _, memory, _ in found["usage"]["n2"]) > 1 << 20  # It may be down.
     page = re.search('application/json">(.*)</script>', Path(found["report"]).read_text())
     drawn = json.loads(page[1])[-1]
     assert drawn["faults"][0][0] == pytest.approx(1000 * found["faults"][0]["start"], abs=500)
