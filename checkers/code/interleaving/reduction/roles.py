@@ -49,7 +49,7 @@ _OF_QUORATE = {
         ThreadScheduler.trace_lines ScheduledThread._profile wait
         StepwiseOrder.run_others SimulatedLock.__init__ is_foreign is_servers_library actor
         current_group responsible_line Scheduler.numbered FaultTargets.hosted_call _keep.<lambda>
-        Alarm._ring RealLocks.allow_switch _take_no_time ProbedFile.fire PoolJob.__init__
+        _Watch._tick RealLocks.allow_switch _take_no_time ProbedFile.fire PoolJob.__init__
     """,
     Role.POINT: "ThreadScheduler.point",
     Role.SUBMIT: "submit",
@@ -82,7 +82,7 @@ _OF_PYTHON = {
 }
 _OURS = {name: role for role, names in _OF_QUORATE.items() for name in names.split()}
 _PYTHONS = {name: role for role, names in _OF_PYTHON.items() for name in names.split()}
-_SCHEDULING = re.compile(r"\.(harness|interleaving)\.")
+_SCHEDULING = re.compile(r"\.(harness|interleaving|watchdog)\b")
 _OPAQUE_PACKAGES = "asyncio", "weakref", "_weakrefset"
 """Their state is also used by our loop, or changed when an object is freed."""
 

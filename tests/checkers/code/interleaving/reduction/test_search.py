@@ -11,6 +11,7 @@ import pytest
 from quorate.checkers.code.interleaving import alternation, interleave
 from quorate.checkers.code.interleaving.reduction import enumeration
 from quorate.checkers.code.interleaving.result import SavedSchedule
+from quorate.support import watchdog
 from quorate.tests.checkers.code.interleaving.threaded import together
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
@@ -43,6 +44,23 @@ def test_each_order_of_taking_a_lock_is_run_and_few_others(threads, orders, line
     found = search(partial(around_a_lock, threads), schedules=1200, lines=lines)
     assert found.coverage.is_exhausted
     assert 1 + orders <= found.schedules <= 1 + 2 * orders
+
+
+def test_the_ticks_of_the_watchdog_add_no_runs(monkeypatch):
+    def work():
+        for _ in range(400):
+            int("9" * 4000)  # A tick in native work is handled outside the trace function.
+
+    def program():
+        other = threading.Thread(target=work)
+        other.start()
+        with threading.Lock():  # It begins a step of the main thread, which gets the ticks.
+            work()
+        other.join()
+
+    monkeypatch.setattr(watchdog, "TICK", 0.005)
+    found = search(program, schedules=10)
+    assert (found.schedules, found.coverage.is_exhausted) == (2, True)
 
 
 def test_threads_that_share_nothing_have_one_order():
