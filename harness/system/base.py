@@ -80,15 +80,19 @@ class System(LayeredAdapter):
         host = host_behind(target)
         timers = _loop().held_timers
         of_calls = self.calls.time_limits()
-        for timer in timers.running():
-            is_its = not isinstance(target, HostMethod) or target.code in timer.functions
-            is_ready = timer not in of_calls and timers.may_fire(timer)
-            if is_its and is_ready and timer.host.name == host.name:
+        own = [timer for timer in timers.running() if timer.host.name == host.name]
+        text = f"{host.name} has set no timer"
+        if isinstance(target, HostMethod):
+            own = [timer for timer in own if target.code in timer.functions]
+            text += f" in `{target.name}`"
+        for timer in own:
+            if timer not in of_calls and timers.may_fire(timer):
                 is_named = isinstance(target, HostMethod)
                 timers.fire(timer, may_do_nothing=may_do_nothing, is_named=is_named)
                 return
-        place = f" in `{target.name}`" if isinstance(target, HostMethod) else ""
-        raise impossible(StepRefused(f"{host.name} has set no timer{place}"))
+        if any(timer in of_calls for timer in own):
+            text += " but the time limit of an open call, which is left to `time_out`"
+        raise impossible(StepRefused(text))
 
     async def advance(self, seconds: float) -> None:
         """Move the clock of all hosts, as for a lease that runs out. No held timer fires."""

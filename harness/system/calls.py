@@ -15,11 +15,13 @@ from ..event_loop.threaded.threads import current_group, local, wait
 from ..evidence.record import impossible
 from .hosts import HostDown, called
 from .timers import HeldTimers, HostTimer, enclosing_limits
+from .waits import waits_for, would_cancel
 
 __tracebackhide__ = True  # for pytest
 
 T = TypeVar("T")
 Condition = Callable[..., object]
+_INSTANT = 0.001  # seconds
 
 
 class Call:
@@ -42,6 +44,7 @@ class Call:
         self.result: Any = None
         self._calls = calls
         self._is_busy = False
+        self._rests_at_time_out: int | None = None
         self._error: Exception | None = None
         self._caller = current_group()
         self._began = calls._loop.scheduler.now
@@ -95,24 +98,35 @@ class Call:
     def time_out(self) -> None:
         """Fire the first time limit that the caller has set, as with `asyncio.wait_for`."""
         self._require_open()
-        if not (timers := self._time_limits()):
+        waiting = (x for x in self._limits_of_caller() if waits_for([x.waiter], self._answer))
+        if not (timers := self._time_limits() or list(waiting)):
             text = f"no time limit of asyncio is set around {self}"
             raise impossible(StepRefused(f"{text}; for a timer of the code's own, use `fire`"))
-        self._is_busy = True
+        self._rests_at_time_out = self._calls._timers.rests
         self._calls._timers.fire(min(timers, key=lambda timer: timer.due))
 
     def _time_limits(self) -> list[HostTimer]:
-        """A caller may also start a task for the call first, and then wait for it with a limit."""
-        enclosing = [timer for timer in self._enclosing if timer.is_running]
-        if enclosing:
-            return enclosing
-        taken = [timer for call in self._calls._made for timer in call._enclosing]
-        beside = self._calls._timers.limits_set_at(self._caller, self._began)
-        return [timer for timer in beside if timer not in taken]
+        """Those that would cancel it. Without any, those that were set as it began."""
+        if cancelling := self._cancelling_limits():
+            return cancelling
+        beside = (x for x in self._limits_of_caller() if abs(x.began - self._began) < _INSTANT)
+        others = self._calls._made
+        return [x for x in beside if not any(call._is_cancelled_by(x) for call in others)]
+
+    def _cancelling_limits(self) -> list[HostTimer]:
+        limits = dict.fromkeys([*self._enclosing, *self._limits_of_caller()])
+        return [limit for limit in limits if limit.is_running and self._is_cancelled_by(limit)]
+
+    def _is_cancelled_by(self, limit: HostTimer) -> bool:
+        return limit in self._enclosing or would_cancel(limit.waiter, self._answer)
+
+    def _limits_of_caller(self) -> list[HostTimer]:
+        return self._calls._timers.limits_of(self._caller)
 
     def _require_open(self) -> None:
         """Two steps that overlap must not both end it."""
-        if self._is_busy:
+        is_timing_out = self._rests_at_time_out == self._calls._timers.rests
+        if self._is_busy or is_timing_out:
             raise impossible(StepRefused(f"another step is ending {self}"))
         if not self.is_open:
             raise impossible(StepRefused(f"nobody waits for {self}"))

@@ -29,7 +29,6 @@ from .waits import waits_for
 
 _HELD = 4 * NEVER
 _POLLING = 10  # short timers from the same functions, after which they count as a polling loop
-_INSTANT = 0.001  # seconds
 _limits: ContextVar[tuple[HostTimer, ...]] = ContextVar("time limits", default=())
 
 
@@ -76,6 +75,8 @@ class HeldTimers:
         self._max_latency = max_latency
         self.callers: set[object] = set()
         """The tasks that are in a method of the adapter."""
+        self.rests = 0
+        """The number of times that no work was ready."""
         self._is_overlap = False
         self._is_released = False
         self._rounds = Counter[frozenset[CodeType]]()
@@ -181,6 +182,7 @@ class HeldTimers:
 
     def note_rest(self) -> None:
         """Hear that no work is ready. In an overlap, some may still be on its way to a call."""
+        self.rests += 1
         is_delayed = self._is_overlap and self.has_short_ones
         for timer in (*self._held.values(), *self._free):
             timer.is_fresh &= timer.is_limit and is_delayed
@@ -229,10 +231,9 @@ class HeldTimers:
         self._is_released = False
         self.hold()
 
-    def limits_set_at(self, host: TaskGroup | None, time: float) -> list[HostTimer]:
-        """The time limits that a host has set at some moment."""
-        limits = (timer for timer in self.running() if timer.is_limit and timer.host is host)
-        return [timer for timer in limits if abs(timer.began - time) < _INSTANT]
+    def limits_of(self, host: TaskGroup | None) -> list[HostTimer]:
+        """The running time limits of a host."""
+        return [timer for timer in self.running() if timer.is_limit and timer.host is host]
 
     def names(self) -> set[str]:
         """See `TimerHolder`."""

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
 from functools import partial
 from typing import Any
+
+_SHIELDING = "shield.<locals>.", "_wait.<locals>."
+"""The callbacks of `asyncio.shield` and `asyncio.wait`, which pass no cancellation on."""
 
 
 def waits_for(tasks: Collection[object], work: object) -> bool:
@@ -14,30 +17,49 @@ def waits_for(tasks: Collection[object], work: object) -> bool:
 
     The work is a future, or the handle of a callback.
     """
+    return any(waiter in tasks for waiter in _waiters(work, lambda _: True))
+
+
+def would_cancel(task: object, work: object) -> bool:
+    """True if a time limit around the task's present wait would cancel this work."""
+
+    def passes_it_on(callback: object) -> bool:
+        is_shielding = getattr(callback, "__qualname__", "").startswith(_SHIELDING)
+        return not is_shielding and _parent_of(callback) is not task
+
+    return task in _waiters(work, passes_it_on)
+
+
+def _waiters(work: object, is_followed: Callable[[object], bool]) -> Iterator[object]:
+    """The work itself, and all futures that wait for it."""
     pending = [work]
     seen = {work}
     while pending:
-        if (one := pending.pop()) in tasks:
-            return True
-        waiters = {*filter(asyncio.isfuture, _woken_by(one))} - seen
+        yield (one := pending.pop())
+        waiters = {*filter(asyncio.isfuture, _woken_by(one, is_followed))} - seen
         seen |= waiters
         pending += waiters
-    return False
 
 
-def _woken_by(work: Any) -> Iterator[object]:
+def _woken_by(work: Any, is_followed: Callable[[object], bool]) -> Iterator[object]:
     if isinstance(work, asyncio.Handle):
         yield from _held_by(work._callback)  # type: ignore[attr-defined]
         yield from work._args or ()
     elif work is not None:
         for callback, _ in work._callbacks or ():
-            yield from _held_by(callback)
+            if is_followed(callback):
+                yield from _held_by(callback)
 
 
 def _held_by(callback: Any) -> Iterator[object]:
-    owner = getattr(callback, "__self__", None)
-    yield vars(owner)["_parent_task"] if isinstance(owner, asyncio.TaskGroup) else owner
+    yield _parent_of(callback) or getattr(callback, "__self__", None)
     yield from callback.args if isinstance(callback, partial) else ()
     for cell in getattr(callback, "__closure__", None) or ():
         with suppress(ValueError):  # The cell is empty.
             yield cell.cell_contents
+
+
+def _parent_of(callback: object) -> object:
+    """For the callback of a `TaskGroup`, its task. That may be waiting for something else."""
+    owner = getattr(callback, "__self__", None)
+    return vars(owner)["_parent_task"] if isinstance(owner, asyncio.TaskGroup) else None

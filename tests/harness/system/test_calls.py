@@ -124,6 +124,142 @@ def test_a_time_limit_may_be_set_after_the_calls_task_has_been_made(tested):
     assert reason(tested(Payment, varied(Adapter, code=GatheringShop))) == ""
 
 
+class SlowShop(Shop):
+    """Its call begins a moment after the task that makes it, and the limit is set in between."""
+
+    async def request(self):
+        await asyncio.sleep(0.02)
+        return await self.bank.charge(self.key())
+
+    async def charge(self):
+        return await asyncio.wait_for(asyncio.create_task(self.request()), 3)
+
+
+class SlowGatheringShop(SlowShop):
+    async def charge(self):
+        (status,) = await asyncio.wait_for(asyncio.gather(self.request()), 3)
+        return status
+
+
+class SlowWaitingShop(SlowShop):
+    async def charge(self):
+        request = asyncio.create_task(self.request())
+        await asyncio.sleep(0.05)
+        async with asyncio.timeout(3):
+            return await request
+
+
+@pytest.mark.parametrize("code", [SlowShop, SlowGatheringShop, SlowWaitingShop])
+def test_a_time_limit_belongs_to_the_call_that_it_would_cancel(tested, code):
+    requests = varied(Adapter, project=lambda self: {"status": self.shop.status})
+    assert reason(tested(Payment, varied(requests, code=code))) == ""
+
+
+class Renewal(Spec):
+    status: str = "new"
+    is_renewed: bool = False
+
+    @action
+    def buy(self) -> None:
+        require(self.status == "new")
+        self.status = "paying"
+
+    @timeout
+    def renew(self) -> None:
+        require(self.status == "paying")
+        self.is_renewed = True
+
+    @action
+    def answer(self) -> None:
+        require(self.status == "paying")
+        self.status = "ok"
+
+
+class RenewingShop(SlowShop):
+    """It wakes now and then while its call goes on."""
+
+    is_renewed = False
+
+    async def charge(self):
+        request = asyncio.create_task(self.request())
+        while not await self.has_ended(request):
+            self.is_renewed = True
+        return request.result()
+
+    async def has_ended(self, request):
+        await asyncio.wait([request], timeout=3)
+        return request.done()
+
+
+class ShieldingShop(RenewingShop):
+    async def has_ended(self, request):
+        with suppress(TimeoutError):
+            await asyncio.wait_for(asyncio.shield(request), 3)
+        return request.done()
+
+
+class GroupingShop(RenewingShop):
+    async def charge(self):
+        async with asyncio.TaskGroup() as group:
+            request = group.create_task(self.request())
+            while not await self.has_ended(request):
+                self.is_renewed = True
+        return request.result()
+
+    async def has_ended(self, request):
+        ended = asyncio.Event()
+        request.add_done_callback(lambda _: ended.set())
+        with suppress(TimeoutError):
+            await asyncio.wait_for(ended.wait(), 3)
+        return request.done()
+
+
+class HastyShop(RenewingShop):
+    async def request(self):
+        return await self.bank.charge(self.key())
+
+
+class Renewing(System):
+    code = RenewingShop
+
+    @host
+    def shop(self):
+        return self.code(self.calls.stub(self.bank))
+
+    @host
+    def bank(self):
+        return Bank()
+
+    def buy(self):
+        self.spawn(self.shop.buy)
+
+    def renew(self):
+        self.fire(self.shop)
+
+    async def answer(self):
+        await self.calls.first(self.bank).answer()
+
+    def project(self):
+        return {"status": self.shop.status, "is_renewed": self.shop.is_renewed}
+
+
+@pytest.mark.parametrize("code", [RenewingShop, ShieldingShop, GroupingShop])
+def test_a_timer_that_lets_the_call_go_on_can_be_fired(tested, code):
+    assert reason(tested(Renewal, varied(Renewing, code=code))) == ""
+
+
+def test_fire_says_that_it_has_left_a_time_limit_alone(tested):
+    assert "left to `time_out`" in reason(tested(Renewal, varied(Renewing, code=HastyShop)))
+
+
+@pytest.mark.parametrize("code", [RenewingShop, ShieldingShop, HastyShop])
+def test_a_call_that_outlasts_its_time_limit_can_be_answered(tested, code):
+    def renew(self):
+        self.calls.first(self.bank).time_out()
+
+    assert reason(tested(Renewal, varied(Renewing, code=code, renew=renew))) == ""
+
+
 class Collection(Spec):
     is_due: bool = False
     is_open: bool = False
@@ -172,6 +308,20 @@ class CallbackCollector(Collector):
         await self.bank.charge("order")
 
 
+class GatheringCollector(Collector):
+    def charge(self):
+        return asyncio.gather(super().charge())
+
+
+class GroupingCollector(Collector):
+    def charge(self):
+        return asyncio.create_task(self.charge_in_group())
+
+    async def charge_in_group(self):
+        async with asyncio.TaskGroup() as group:
+            group.create_task(super().charge())
+
+
 class Collecting(System):
     concurrent = True
     code = Collector
@@ -190,7 +340,9 @@ class Collecting(System):
         return {"is_due": self.shop.is_due, "is_open": any(self.calls.time_limits())}
 
 
-@pytest.mark.parametrize("code", [Collector, CallbackCollector])
+@pytest.mark.parametrize(
+    "code", [Collector, CallbackCollector, GatheringCollector, GroupingCollector]
+)
 def test_an_overlapping_step_does_not_fire_the_limit_of_a_call_that_is_yet_to_open(tested, code):
     adapter = varied(Collecting, code=code)
     result = tested(Collection, adapter, stages=["overlaps"], options={"schedules": 200})
