@@ -114,7 +114,8 @@ class OverlapTester(CaseRunner):
             found = Interleaving()
         else:
             self.share = 1.0  # The last runs are not worth a pause.
-            found = self._at_random(search, sampler, schedules - aimed)
+            left = max(schedules - aimed, schedules // 8)  # A second key adds cases.
+            found = self._at_random(search, sampler, left)
         omissions = found.omissions
         has_failed_alone = any(
             why.kind is OmissionKind.SEQUENTIAL_FAILURE for _, why in search.left_out
