@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import partial
 from typing import Any, TypeVar, cast
+
+from quorate.language.base.attributes import assigned
 
 from ..adapter import StepRefused
 from ..event_loop.frames import program_frames
@@ -22,6 +26,7 @@ __tracebackhide__ = True  # for pytest
 T = TypeVar("T")
 Condition = Callable[..., object]
 _INSTANT = 0.001  # seconds
+_timed_out: ContextVar[list[Call]] = ContextVar("calls that a step has timed out")
 
 
 class Call:
@@ -44,7 +49,8 @@ class Call:
         self.result: Any = None
         self._calls = calls
         self._is_busy = False
-        self._rests_at_time_out: int | None = None
+        self._held_work: set[Any] = set()
+        """The tasks that an overlap was holding back when the step of its time-out ended."""
         self._error: Exception | None = None
         self._caller = current_group()
         self._began = calls._loop.scheduler.now
@@ -98,35 +104,32 @@ class Call:
     def time_out(self) -> None:
         """Fire the first time limit that the caller has set, as with `asyncio.wait_for`."""
         self._require_open()
-        waiting = (x for x in self._limits_of_caller() if waits_for([x.waiter], self._answer))
+        limits = self._calls._timers.limits_of(self._caller)
+        waiting = (limit for limit in limits if waits_for([limit.waiter], self._answer))
         if not (timers := self._time_limits() or list(waiting)):
             text = f"no time limit of asyncio is set around {self}"
             raise impossible(StepRefused(f"{text}; for a timer of the code's own, use `fire`"))
-        self._rests_at_time_out = self._calls._timers.rests
+        self._is_busy = True
+        _timed_out.get([]).append(self)
         self._calls._timers.fire(min(timers, key=lambda timer: timer.due))
 
     def _time_limits(self) -> list[HostTimer]:
-        """Those that would cancel it. Without any, those that were set as it began."""
-        if cancelling := self._cancelling_limits():
-            return cancelling
-        beside = (x for x in self._limits_of_caller() if abs(x.began - self._began) < _INSTANT)
-        others = self._calls._made
-        return [x for x in beside if not any(call._is_cancelled_by(x) for call in others)]
+        """The nearest limits under which it began.
 
-    def _cancelling_limits(self) -> list[HostTimer]:
-        limits = dict.fromkeys([*self._enclosing, *self._limits_of_caller()])
-        return [limit for limit in limits if limit.is_running and self._is_cancelled_by(limit)]
-
-    def _is_cancelled_by(self, limit: HostTimer) -> bool:
-        return limit in self._enclosing or would_cancel(limit.waiter, self._answer)
-
-    def _limits_of_caller(self) -> list[HostTimer]:
-        return self._calls._timers.limits_of(self._caller)
+        A caller may also start a task for the call first, and then wait for it with a limit.
+        """
+        enclosing = [timer for timer in self._enclosing if timer.is_running]
+        if enclosing:
+            return enclosing
+        taken = [timer for call in self._calls._made for timer in call._enclosing]
+        limits = [x for x in self._calls._timers.limits_of(self._caller) if x not in taken]
+        beside = [x for x in limits if abs(x.began - self._began) < _INSTANT]
+        earlier = (x for x in limits if x.began < self._began)
+        return beside or [x for x in earlier if would_cancel(x.waiter, self._answer)]
 
     def _require_open(self) -> None:
         """Two steps that overlap must not both end it."""
-        is_timing_out = self._rests_at_time_out == self._calls._timers.rests
-        if self._is_busy or is_timing_out:
+        if self._is_busy or self._held_work & self._calls._loop.held_tasks:
             raise impossible(StepRefused(f"another step is ending {self}"))
         if not self.is_open:
             raise impossible(StepRefused(f"nobody waits for {self}"))
@@ -167,6 +170,19 @@ class Calls:
     def time_limits(self) -> list[HostTimer]:
         """The timers that the code has set around the open calls."""
         return [timer for call in self._made if call.is_open for timer in call._time_limits()]
+
+
+@contextmanager
+def taking_step() -> Iterator[None]:
+    """The span of a step. After it, another step may end a call that has outlasted its limit."""
+    calls: list[Call] = []
+    try:
+        with assigned(_timed_out, calls):
+            yield
+    finally:
+        for call in calls:
+            call._is_busy = False
+            call._held_work = set(call._calls._loop.held_tasks)
 
 
 class _Stub:

@@ -30,7 +30,7 @@ from ..evidence.record import REBOOTS, impossible
 from ..lockstep.setup import NO_NUMBER
 from ..lockstep.steps import BY_ENVIRONMENT
 from ..user_errors import raised_by_code
-from .calls import Calls
+from .calls import Calls, taking_step
 from .hosts import IS_PROJECTING, HostGroup, RunningHost, called
 from .keys import KEY, on_key
 from .network import Network, Taken, put_back
@@ -157,7 +157,7 @@ class SystemSession(LayeredSession):
 
     async def apply(self, label: Label, before: Named, after: Named) -> object:
         """See `Session`."""
-        with self._on_key():
+        with self._on_key(), taking_step():
             return await self._apply(label, before, after)
 
     async def _apply(self, label: Label, before: Named, after: Named) -> object:

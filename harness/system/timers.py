@@ -75,8 +75,6 @@ class HeldTimers:
         self._max_latency = max_latency
         self.callers: set[object] = set()
         """The tasks that are in a method of the adapter."""
-        self.rests = 0
-        """The number of times that no work was ready."""
         self._is_overlap = False
         self._is_released = False
         self._rounds = Counter[frozenset[CodeType]]()
@@ -182,7 +180,6 @@ class HeldTimers:
 
     def note_rest(self) -> None:
         """Hear that no work is ready. In an overlap, some may still be on its way to a call."""
-        self.rests += 1
         is_delayed = self._is_overlap and self.has_short_ones
         for timer in (*self._held.values(), *self._free):
             timer.is_fresh &= timer.is_limit and is_delayed

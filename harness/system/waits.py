@@ -8,8 +8,8 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-_SHIELDING = "shield.<locals>.", "_wait.<locals>."
-"""The callbacks of `asyncio.shield` and `asyncio.wait`, which pass no cancellation on."""
+_CANCELLING = "gather.<locals>._done_callback", "_release_waiter"
+"""The callbacks of `asyncio.gather`, and of `asyncio.wait_for` in Python 3.11."""
 
 
 def waits_for(tasks: Collection[object], work: object) -> bool:
@@ -24,8 +24,12 @@ def would_cancel(task: object, work: object) -> bool:
     """True if a time limit around the task's present wait would cancel this work."""
 
     def passes_it_on(callback: object) -> bool:
-        is_shielding = getattr(callback, "__qualname__", "").startswith(_SHIELDING)
-        return not is_shielding and _parent_of(callback) is not task
+        function = callback.func if isinstance(callback, partial) else callback
+        wakes_task = asyncio.isfuture(getattr(callback, "__self__", None))
+        is_of_inner_group = _parent_of(callback) not in (None, task)
+        return (
+            wakes_task or is_of_inner_group or getattr(function, "__qualname__", "") in _CANCELLING
+        )
 
     return task in _waiters(work, passes_it_on)
 

@@ -219,8 +219,8 @@ class HastyShop(RenewingShop):
         return await self.bank.charge(self.key())
 
 
-class Renewing(System):
-    code = RenewingShop
+class Charging(System):
+    refusals = (FullError,)
 
     @host
     def shop(self):
@@ -233,11 +233,16 @@ class Renewing(System):
     def buy(self):
         self.spawn(self.shop.buy)
 
-    def renew(self):
-        self.fire(self.shop)
-
     async def answer(self):
         await self.calls.first(self.bank).answer()
+
+    def project(self):
+        return {"status": self.shop.status}
+
+
+class Renewing(Charging):
+    def renew(self):
+        self.fire(self.shop)
 
     def project(self):
         return {"status": self.shop.status, "is_renewed": self.shop.is_renewed}
@@ -258,6 +263,76 @@ def test_a_call_that_outlasts_its_time_limit_can_be_answered(tested, code):
         self.calls.first(self.bank).time_out()
 
     assert reason(tested(Renewal, varied(Renewing, code=code, renew=renew))) == ""
+
+
+class Attempt(Spec):
+    status: str = "new"
+
+    @action
+    def buy(self) -> None:
+        require(self.status == "new")
+        self.status = "paying"
+
+    @timeout
+    def give_up(self) -> None:
+        require(self.status == "paying")
+        self.status = "failed"
+
+    @action
+    def answer(self) -> None:
+        require(self.status == "paying")
+        self.status = "ok"
+
+
+class TidyShop(HastyShop):
+    async def charge(self):
+        request = asyncio.create_task(self.request())
+        if await self.has_ended(request):
+            return request.result()
+        await asyncio.sleep(0.01)
+        request.cancel()
+        return "failed"
+
+
+class RetryingShop(Shop):
+    async def charge(self):
+        with suppress(TimeoutError):
+            return await asyncio.wait_for(asyncio.create_task(self.retry()), 30)
+        return "failed"
+
+    async def retry(self):
+        await asyncio.sleep(0.02)
+        while True:
+            with suppress(TimeoutError):
+                return await super().charge()
+
+
+class RelayingShop(SlowShop):
+    async def charge(self):
+        answer = asyncio.get_running_loop().create_future()
+        self.task = asyncio.create_task(self.request())
+        self.task.add_done_callback(lambda task: answer.done() or answer.set_result(task.result()))
+        with suppress(TimeoutError):
+            return await asyncio.wait_for(answer, 30)
+        return "failed"
+
+
+class Attempting(Charging):
+    def give_up(self):
+        self.fire(self.shop)
+
+
+@pytest.mark.parametrize("code", [RetryingShop, RelayingShop])
+def test_a_deadline_that_is_not_the_calls_own_can_be_fired(tested, code):
+    assert reason(tested(Attempt, varied(Attempting, code=code))) == ""
+
+
+def test_a_call_is_not_answered_while_the_code_handles_its_time_out(tested):
+    def give_up(self):
+        self.calls.first(self.bank).time_out()
+
+    adapter = varied(Attempting, code=TidyShop, give_up=give_up, concurrent=True)
+    assert reason(tested(Attempt, adapter, stages=["overlaps"])) == ""
 
 
 class Collection(Spec):
