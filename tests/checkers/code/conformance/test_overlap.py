@@ -138,9 +138,13 @@ class KeepsTheLock(Right):
             await asyncio.Event().wait()
         return await super().book(client)
 
+class Guard:
+    def check(self, lock):
+        assert not lock.locked(), "busy"
+
 class Raises(Right):
     async def book(self, client):
-        assert not self.lock.locked(), "busy"
+        Guard().check(self.lock)  # An exception of the session itself would be the adapter's.
         return await super().book(client)
 
 class Exits(Right):
