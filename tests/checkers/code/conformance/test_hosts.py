@@ -58,7 +58,10 @@ def test_the_verdict_depends_on_no_restart_declaration_or_compiler(
     quorate, tested, restart, hosts, spec
 ):
     status, found, right = tested("OneWrite", spec, restart=restart, hosts=hosts)
-    assert (status, kinds(found)) == (0, set()), found["groups"]
+    has_outlived = hosts and restart != "replace"
+    doubts = {"hidden_state"} if has_outlived else set()
+    assert (status, kinds(found)) == (0, doubts), found["groups"]
+    assert ("has outlived the crash" in str(found["doubts"])) is has_outlived
     guesses = [limit["subject"] for limit in found["limits"] if limit["kind"] == "inferred_node"]
     assert ("`OneWrite` in reboot" in guesses) is not hosts
     status, found, wrong = tested("TwoWrites", spec, restart=restart, hosts=hosts)
