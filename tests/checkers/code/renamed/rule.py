@@ -4,6 +4,9 @@ A verdict is the status, and for a pass also whether it has a doubt. A guess cou
 renamed word, and the other run has not made it too. It has to stand beside the milder verdict,
 since a user who gets a pass never sees the other. It may stand beside the harsher one if that is no
 failure, since a guess causes doubts, or if the code is known to be right.
+
+A name may also only make a guess surer. So where neither run fails, one that both have made counts
+if its word stands in a doubt of a kind that the other run lacks.
 """
 
 from __future__ import annotations
@@ -49,6 +52,14 @@ class Outcome:
     said: str
     guesses: frozenset[str] = frozenset()
     """The subjects of the doubts about guesses, which every form of output shows."""
+    doubts: frozenset[tuple[object, str]] = frozenset()
+    """The kind and the text of each doubt."""
+
+    def further_words(self, other: Outcome) -> set[str]:
+        """The words in those kinds of doubt that another run lacks."""
+        kinds = {kind for kind, _ in other.doubts}
+        texts = (text for kind, text in self.doubts if kind not in kinds)
+        return set(re.findall(r"\w+", " ".join(texts)))
 
 
 @dataclass(frozen=True)
@@ -69,7 +80,10 @@ class Comparison:
             return False
         old = {in_text(word, self.names) for word in _quoted(self.before.guesses)}
         new = _quoted(self.after.guesses)
-        if self.is_right or Verdict.FAILED not in (before, after):
+        if Verdict.FAILED not in (before, after):
+            further = {in_text(word, self.names) for word in self.before.further_words(self.after)}
+            turning = (old ^ new) | (new & (further | self.after.further_words(self.before)))
+        elif self.is_right:
             turning = old ^ new
         else:
             turning = old - new if before < after else new - old
@@ -134,4 +148,5 @@ def outcome_of(files: Files, counts: str) -> Outcome:
         Status.VIOLATED: Verdict.FAILED,
     }.get(result.status, Verdict.ERROR)
     guesses = (doubt.subject for doubt in result.doubts if doubt.cause is Cause.GUESSED)
-    return Outcome(verdict, said, frozenset(guesses))
+    doubts = ((doubt.kind, f"{doubt.subject} {doubt.detail}") for doubt in result.doubts)
+    return Outcome(verdict, said, frozenset(guesses), frozenset(doubts))

@@ -76,6 +76,14 @@ def test_only_the_guess_that_the_pass_rests_on_excuses_it(in_pass, in_failure, i
     assert Comparison(NEUTRAL, {"Limit": "Bako"}, passed, failed).is_breach is is_breach
 
 
+@pytest.mark.parametrize(("doubt", "is_breach"), [("it may wait for Bako", False), ("other", True)])
+def test_a_guess_of_both_runs_excuses_only_a_further_doubt_about_its_word(doubt, is_breach):
+    sure = Outcome(Verdict.DOUBTED, "", frozenset({"`net` is a network"}))
+    guesses = frozenset({"`Bako` is a network"})
+    unsure = Outcome(Verdict.INCONCLUSIVE, "", guesses, frozenset({("untested_guard", doubt)}))
+    assert Comparison(NEUTRAL, {"net": "Bako"}, sure, unsure).is_breach is is_breach
+
+
 def test_the_words_of_languages_and_libraries_stay():
     files = {
         Path("Hall.tla"): r'EXTENDS Sequences Go == [][Len(q) \in {"free"}]_q /\ WF_q(Go)',
