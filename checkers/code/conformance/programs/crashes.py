@@ -252,10 +252,16 @@ class CrashCase:
             return None
         if point > 0 or case.loss:
             return self._later_failure(run, case, way=ALL)
-        self._try_going_on(run, case, is_undone=point == _BEFORE)
+        self._try_going_on(run, case, is_ahead=point == _BEFORE or self._repeats_restart())
         return None
 
-    def _try_going_on(self, run: ProgramRun, case: OverlapCase, *, is_undone: bool) -> None:
+    def _repeats_restart(self) -> bool:
+        """True if the code restarts twice, and the spec does not say that this is like once."""
+        case = self.case
+        twice = self._ends(*case.steps, *case.then)
+        return case.is_of_restart and twice != self._ends(*case.steps)
+
+    def _try_going_on(self, run: ProgramRun, case: OverlapCase, *, is_ahead: bool) -> None:
         """Take the later steps after a crash between two steps, which loses nothing.
 
         If even those fail, the glue may be ahead, or may hold a file that the crash has replaced.
@@ -265,7 +271,7 @@ class CrashCase:
         except FAILURES as error:
             found = Failure.of(case, f"{self._text}, and", error)
         self._goes_on = found is None
-        if found and is_undone:
+        if found and is_ahead:
             note_limit(OmissionKind.UNJUDGED_STATE, [self._action])
         elif found:
             self._leave_unjudged(found, "repair the code, or give each node a folder of its own")
