@@ -9,7 +9,8 @@
 5. A wrong adapter fails, or has a doubt that names its mistake. Calling no code never passes.
 6. Faultless code with a right adapter has none of the doubts that only newer rules have. An object
    that resets itself does outlive its crash, though, and may be named for that. So may the guess
-   of a network or a receiver that the project does not declare.
+   of a network or a receiver that the project does not declare. A program that has no other files
+   may be named for writing our log.
 7. A pass reports a line as run if the code has logged it, and otherwise as not run. If the code
    is elsewhere, or its adapter says so, the pass may say instead that it saw no lines.
 8. Renaming the project's words keeps the verdict, or the output names the guess: see `../renamed/`.
@@ -310,6 +311,7 @@ def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
     undeclared = [Role.RECEIVERS] if case.names_network else [Role.RECEIVERS, Role.NETWORK]
     guessed = tuple(role.noun for role in undeclared)
     doubts = [doubt for doubt in doubts if not doubt.subject.endswith(guessed)]
+    doubts = [doubt for doubt in doubts if doubt.subject != f"it writes {LOG} outside its folder"]
     for kind in sorted({doubt.kind.name for doubt in doubts}):
         yield Breach(6, command, f"faultless code has the new doubt {kind}", outcome.said)
 
