@@ -10,7 +10,7 @@ from .designs import CRASH, LOSE, NETWORK, Step
 from .logs import with_logging
 from .networks import LOSSY, QUEUE
 from .search import RESULTS
-from .servers import block, condition_text, server_text, statements_of
+from .servers import END_OF_STEP, block, condition_text, server_text, statements_of
 
 _CLASS_VALUES = """
 from {spec} import Note
@@ -212,11 +212,20 @@ def _server(case: Case) -> str:
     text = server_text(case.code, case.style, failing)
     if not case.style.is_async:  # A program would spend most of its time on importing asyncio.
         text = re.sub(r"from asyncio import .*", "Lock = object", text)
+    if case.attachment == PROGRAM:
+        text = _silent_past_a_forbidden_crash(text)
     if case.restart is not Restart.SHARED_DISK:
         return with_logging(text, case.subject.design)
     head = "disk):\n        self.disk = disk\n        stored = vars(disk)"
     text = with_logging(text.replace("**stored):", head), case.subject.design)
     return _moved(case, text, "self.disk")
+
+
+def _silent_past_a_forbidden_crash(text: str) -> str:
+    """A program takes further steps after one crash too many. No claim covers those either."""
+    marking = r"\g<0>\n\1is_allowed or setattr(self, 'is_past', True)"
+    text = re.sub(r"( +)is_allowed = .*", marking, text)
+    return text.replace(END_OF_STEP, f"hasattr(self, 'is_past') or {END_OF_STEP}")
 
 
 def _moved(case: Case, text: str, owner: str) -> str:
