@@ -249,14 +249,15 @@ def is_atomic(code: Machine) -> bool:
     waiting = {step.name for step in code.design.steps if step.pause == 0}
     if any(code.steps[name].kind == "deliver" for name in waiting):
         return False  # Two steps could take the same message.
+    design = Machine(code.design)  # It refuses a step that the code may just ignore.
     for state, _ in code.reachable() if code.is_async else ():
         afters = {move: after for move, after, _ in code.allowed(state)}
         for move, left in code.torn(state):
             if not _is_whole(code, left, code, (state, afters[move]), code.variables):
                 return False
-        begun = {move for move in afters if move.step in waiting}
+        begun = {move for move, _, _ in design.allowed(state) if move.step in waiting}
         for after in afters.values():
-            if begun and not begun <= {move for move, _, _ in code.allowed(after)}:
+            if begun and not begun <= {move for move, _, _ in design.allowed(after)}:
                 return False
     return True
 

@@ -29,6 +29,7 @@ VARIED = [
     (20007, 20008, *when_deep(20001, 20002, 20013)),
     (30003, 30004, *when_deep(30001, 30002)),
     (1071,),
+    (8622,),  # A split step that ignores what it may not do still has a race.
     *when_deep((5076, 5079, 5086), (5801,), (5842,), (6256,), (6884,), (7047,), (7105,)),
 ]
 
