@@ -34,7 +34,7 @@ from ..adapter import (
 )
 from ..evidence.record import current_record
 from ..servers.protocols import DATABASE_LIBRARIES
-from ..user_errors import is_foreign, outcome_of
+from ..user_errors import is_foreign, is_itself_the_code, outcome_of
 from .frames import await_stack, innermost_line
 from .loop import SimulatedLoop
 from .patience import PATIENCE, Patience
@@ -339,6 +339,8 @@ class SessionDriver:
         files = (frame.f_code.co_filename for frame, _ in walk_tb(error.__traceback__))
         if outcome is not Outcome.ADAPTER_ERROR or not any(map(is_foreign, files)):
             return False  # Without a frame of the user's, it is our own.
+        if is_itself_the_code(self.session):
+            return False
         self.loop.find_unretrieved()  # A task that has raised is the likelier cause.
         self.loop.raised(ADAPTER, error, handled=True)
         return True

@@ -31,7 +31,7 @@ from quorate.harness.lockstep.steps import BY_ENVIRONMENT, is_passive
 from quorate.harness.outside import note_limit, note_omission
 from quorate.harness.system.firings import FIRINGS, Firing
 from quorate.harness.system.keys import on_key
-from quorate.harness.user_errors import outcome_of
+from quorate.harness.user_errors import is_itself_the_code, outcome_of
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import State
@@ -411,12 +411,21 @@ class LaneRun:
                 told[event.call] = label, f" → {show(event.result)}" if has_result else ""
         return told
 
+    def _raiser(self, label: Label) -> str:
+        """The name under which an exception of the session in a step ends the run."""
+        if not is_itself_the_code(self.driver.session):
+            return ADAPTER
+        lanes = self.case.lanes
+        names = (lane_name(lanes, at) for at, lane in enumerate(lanes) if label in lane)
+        return next(names, label.action)
+
     def _diverge(self, shown: Named, then: Sequence[Label]) -> None:
         case = self.case
         loop = self.driver.loop
         told = self._answers()
         if self._errors:
-            loop.raised(ADAPTER, self._errors[min(self._errors)], handled=True)
+            first = min(self._errors)
+            loop.raised(self._raiser(told[first][0]), self._errors[first], handled=True)
             self._name_ambiguity()
             return
         nearest = self._nearest(shown, then)[0].showing(shown)

@@ -138,13 +138,9 @@ class KeepsTheLock(Right):
             await asyncio.Event().wait()
         return await super().book(client)
 
-class Guard:
-    def check(self, lock):
-        assert not lock.locked(), "busy"
-
 class Raises(Right):
     async def book(self, client):
-        Guard().check(self.lock)  # An exception of the session itself would be the adapter's.
+        assert not self.lock.locked(), "busy"
         return await super().book(client)
 
 class Exits(Right):

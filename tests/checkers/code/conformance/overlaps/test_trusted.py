@@ -120,6 +120,24 @@ def test_an_exception_of_the_adapter_is_no_race(quorate, method):
     assert "the adapter raised AssertionError" in ran.out + ran.err
 
 
+ALONE = PROJECT.replace("class Session:", "class Session(Code):").replace("Code(), 0", "self, 0")
+
+
+@pytest.mark.parametrize("method", ["apply", "project"])
+def test_an_exception_of_a_session_that_is_itself_the_code_is_a_race(quorate, method):
+    project = ALONE.replace(f"# {method}", "assert self.most < 2")
+    ran = conformed(quorate, PROJECT, project, "overlaps")
+    assert ran.status == 1, ran.out + ran.err
+    assert "raised AssertionError" in ran.out
+    assert "the adapter raised" not in ran.out
+
+
+def test_a_session_with_a_library_behind_it_is_an_adapter(quorate):
+    project = "import hypothesis" + ALONE.replace("# apply", "assert self.most < 2")
+    ran = conformed(quorate, PROJECT, project, "overlaps")
+    assert ran.status == 2, ran.out + ran.err
+
+
 WORKER = """
 import asyncio
 from quorate.language import Spec, action, require
