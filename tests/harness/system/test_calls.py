@@ -265,7 +265,7 @@ def test_a_call_that_outlasts_its_time_limit_can_be_answered(tested, code):
     assert reason(tested(Renewal, varied(Renewing, code=code, renew=renew))) == ""
 
 
-class Attempt(Spec):
+class Unanswered(Spec):
     status: str = "new"
 
     @action
@@ -278,6 +278,8 @@ class Attempt(Spec):
         require(self.status == "paying")
         self.status = "failed"
 
+
+class Attempt(Unanswered):
     @action
     def answer(self) -> None:
         require(self.status == "paying")
@@ -333,6 +335,61 @@ def test_a_call_is_not_answered_while_the_code_handles_its_time_out(tested):
 
     adapter = varied(Attempting, code=TidyShop, give_up=give_up, concurrent=True)
     assert reason(tested(Attempt, adapter, stages=["overlaps"])) == ""
+
+
+class InTurnShop(Shop):
+    """One limit is around two tasks, and the code still awaits the first."""
+
+    async def charge(self):
+        first = asyncio.create_task(self.bank.charge("deposit"))
+        second = asyncio.create_task(self.bank.charge("rest"))
+        try:
+            async with asyncio.timeout(3):
+                return await first and await second
+        except TimeoutError:
+            second.cancel()
+            return "failed"
+
+
+class HedgingShop(Shop):
+    """A far deadline is around the nearer limit of `asyncio.wait`."""
+
+    async def charge(self):
+        with suppress(TimeoutError):
+            return await asyncio.wait_for(asyncio.create_task(self.hedge()), 30)
+        return "too late"
+
+    async def hedge(self):
+        async with asyncio.TaskGroup() as group:
+            request = group.create_task(self.bank.charge("rest"))
+            await asyncio.wait([request], timeout=3)
+            request.cancel()
+        return "failed"
+
+
+class ClosingShop(Shop):
+    """It gives its worker less time to end than the worker gives its call."""
+
+    async def charge(self):
+        with suppress(TimeoutError):
+            return await asyncio.wait_for(self.bank.charge("rest"), 10)
+        return "failed"
+
+    async def buy(self):
+        worker = asyncio.create_task(super().buy())
+        await asyncio.sleep(0.02)
+        try:
+            await asyncio.wait_for(worker, 5)
+        except TimeoutError:
+            self.status = "killed"
+
+
+@pytest.mark.parametrize("code", [InTurnShop, HedgingShop, ClosingShop])
+def test_a_call_times_out_by_its_nearest_limit(tested, code):
+    def give_up(self):
+        self.calls.first(self.bank, "charge", lambda key: key == "rest").time_out()
+
+    assert reason(tested(Unanswered, varied(Attempting, code=code, give_up=give_up))) == ""
 
 
 class Collection(Spec):
