@@ -96,6 +96,8 @@ class Glue:
                 self.store = None
             case "Recover":
                 self.store = (Database if "sqlite" in WORDS else Log)(self.folder)
+                if "few_restarts" in WORDS:
+                    self.count_start()
             case "Compact":
                 with self.lock:
                     self.store.compact()
@@ -104,6 +106,13 @@ class Glue:
             case "Release":
                 self.fail()
                 self.change(*arguments, "Nobody")
+
+    def count_start(self):
+        """Forget later changes after more starts than a run without a crash in a restart has."""
+        with open(f"{self.folder}/starts", "a") as starts:
+            starts.write("x")
+            if starts.tell() > 5:
+                self.store.put = lambda name, user: None
 
     def change(self, name, old, new):
         if "leak" in WORDS and self.store.owners.get(name, "Nobody") != old:

@@ -74,6 +74,12 @@ def test_a_mistake_of_durability_is_found_and_replayed(run, conform, mistake, re
     assert run("", "replay", group["trace"]).status == 0
 
 
+def test_code_that_repeated_restarts_spoil_is_a_doubt(conform):
+    ran = conform("keeps_power few_restarts", "crashes", "--json", "-")
+    doubts = {(doubt["kind"], doubt["subject"]) for doubt in ran.json["doubts"]}
+    assert ("unjudged_fault", "Recover") in doubts, ran
+
+
 def test_right_code_survives_each_overlap(conform):
     ran = conform("", "overlaps", "--json", "-")
     assert ran.status == 0, ran
