@@ -248,6 +248,9 @@ class CrashCase:
             count_trial(Fact.CRASHES, case.steps[:1])
         if not judgement:
             return self._unexplained(run, case, judgement, is_whole=is_whole)
+        for name in judgement.excused:
+            doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {self._action}")
+            self.record.doubt(doubt, "make the writes atomic")
         if not self._goes_on or case.lanes[1:]:
             return None
         if point > 0 or case.loss:

@@ -272,8 +272,8 @@ def _with_timers(random: Random, case: Case) -> Case:
 def _as_native_test(random: Random, case: Case) -> Case:
     """Half of these cases split a step, since crashes and overlaps are what this way adds."""
     design = case.subject.design
-    if design.network in (BAG, MAILBOXES):
-        return case
+    if design.network in (BAG, MAILBOXES):  # The glue of a program shows a plain list of messages.
+        return replace(case, attachment="IN_PROCESS") if case.attachment == PROGRAM else case
     splits = [(split,) for split in _splits(design)]
     return replace(
         case,

@@ -28,6 +28,8 @@ VARIED = [
     (11134,),  # It yields after a loop that lies before a crash.
     (20007, 20008, *when_deep(20001, 20002, 20013)),
     (30003, 30004, *when_deep(30001, 30002)),
+    (30278, *when_deep(30292, 30294)),  # A crash leaves out a write that no step reads.
+    *when_deep((30083,), (30252,)),
     (1071,),
     (8622,),  # A split step that ignores what it may not do still has a race.
     *when_deep((5076, 5079, 5086), (5801,), (5842,), (6256,), (6884,), (7047,), (7105,)),
