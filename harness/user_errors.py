@@ -131,24 +131,6 @@ def raised_by_code(error: BaseException, adapter: AnyAdapter) -> bool:
     return is_alone and in_library
 
 
-def is_itself_the_code(session: object) -> bool:
-    """True for a session with nothing behind it: no module, library or class that may be code."""
-    modules = [vars(sys.modules[name]) for name in modules_behind(session)]
-    return bool(modules) and not any(_may_have_code(module, session) for module in modules)
-
-
-def _may_have_code(module: dict[str, Any], session: object) -> bool:
-    """True unless a module has only adapters, sessions and specs, and imports no library."""
-    libraries = (x for x in _imported(module) if not x.__name__.startswith(_TOOLS))
-    if any(file_owner(vars(x).get("__file__") or "<") is Owner.PACKAGE for x in libraries):
-        return True
-    classes = (value for value in module.values() if issubclass(type(value), type))
-    others = (x for x in classes if not (_is_driving(x) or x in type(session).__mro__))
-    members = (member for kind in others for member in vars(kind).values())
-    has_methods = any(type(x) is FunctionType and is_own(x.__code__.co_filename) for x in members)
-    return has_methods or not is_adapters_module(module)
-
-
 def is_adapters_frame(frame: FrameType) -> bool:
     """True for a frame of an adapter's module; or of its session, if the code is there as well."""
     if not is_adapters_module(frame.f_globals):

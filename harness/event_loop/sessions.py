@@ -34,7 +34,7 @@ from ..adapter import (
 )
 from ..evidence.record import current_record
 from ..servers.protocols import DATABASE_LIBRARIES
-from ..user_errors import is_foreign, is_itself_the_code, outcome_of
+from ..user_errors import is_foreign, outcome_of
 from .frames import await_stack, innermost_line
 from .loop import SimulatedLoop
 from .patience import PATIENCE, Patience
@@ -103,6 +103,13 @@ class SessionDriver:
     def glue(self) -> Any:
         """The object with the user's methods: the session, or the one that it calls."""
         return self.session.glue if isinstance(self.session, LayeredSession) else self.session
+
+    @property
+    def is_itself_the_code(self) -> bool:
+        """True if the session has nothing behind it, so that its exceptions are the code's."""
+        if self._record is None or self.session is None or self.session is not self.glue:
+            return False
+        return self._record.has_no_code_but(type(self.session))
 
     def has(self, method: str) -> bool:
         """True if the session has a method."""
@@ -339,7 +346,7 @@ class SessionDriver:
         files = (frame.f_code.co_filename for frame, _ in walk_tb(error.__traceback__))
         if outcome is not Outcome.ADAPTER_ERROR or not any(map(is_foreign, files)):
             return False  # Without a frame of the user's, it is our own.
-        if is_itself_the_code(self.session):
+        if self.is_itself_the_code:
             return False
         self.loop.find_unretrieved()  # A task that has raised is the likelier cause.
         self.loop.raised(ADAPTER, error, handled=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from types import FrameType, ModuleType
 from typing import Any
 
@@ -16,10 +16,20 @@ _REACHING = (
     *("asyncio.selector_events", "asyncio.threads", "asyncio.unix_events"),
 )
 """The modules of Python through which a caller has work done in another process or thread."""
+_LOADING = "importlib", "runpy"
 _SYSTEM_CALLS = "system", "write", "kill", "fork", "posix_spawn"
 _STREAMS = io.TextIOWrapper, io.BufferedWriter, io.BufferedRWPair, io.FileIO
 UNTRACEABLE = {"ctypes", "cffi", "subprocess", "multiprocessing"}
 """An adapter with these imports may run code without a call that shows it."""
+
+
+def may_lead_to_code(name: str, known: Collection[str]) -> bool:
+    """False for an import from the `known` modules, from Quorate, or of Python's plain tools."""
+    if not name or name in known or name.rpartition(".")[0] in known:
+        return False
+    if name.startswith((*_REACHING, *UNTRACEABLE, *_LOADING)):
+        return True
+    return name.partition(".")[0] not in (*sys.stdlib_module_names, "quorate")
 
 
 class CallSearch:

@@ -25,7 +25,7 @@ from ..adapter import AnyAdapter, Control, StepRefused
 from ..assumptions import played_actions
 from ..direct import DirectAdapter
 from ..user_errors import BUGS, is_adapters_module, is_own, module_of, raised_by_code
-from .elsewhere import CallSearch
+from .elsewhere import CallSearch, may_lead_to_code
 from .lines import Gap, LineRecorder, ProbedFile, functions_of, with_cached_answers
 from .modules import OURS, has_flaws, is_code
 from .ownership import ImplementationCode
@@ -130,6 +130,16 @@ class StepRecord(LineRecorder):
     def is_separate(self) -> bool:
         """True if the code has files of its own. Otherwise the session may be the code."""
         return self.table.has("separate")
+
+    def has_no_code_but(self, session: type) -> bool:
+        """True if the code has only special methods beside a session's, and no way to others."""
+        classes = {kind.__qualname__ for kind in session.__mro__}
+        names = (function.code.co_qualname for function in self.functions)
+        others = (name for name in names if name.partition(".")[0] not in classes)
+        if not all(name.endswith("__") for name in others):
+            return False
+        known = {module.__name__ for module in self.code.modules}
+        return not any(may_lead_to_code(name, known) for name in self.code.imports)
 
     def watch_modules(self, modules: list[ModuleType]) -> None:
         """Probe the code and the adapter in some modules."""

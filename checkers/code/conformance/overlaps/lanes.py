@@ -31,7 +31,7 @@ from quorate.harness.lockstep.steps import BY_ENVIRONMENT, is_passive
 from quorate.harness.outside import note_limit, note_omission
 from quorate.harness.system.firings import FIRINGS, Firing
 from quorate.harness.system.keys import on_key
-from quorate.harness.user_errors import is_itself_the_code, outcome_of
+from quorate.harness.user_errors import outcome_of
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import State
@@ -413,7 +413,7 @@ class LaneRun:
 
     def _raiser(self, label: Label) -> str:
         """The name under which an exception of the session in a step ends the run."""
-        if not is_itself_the_code(self.driver.session):
+        if not self.driver.is_itself_the_code:
             return ADAPTER
         lanes = self.case.lanes
         names = (lane_name(lanes, at) for at, lane in enumerate(lanes) if label in lane)

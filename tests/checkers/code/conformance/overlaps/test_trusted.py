@@ -132,10 +132,22 @@ def test_an_exception_of_a_session_that_is_itself_the_code_is_a_race(quorate, me
     assert "the adapter raised" not in ran.out
 
 
-def test_a_session_with_a_library_behind_it_is_an_adapter(quorate):
-    project = "import hypothesis" + ALONE.replace("# apply", "assert self.most < 2")
+@pytest.mark.parametrize(
+    "behind",
+    [
+        "import hypothesis",
+        "import importlib.util",
+        "from lock import lock",
+        "def turn(): pass",
+        *when_deep("import socket"),
+    ],
+)
+def test_a_session_with_anything_behind_it_is_an_adapter(quorate, behind):
+    Path("lock.py").write_text("class Lock:\n    def turn(self): pass\nlock = Lock()")
+    project = behind + ALONE.replace("# apply", "assert self.most < 2")
     ran = conformed(quorate, PROJECT, project, "overlaps")
     assert ran.status == 2, ran.out + ran.err
+    assert "the adapter raised AssertionError" in ran.out + ran.err
 
 
 WORKER = """
