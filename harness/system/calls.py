@@ -11,12 +11,14 @@ from functools import partial
 from typing import Any, TypeVar, cast
 
 from quorate.language.base.attributes import assigned
+from quorate.support.omissions import OmissionKind
 
 from ..adapter import StepRefused
 from ..event_loop.frames import program_frames
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.threaded.threads import current_group, local, wait
 from ..evidence.record import impossible
+from ..outside import note_omission
 from .hosts import HostDown, called
 from .timers import HeldTimers, HostTimer, enclosing_limits
 from .waits import waits_for, would_cancel
@@ -49,6 +51,8 @@ class Call:
         self.result: Any = None
         self._calls = calls
         self._is_busy = False
+        self._outlasts_limit = False
+        """True if it has timed out by a limit that leaves it to the code to cancel the call."""
         self._held_work: set[Any] = set()
         """The tasks that an overlap was holding back when the step of its time-out ended."""
         self._error: Exception | None = None
@@ -104,14 +108,16 @@ class Call:
     def time_out(self) -> None:
         """Fire the first time limit that the caller has set, as with `asyncio.wait_for`."""
         self._require_open()
-        limits = self._calls._timers.limits_of(self._caller)
-        waiting = (limit for limit in limits if waits_for([limit.waiter], self._answer))
-        if not (timers := self._time_limits() or list(waiting)):
+        own = self._time_limits()
+        nearer = (x for x in self._calls._timers.limits_of(self._caller) if x.is_within(own))
+        if not (timers := own + [x for x in nearer if waits_for([x.waiter], self._answer)]):
             text = f"no time limit of asyncio is set around {self}"
             raise impossible(StepRefused(f"{text}; for a timer of the code's own, use `fire`"))
+        first = min(timers, key=lambda timer: timer.due)
         self._is_busy = True
+        self._outlasts_limit = not would_cancel(first.waiter, self._answer)
         _timed_out.get([]).append(self)
-        self._calls._timers.fire(min(timers, key=lambda timer: timer.due))
+        self._calls._timers.fire(first)
 
     def _time_limits(self) -> list[HostTimer]:
         """The nearest limits under which it began.
@@ -129,10 +135,15 @@ class Call:
 
     def _require_open(self) -> None:
         """Two steps that overlap must not both end it."""
-        if self._is_busy or self._held_work & self._calls._loop.held_tasks:
+        is_busy = self._is_busy and self not in _timed_out.get([])
+        if is_busy or self._held_work & self._calls._loop.held_tasks:
+            if self._outlasts_limit and self.is_open:
+                untried = f"an answer to `{self.method}` while the code handles its time-out"
+                note_omission(OmissionKind.OUT_OF_SCOPE.of(untried))
             raise impossible(StepRefused(f"another step is ending {self}"))
         if not self.is_open:
             raise impossible(StepRefused(f"nobody waits for {self}"))
+        self._outlasts_limit = False
 
     def _waited_for(self) -> Any:
         wait(self._calls._loop.scheduler, self._answer.done, None)

@@ -11,7 +11,7 @@ import inspect
 import sys
 import threading
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass
@@ -62,6 +62,10 @@ class HostTimer:
         """True until it fires, is cancelled, or dies with its host."""
         has_ended = self.is_fired or self.handle.cancelled() or self.host.dead
         return self.handle._scheduled and not has_ended
+
+    def is_within(self, limits: Collection[HostTimer]) -> bool:
+        """True if it was set under all of these time limits."""
+        return {*limits} <= {*self.handle._context.get(_limits, ())}
 
 
 class HeldTimers:

@@ -296,6 +296,14 @@ class TidyShop(HastyShop):
         return "failed"
 
 
+class CancellingShop(Shop):
+    async def charge(self):
+        with suppress(TimeoutError):
+            return await super().charge()
+        await asyncio.sleep(0.01)
+        return "failed"
+
+
 class RetryingShop(Shop):
     async def charge(self):
         with suppress(TimeoutError):
@@ -329,12 +337,34 @@ def test_a_deadline_that_is_not_the_calls_own_can_be_fired(tested, code):
     assert reason(tested(Attempt, varied(Attempting, code=code))) == ""
 
 
-def test_a_call_is_not_answered_while_the_code_handles_its_time_out(tested):
+@pytest.mark.parametrize(("code", "is_named"), [(TidyShop, True), (CancellingShop, False)])
+def test_a_call_is_not_answered_while_the_code_handles_its_time_out(tested, code, is_named):
     def give_up(self):
         self.calls.first(self.bank).time_out()
 
-    adapter = varied(Attempting, code=TidyShop, give_up=give_up, concurrent=True)
-    assert reason(tested(Attempt, adapter, stages=["overlaps"])) == ""
+    adapter = varied(Attempting, code=code, give_up=give_up, concurrent=True)
+    result = tested(Attempt, adapter, stages=["overlaps"])
+    assert reason(result) == ""
+    untried = "an answer to `charge` while the code handles its time-out"
+    assert (untried in [one.subject for one in result.omissions(beyond=False)]) is is_named
+
+
+class ForgettingShop(Shop):
+    async def charge(self):
+        with suppress(TimeoutError):
+            return await asyncio.wait_for(asyncio.shield(self.bank.charge(self.key())), 3)
+        return "failed"
+
+
+def test_the_step_of_a_time_out_may_give_the_late_answer(tested):
+    async def give_up(self):
+        call = self.calls.first(self.bank)
+        call.time_out()
+        await asyncio.sleep(0.01)
+        await call.answer()
+
+    adapter = varied(Attempting, code=ForgettingShop, give_up=give_up)
+    assert reason(tested(Unanswered, adapter)) == ""
 
 
 class InTurnShop(Shop):
@@ -367,6 +397,18 @@ class HedgingShop(Shop):
         return "failed"
 
 
+class BoundedShop(Shop):
+    """Its calls have their tasks before it sets their limit, under a deadline."""
+
+    async def charge(self):
+        with suppress(TimeoutError):
+            async with asyncio.timeout(30):
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(asyncio.gather(self.bank.charge("rest")), 3)
+                return "failed"
+        return "too late"
+
+
 class ClosingShop(Shop):
     """It gives its worker less time to end than the worker gives its call."""
 
@@ -384,7 +426,7 @@ class ClosingShop(Shop):
             self.status = "killed"
 
 
-@pytest.mark.parametrize("code", [InTurnShop, HedgingShop, ClosingShop])
+@pytest.mark.parametrize("code", [InTurnShop, HedgingShop, BoundedShop, ClosingShop])
 def test_a_call_times_out_by_its_nearest_limit(tested, code):
     def give_up(self):
         self.calls.first(self.bank, "charge", lambda key: key == "rest").time_out()
