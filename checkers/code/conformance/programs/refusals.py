@@ -7,9 +7,11 @@ from contextlib import suppress
 
 from quorate.harness.adapter import StepRefused
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
+from quorate.harness.outside import note_limit
 from quorate.harness.user_errors import RemoteException
 from quorate.language.base.kinds import Kind
 from quorate.language.values.labels import Label
+from quorate.support.omissions import OmissionKind
 from quorate.traces.formatting import step_text
 
 from ..runner.cases import OverlapCase
@@ -47,7 +49,9 @@ def after_refusals(
                 judgement = run.observe()
             except FAILURES as error:
                 return Failure.of(case, f"{text}, and", error)
-            if not (judgement or judgement.is_undecided):
+            if judgement.is_undecided:
+                note_limit(OmissionKind.UNJUDGED_STATE, [label.action])
+            elif not judgement:
                 return run.failure(case, text, judgement)
     return None
 

@@ -13,6 +13,7 @@ from quorate.harness.event_loop.disk import Change, Inode
 from quorate.harness.event_loop.files import ways_to_lose
 from quorate.harness.event_loop.schedule import FORGET, ZEROS, ScheduleDecision
 from quorate.harness.history import Answer, Call, CallerVariables, Observation, Refusal
+from quorate.harness.outside import note_broken
 from quorate.harness.programs import Program
 from quorate.harness.programs.session import ProgramSession
 from quorate.harness.programs.watching.watcher import FilePoint, Watcher
@@ -169,7 +170,9 @@ class ProgramRun:
         """Record the state, and have the history judged."""
         shown = self.session.project()
         self.history.add(Observation({x: shown[x] for x in shown if x not in self.hidden}))
-        return self._subjects.judge.judge(self.history)
+        judgement = self._subjects.judge.judge(self.history)
+        note_broken(judgement.broken, ", ".join(label.action for label in judgement.order))
+        return judgement
 
     def failure(self, case: OverlapCase, text: str, judgement: Judgement) -> Failure:
         """The failure for a history that the spec does not explain."""

@@ -80,6 +80,58 @@ def test_code_that_repeated_restarts_spoil_is_a_doubt(conform):
     assert ("unjudged_fault", "Recover") in doubts, ran
 
 
+POST = """
+from quorate.language import Spec, action, crash, invariant, require
+
+class Post(Spec):
+    is_debited: bool = False
+    network: set[int] = set()
+
+    @action
+    def debit(self) -> None:
+        require(not self.is_debited)
+        self.is_debited = True
+        self.network.add(1)
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+    @invariant
+    def is_conserved(self) -> bool:
+        return self.is_debited == (1 in self.network)
+"""
+BANK = """
+import os, sys
+from steps_library import serve
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.folder = folder
+
+    def apply(self, action):
+        for name in sys.argv[1:] if action == "debit" else ():
+            open(f"{self.folder}/{name}", "w").close()
+            os.sync()
+
+    def project(self):
+        names = " ".join(os.listdir(self.folder))
+        return {"is_debited": "debit" in names, "network": [1] * ("outbox" in names)}
+
+serve(Glue, 600, plain=True, message_variables=["network"])
+"""
+
+
+@pytest.mark.parametrize(("files", "is_broken"), [("debit outbox", True), ("debit+outbox", False)])
+def test_a_claim_that_a_lost_message_breaks_is_a_doubt(run, monkeypatch, files, is_broken):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=20")
+    Path("post.py").write_text(POST)
+    Path("registry.py").write_text(BANK)
+    ran = run(files, "conform", "post.py", "--stages", "crashes", "--workers", 1)
+    assert ran.status == 0, ran
+    assert ("is_conserved was false" in ran.out) is is_broken
+
+
 def test_right_code_survives_each_overlap(conform):
     ran = conform("", "overlaps", "--json", "-")
     assert ran.status == 0, ran
