@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, ClassVar, NamedTuple, Self
 
@@ -14,6 +14,7 @@ from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.external import ExternalAdapter
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
+from quorate.language.roles.switches import loss_switches
 from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import stored
@@ -223,6 +224,15 @@ class Search(ABC):
         if group is None:
             return None
         return Finding(stage, self.start.about, self.start.instance, group)
+
+
+def unsent_messages(work: CampaignWork) -> Iterator[Omission]:
+    """Say so if the spec could lose the message that a crash leaves unsent, but never does."""
+    switches = loss_switches(work.small[0].instance.spec)
+    losses = (small.instance.parameters.get(name) for small in work.small for name in switches)
+    if switches and not any(losses):
+        remedy = f"add an instance with `{switches[0]} = true`"
+        yield replace(OmissionKind.UNSENT_MESSAGE.of(switches[0]), own_remedy=remedy)
 
 
 def with_omissions(result: Conformance, omissions: Iterable[Omission]) -> Conformance:

@@ -9,12 +9,11 @@ from typing import Any, Self
 
 from quorate.harness.adapter import CancellableAdapter, loses_answers
 from quorate.language.ir.nodes import Kind
-from quorate.language.roles.switches import loss_switches
 from quorate.support.omissions import BaseKind, Omission, OmissionKind
 
 from ...stages import CampaignStage
 from ..campaign_plan import Part
-from ..campaign_work import CampaignWork, StartStates, with_omissions
+from ..campaign_work import CampaignWork, StartStates, unsent_messages, with_omissions
 from ..case_search import CaseSearch
 from ..result import Conformance, CrashCoverage
 from ..sampling.states import SampledStates
@@ -127,8 +126,5 @@ def _limits(work: CampaignWork, every: Sequence[CrashCoverage]) -> Iterator[Omis
         yield OmissionKind.NO_CRASH.of()
     if instance.spec is None and not can_crash:
         yield OmissionKind.NO_CRASH_KIND.of()
-    switches = loss_switches(instance.spec) if any(x.can_leave_unsent for x in every) else []
-    losses = (small.instance.parameters.get(name) for small in work.small for name in switches)
-    if switches and not any(losses):
-        remedy = f"add an instance with `{switches[0]} = true`"
-        yield replace(OmissionKind.UNSENT_MESSAGE.of(switches[0]), own_remedy=remedy)
+    if any(found.can_leave_unsent for found in every):
+        yield from unsent_messages(work)

@@ -54,6 +54,8 @@ class CrashRecord:
     unasked: set[str] = field(default_factory=set)
     """The actions whose forbidden steps have hung or raised."""
     has_files: bool = False
+    has_left_unsent: bool = False
+    """True if a run has passed although its crash may have lost a message."""
     struck: set[str] = field(default_factory=set)
     """The folders that a crash has named."""
     spared: dict[str, bool] = field(default_factory=dict)
@@ -248,6 +250,7 @@ class CrashCase:
             count_trial(Fact.CRASHES, case.steps[:1])
         if not judgement:
             return self._unexplained(run, case, judgement, is_whole=is_whole)
+        self.record.has_left_unsent |= bool(case.messages) and not judgement.is_exact
         for name in judgement.excused:
             doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {self._action}")
             self.record.doubt(doubt, "make the writes atomic")

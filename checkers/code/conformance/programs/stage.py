@@ -28,7 +28,7 @@ from quorate.traces.spec_run import SpecRun
 from ...interleaving import Interleaving
 from ...stages import CampaignStage, shrinking
 from ..campaign_plan import Part
-from ..campaign_work import CampaignWork, Search, StartStates, Turn, with_omissions
+from ..campaign_work import CampaignWork, Search, StartStates, Turn, unsent_messages, with_omissions
 from ..result import Conformance, OverlapCoverage
 from ..runner.cases import OverlapCase
 from ..sampling.sampler import OverlapSampler
@@ -237,6 +237,8 @@ class ProgramCrashSearch(ProgramSearch):
             yield OmissionKind.OUT_OF_SCOPE.of(_OTHER_MOMENTS)
             if not searches[0].subjects.adapter.zeros:
                 yield OmissionKind.NO_ZEROS.of("the option `zeros`")
+        if any(record.has_left_unsent for record in records):
+            yield from unsent_messages(work)
         seen = {action for record in records for action in record.is_seen if record.is_seen[action]}
         for action in sorted({x for record in records for x in record.is_seen} - seen):
             why = "the state after the crash does not show what its files have"

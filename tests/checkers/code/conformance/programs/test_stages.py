@@ -81,9 +81,10 @@ def test_code_that_repeated_restarts_spoil_is_a_doubt(conform):
 
 
 POST = """
-from quorate.language import Spec, action, crash, invariant, require
+from quorate.language import Spec, action, crash, drop, invariant, require
 
 class Post(Spec):
+    lossy: bool
     is_debited: bool = False
     network: set[int] = set()
 
@@ -92,6 +93,11 @@ class Post(Spec):
         require(not self.is_debited)
         self.is_debited = True
         self.network.add(1)
+
+    @drop
+    def lose(self) -> None:
+        require(self.lossy)
+        self.network.clear()
 
     @crash
     def reboot(self) -> None:
@@ -127,9 +133,10 @@ def test_a_claim_that_a_lost_message_breaks_is_a_doubt(run, monkeypatch, files, 
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=20")
     Path("post.py").write_text(POST)
     Path("registry.py").write_text(BANK)
-    ran = run(files, "conform", "post.py", "--stages", "crashes", "--workers", 1)
+    ran = run(files, "conform", "post.py", "--set", "lossy=false", "--stages", "crashes")
     assert ran.status == 0, ran
     assert ("is_conserved was false" in ran.out) is is_broken
+    assert ("left unsent by a crash" in " ".join(ran.out.split())) is is_broken
 
 
 def test_right_code_survives_each_overlap(conform):
