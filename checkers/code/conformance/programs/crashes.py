@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from random import Random
@@ -35,6 +35,7 @@ _BEFORE = -1  # in place of a point: the whole step is undone
 _AFTER = 0
 _LINGER = 0.02  # seconds for which file calls are awaited after an answer
 _LINGERING = 2  # cases of an action in which that is tried
+_ATOMIC = "make the writes atomic, or keep the variable in memory if only the glue records it"
 
 
 @dataclass
@@ -251,15 +252,29 @@ class CrashCase:
         if not judgement:
             return self._unexplained(run, case, judgement, is_whole=is_whole)
         self.record.has_left_unsent |= bool(case.messages) and not judgement.is_exact
-        for name in judgement.excused:
-            doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {self._action}")
-            self.record.doubt(doubt, "make the writes atomic")
+        self._doubt_writes(judgement.excused, _ATOMIC)
+        if case.is_of_restart:
+            self._judge_restart(run.session.project())
         if not self._goes_on or case.lanes[1:]:
             return None
         if point > 0 or case.loss:
             return self._later_failure(run, case, way=ALL)
         self._try_going_on(run, case, is_ahead=point == _BEFORE or self._repeats_restart())
         return None
+
+    def _doubt_writes(self, names: Iterable[str], remedy: str) -> None:
+        for name in sorted(names):
+            self.record.doubt(OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {self._action}"), remedy)
+
+    def _judge_restart(self, shown: Named) -> None:
+        """Name the variables whose values are neither those of one restart, nor those of two."""
+        twice = self._ends(*self.case.steps, *self.case.then)
+        ends = *self._ends(*self.case.steps), *twice
+        wrong = {*self._ahead}.intersection(*(_differing(end, shown) for end in ends))
+        if twice:
+            self._doubt_writes(wrong, "let the restart complete what an interrupted one has begun")
+        elif wrong:
+            note_limit(OmissionKind.UNJUDGED_STATE, [self._action])
 
     def _repeats_restart(self) -> bool:
         """True if the code restarts twice, and the spec does not say that this is like once."""
@@ -324,6 +339,7 @@ class CrashCase:
             *case.messages,
             *self.subjects.instance.roles.names(Role.NETWORK, sorted(ahead)),
         }
+        self.record.has_left_unsent |= bool(ahead & networks)
         if ahead & networks and not run.session.has_sent:
             why = "it sends a message, and Quorate cannot see if that comes before its sync"
             doubt = OmissionKind.UNJUDGED_FAULT.of(self._action, why)

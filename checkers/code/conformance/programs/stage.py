@@ -17,6 +17,7 @@ from quorate.harness.outside import note_limit
 from quorate.harness.programs.launcher import ON_LINUX
 from quorate.harness.programs.watching.calls import Unwatchable
 from quorate.language.base.kinds import Kind
+from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import Deadline
@@ -304,4 +305,15 @@ class ProgramOverlapSearch(ProgramSearch):
         omissions = [OmissionKind.UNJUDGED_OVERLAP.listing(blind)] if blind else []
         if unwatched := next((x.unwatched for x in searches if x.unwatched), ""):
             omissions.append(OmissionKind.OUT_OF_SCOPE.of("steps held at file calls", unwatched))
+        omissions += _restarts_alone(work.small[0].instance) if runs else ()
         return replace(with_omissions(result, omissions), overlaps=overlaps)
+
+
+def _restarts_alone(instance: Instance) -> list[Omission]:
+    """Say that nothing overlaps a restart, which is a part of the crash if it is no action."""
+    crashes, restarts = (
+        [action.name for action in instance.ir.actions if action.kind is kind]
+        for kind in (Kind.CRASH, Kind.RESTART)
+    )
+    subjects = (f"steps that reach the code during {name}" for name in restarts or crashes)
+    return [OmissionKind.OUT_OF_SCOPE.of(subject) for subject in subjects]

@@ -139,8 +139,64 @@ def test_a_claim_that_a_lost_message_breaks_is_a_doubt(run, monkeypatch, files, 
     assert ("left unsent by a crash" in " ".join(ran.out.split())) is is_broken
 
 
+JOURNAL = """
+from quorate.language import Spec, action, crash, require
+
+class Journal(Spec):
+    journal: bool = False
+    table: bool = False
+
+    @action
+    def deposit(self) -> None:
+        require(not (self.journal or self.table))
+        self.journal = True
+
+    @crash
+    def reboot(self) -> None:
+        self.table = self.table or self.journal
+        self.journal = False
+"""
+RECOVERY = """
+import os, sys
+from steps_library import serve
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.folder = folder
+
+    def apply(self, action):
+        if action == "deposit":
+            self.change("journal")
+        elif self.project()["journal"]:
+            for name in sys.argv[1:]:
+                self.change(name)
+
+    def change(self, name):
+        if name == "clear":
+            os.remove(f"{self.folder}/journal")
+        else:
+            open(f"{self.folder}/{name}", "w").close()
+        os.sync()
+
+    def project(self):
+        return {name: name in os.listdir(self.folder) for name in ("journal", "table")}
+
+serve(Glue, 600, plain=True)
+"""
+
+
+@pytest.mark.parametrize(("order", "doubts"), [("clear table", 1), ("table clear", 0)])
+def test_a_restart_must_complete_an_interrupted_one(run, monkeypatch, order, doubts):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=40")
+    Path("journal.py").write_text(JOURNAL)
+    Path("registry.py").write_text(RECOVERY)
+    ran = run(order, "conform", "journal.py", "--stages", "crashes", "--json", "-")
+    assert [doubt["subject"] for doubt in ran.json["doubts"]] == ["`table` in reboot"] * doubts
+
+
 def test_right_code_survives_each_overlap(conform):
     ran = conform("", "overlaps", "--json", "-")
+    assert "steps that reach the code during Recover" in ran.out
     assert ran.status == 0, ran
     assert ran.json["overlaps"]["cases"] > 5
     assert "which show only by luck" in ran.out
