@@ -65,20 +65,6 @@ def imports_of_one_file(tmp_path_factory):
     leases.reset_in_place.clear()
 
 
-@pytest.fixture(autouse=True, scope="module")
-def garbage_of_one_file(request):
-    """Caches grow to millions of objects, which every full collection would scan again.
-
-    Even one scan of each object takes a twentieth of the time. It pays where tests fork often,
-    since a small process forks faster, and where they run for long.
-    """
-    yield
-    folders = by_depth(("api", "cli", "checkers/code", "harness", "runtime", "support"), (".",))
-    if any(request.path.is_relative_to(Path(__file__).parent / one) for one in folders):
-        gc.collect()
-    gc.freeze()
-
-
 @pytest.fixture(autouse=True, scope="session")
 def manifests_of_the_checkout():
     """Each search for a model by name reads all manifests of the project. Ours stay the same."""
@@ -144,11 +130,10 @@ def instances_by_folder(request):
 
 @pytest.fixture(scope="module")
 def shared_interception():
-    """One for a whole file, since each scans the heap. In a deep run, each call makes its own."""
+    """One for a whole file. In a deep run, each call makes its own."""
     from quorate.harness.event_loop.intercepting import intercepting
 
     with by_depth(intercepting, nullcontext)():
-        gc.freeze()
         yield
 
 
@@ -226,12 +211,3 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
     parser.addoption("--changed", metavar="REF", help="only tests affected by changes since REF")
     parser.addoption("--seconds", type=float, default=50, help="with --changed: start none later")
     parser.addoption("--update", action="store_true", help="record golden files anew")
-
-
-_FORKING = "/interleaving/", "/test_overlap.py", "/test_pages.py", "_output[races]"
-
-
-@pytest.hookimpl(tryfirst=True, specname="pytest_collection_modifyitems")
-def pytest_forking_tests_first(items):
-    """These scan all objects and fork often, which is cheap only while the process is small."""
-    items.sort(key=lambda item: not any(one in item.nodeid for one in _FORKING))

@@ -98,6 +98,7 @@ class _CallApart:
     def result(self) -> Any:
         """Fork, and return what the function returns there, or raise what it raises."""
         _import_wanted()
+        prepare_heap()
         keeper.family()  # Servers outlast the fork.
         with pickling.sharing(self._given):
             caller = os.getpid()
@@ -178,6 +179,12 @@ def _forget_exit_functions() -> None:
     finalizers: Any = weakref.finalize
     finalizers._registry.clear()
     finalizers._registered_with_atexit = False
+
+
+def prepare_heap() -> None:
+    """Spare forks the search of a large heap, if this process has had to do with scheduled runs."""
+    if intercepting := sys.modules.get("quorate.harness.event_loop.intercepting"):
+        intercepting.search_before_forks()
 
 
 def _import_wanted() -> None:

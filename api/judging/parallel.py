@@ -23,6 +23,7 @@ from quorate.support.processes import FinishedTask, PoolInterrupted, ProcessDied
 from quorate.support.stalls import WorkerStalled
 from quorate.support.system import machine_memory
 
+from ..apart.calls import prepare_heap
 from ..cache.entries import engine_version
 from ..catalog.imports import start_afresh
 from ..catalog.loading import is_file, split
@@ -136,6 +137,8 @@ def _prepare(*, code: bool) -> None:
         import numpy.ma  # noqa: F401 - `numpy.unique` imports it
 
         from ..running import small_instances  # noqa: F401
+
+        prepare_heap()
     say_if_closed()
     load_kernels(False)
     load_kernels(True)

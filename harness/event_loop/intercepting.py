@@ -35,6 +35,7 @@ from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorT
 from typing import Any
 
 from quorate.language.base.sources import file_of_globals
+from quorate.support import heap
 from quorate.support.stalls import excused
 from quorate.support.system import POLLIN, POLLOUT
 
@@ -48,7 +49,7 @@ from .files import file_functions
 from .program_loops import make_loop, run_loop
 from .scheduler import NEVER, Scheduler, here, unscheduled
 from .servers.sockets import is_remote_server, unresolved
-from .set_order import hash_by_number
+from .set_order import hash_by_number, keep_hashes
 from .sockets import FIRST_FD, SimulatedSocket, is_local
 from .sqlite_commits import sqlite_methods
 from .sqlite_locks import reporting_commits, reporting_syncs, sleeping_virtually
@@ -74,7 +75,7 @@ _lock = threading.Lock
 _LOCKS = (_thread.LockType, _thread.RLock)
 _TAKING = "acquire", "release", "_acquire_restore"
 _SOCKET_CALLS = "send", "sendall", "sendto", "recv", "recv_into", "recvfrom", "accept"
-_FEW = 256  # objects that `gc.get_referrers` looks for faster than a loop in Python
+_SOUGHT = (*_LOCKS, threads.SimulatedLock, BuiltinFunctionType)  # on the heap, by their type
 _all_tasks = asyncio.all_tasks
 _users = 0
 _undo = ExitStack()
@@ -85,7 +86,7 @@ def intercepting() -> Iterator[None]:
     """Intercept until the outermost of these contexts ends. Entering that takes some 50 ms."""
     global _users
     if not _users:
-        with excused():  # It searches the heap, which takes seconds in a large program.
+        with excused():  # The first search of a large heap takes seconds.
             _install()
     _users += 1
     try:
@@ -94,6 +95,13 @@ def intercepting() -> Iterator[None]:
         _users -= 1
         if not _users:
             _undo.close()
+
+
+def search_before_forks() -> None:
+    """Search a large heap in this process, or each fork that intercepts would do it again."""
+    if not _users and heap.is_slow_to_search():
+        with intercepting():
+            wrap_all_locks_once()
 
 
 def number_newer_classes() -> None:
@@ -125,9 +133,11 @@ def _kill(real: Callable[[int, int], None], scheduler: Scheduler, pid: int, numb
 
 
 def _install() -> None:
-    if gc.get_freeze_count():  # the collector would not tell of frozen objects
-        gc.unfreeze()
-        _undo.callback(gc.freeze)
+    heap.thaw_for_full_collections(on=False)  # A run would take the callback for its own code.
+    _undo.callback(heap.thaw_for_full_collections, on=True)
+    if heap.is_slow_to_search():
+        with heap.set_aside(kept=_SOUGHT):
+            keep_hashes()
     _undo.callback(random.setstate, random.getstate())  # each run seeds it
     real_socket = escaping("it uses a real socket")
     methods: list[tuple[Any, str, Callable[..., Any]]] = [
@@ -296,13 +306,12 @@ def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[objec
         ours.update(map(id, getattr(replacement, "__closure__", None) or ()))
         if type(virtual := vars(replacement).get("_virtual")) is partial:
             ours.add(id(virtual.args))
-    holders = [
-        referrer for referrer in _referrers(old) if id(referrer) not in ours and referrer is not old
-    ]
+    ours.add(id(old))
+    holders = [referrer for referrer in heap.referrers(old) if id(referrer) not in ours]
     tuples = [holder for holder in holders if type(holder) is tuple]
     was_held = False
     # Not within the display below: the list that builds it would be found, and come to hold itself.
-    outer_holders = _referrers(tuples)
+    outer_holders = heap.referrers(tuples)
     for holder in (*holders, *outer_holders):
         replaced = []
         for value, put in [*_contents(holder)]:
@@ -317,18 +326,6 @@ def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[objec
             _undo.callback(_restore, holder, replaced)
             was_held = True
     return was_held
-
-
-def _referrers(objects: Collection[Any]) -> list[Any]:
-    """Like `gc.get_referrers`, which compares each reference on the heap with each argument."""
-    if len(objects) <= _FEW:
-        return gc.get_referrers(*objects) if objects else []
-    wanted = set(map(id, objects))
-    return [
-        candidate
-        for candidate in gc.get_objects()
-        if not wanted.isdisjoint(map(id, gc.get_referents(candidate)))
-    ]
 
 
 def _restore(holder: Any, replaced: Sequence[tuple[Any, Callable[[], object]]]) -> None:
@@ -418,9 +415,8 @@ def wrap_all_locks() -> None:
     methods = list[Any]()
     kinds = dict.fromkeys(map(id, _LOCKS), locks)
     kinds |= {id(threads.SimulatedLock): wrappers, id(BuiltinFunctionType): methods}
-    for candidate in gc.get_objects():
-        if id(type(candidate)) in kinds:
-            kinds[id(type(candidate))].append(candidate)
+    for candidate in heap.of_types(gc.get_objects(), _SOUGHT):
+        kinds[id(type(candidate))].append(candidate)
     new: dict[int, Any] = {id(lock): threads.SimulatedLock(lock) for lock in locks}
     new |= {id(wrapper._real): wrapper for wrapper in wrappers}
     # A condition keeps the methods of its lock.

@@ -17,6 +17,7 @@ from types import FunctionType, ModuleType
 from typing import Any
 
 from quorate.language.base.sources import module_file
+from quorate.support import heap
 
 from ..user_errors import is_own
 from .scheduler import here
@@ -41,8 +42,13 @@ class NumberedFuture(asyncio.Future[Any]):
 
 def hash_by_number(assign: Callable[[type, str, Any], None] = setattr) -> None:
     """Change the classes of asyncio and of the program. An object keeps its number for life."""
-    classes = set(filter(_is_plain, _subclasses(object)))
+    classes = _plain_classes()
     _number(classes, _instances(classes), assign)
+
+
+def keep_hashes() -> None:
+    """Note the hashes of the objects that `hash_by_number` will not find once they are frozen."""
+    _keep_addresses(_instances(_plain_classes()))
 
 
 def number_module(module: ModuleType) -> None:
@@ -83,12 +89,20 @@ def _reachable_instances(module: ModuleType, classes: set[type]) -> Iterator[obj
 def _number(
     classes: set[type], instances: Iterator[object], assign: Callable[[type, str, Any], None]
 ) -> None:
-    for instance in instances:
-        if id(instance) not in _hashes:  # it may be in a set already
-            _keep(instance, object.__hash__(instance))
+    _keep_addresses(instances)
     for cls in classes:
         # A spec may share the class, and a plain function would be read as its own method.
         assign(cls, "__hash__", partialmethod(_hash_of(cls, classes)))
+
+
+def _keep_addresses(instances: Iterator[object]) -> None:
+    for instance in instances:
+        if id(instance) not in _hashes:  # it may be in a set already
+            _keep(instance, object.__hash__(instance))
+
+
+def _plain_classes() -> set[type]:
+    return set(filter(_is_plain, _subclasses(object)))
 
 
 def _subclasses(base: type) -> Iterator[Any]:
@@ -108,7 +122,7 @@ def _instances(classes: set[type]) -> Iterator[object]:
     """
     if classes:
         near = gc.get_referrers(*classes) if len(classes) <= _FEW else gc.get_objects()
-        yield from (candidate for candidate in near if type(candidate) in classes)
+        yield from heap.of_types(near, classes)
 
 
 def _is_plain(cls: Any) -> bool:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import gc
 import inspect
 import sys
 import threading
@@ -20,6 +19,7 @@ from typing import Any
 from quorate.language.base.attributes import replaced
 from quorate.language.base.diagnostics import read_source
 from quorate.language.base.sources import nested
+from quorate.support import heap
 from quorate.support.files import from_here
 
 from ..user_errors import is_own
@@ -214,6 +214,6 @@ def functions_of(modules: list[ModuleType]) -> list[FunctionType]:
     # The collector does not list objects that were frozen before a fork.
     found: list[object] = [*reachable_functions(modules)]
     if not all(module.__name__.startswith(OURS) for module in modules):
-        found += gc.get_referrers(*scopes.values())
+        found += heap.referrers(scopes.values())
     functions = dict.fromkeys(one for one in found if type(one) is FunctionType)
     return [function for function in functions if id(function.__globals__) in scopes]

@@ -10,6 +10,7 @@ from quorate.harness.event_loop.intercepting import (
     wrap_all_locks,
     wrap_all_locks_once,
 )
+from quorate.support import heap
 from quorate.support.stalls import is_excused
 
 
@@ -35,12 +36,7 @@ def test_an_interception_leaves_nothing_that_the_next_has_to_look_through():
     def holders():
         with intercepting():
             pass
-        was_frozen = gc.get_freeze_count()
-        gc.unfreeze()
-        count = len(gc.get_referrers(os.kill))
-        if was_frozen:
-            gc.freeze()
-        return count
+        return len(heap.referrers([os.kill]))
 
     first = holders()
     assert holders() <= first

@@ -1,7 +1,6 @@
 """One step on the scheduled loop: when it ends, and what becomes of work after its answer."""
 
 import asyncio
-import gc
 import itertools
 import math
 import random
@@ -315,11 +314,7 @@ class StuckCounter(Counter):
 
 
 def test_a_threaded_step_that_waits_for_a_lock_of_the_import_is_refused():
-    gc.unfreeze()  # as in the command
-    try:
-        found = conform(instantiate(Once), StuckCounter(), stages=["transitions"])
-    finally:
-        gc.freeze()
+    found = conform(instantiate(Once), StuckCounter(), stages=["transitions"])
     assert found.agreement.value == "diverged"
 
 

@@ -24,6 +24,7 @@ from quorate.harness import outside
 from quorate.harness.event_loop.intercepting import (
     intercepting,
     number_newer_classes,
+    search_before_forks,
     wrap_all_locks,
 )
 from quorate.harness.event_loop.plain_hosts import host_plain_functions
@@ -155,6 +156,7 @@ def interleave(
     def tell() -> None:
         progress("found a failure, and shrinking it" if shared[2] else counted(shared[0], "run"))
 
+    search_before_forks()
     number_newer_classes()
     pool = ForkPool(on_wait=tell, on_interrupt=stop)
     (finished,) = pool.run(searching, [None])

@@ -11,6 +11,8 @@ from pathlib import Path
 from traceback import walk_stack
 from typing import Any
 
+from quorate.support import heap
+
 from .expiry import SHIFT
 
 _FOLDER = Path(__file__).with_name("lua")
@@ -92,7 +94,7 @@ def text_of(name: bytes) -> bytes | None:
         callers = walk_stack(sys._getframe(1))
         variables = [value for frame, _ in callers for value in frame.f_locals.values()]
         nearby = _search(name, variables, _NEARBY)
-        _texts[name] = nearby or _search(name, [sys.modules, *variables, *gc.get_objects()])
+        _texts[name] = nearby or _search(name, [sys.modules, *variables, *heap.all_objects()])
         variables.clear()
     return _texts[name]
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import hashlib
 import inspect
 import os
@@ -17,8 +16,8 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path, PurePath
 from types import FunctionType, MethodType
-from typing import Any
 
+from quorate.support import heap
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here, read_text
 from quorate.support.keeper import family
@@ -272,7 +271,6 @@ def close_pools(database: str) -> None:
                 if hasattr(connection, "close_pool"):
                     connection.close_pool()
     if sqlalchemy := sys.modules.get("sqlalchemy.engine"):
-        engines: list[Any] = [it for it in gc.get_objects() if type(it) is sqlalchemy.Engine]
-        for engine in engines:
+        for engine in heap.of_types(heap.referrers([sqlalchemy.Engine]), [sqlalchemy.Engine]):
             if engine.url.database == database:
                 engine.dispose(close=not engine.dialect.is_async)

@@ -1,7 +1,6 @@
 """One server of each kind for a process of tests, and a way to run a program on them."""
 
 import functools
-import gc
 import inspect
 import shutil
 
@@ -72,7 +71,6 @@ def redis_database():
 def intercepted():
     """Needed by `scheduled_run` and `scheduled`. The drivers have to be imported before."""
     with intercepting():
-        gc.freeze()
         yield
 
 

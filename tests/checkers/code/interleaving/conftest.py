@@ -1,4 +1,3 @@
-import gc
 import os
 import tempfile
 
@@ -11,9 +10,8 @@ from quorate.tests.depth import by_depth
 
 @pytest.fixture(autouse=True, scope="module")
 def intercepted_once():
-    """Each interception looks at every object, and the suite's process has millions."""
+    """Many tests here make runs themselves, without a search that would intercept."""
     with intercepting():
-        gc.freeze()
         yield
 
 

@@ -1,7 +1,6 @@
 """Threads under the scheduler: where they change, and how far their orders are all tried."""
 
 import asyncio
-import gc
 from functools import partial
 
 import pytest
@@ -11,7 +10,6 @@ from quorate.checkers.code.interleaving.enumeration import ChoiceRecorder, Threa
 from quorate.checkers.code.interleaving.reduction import enumeration as reduced
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.checkers.code.interleaving.running import run
-from quorate.harness.event_loop import intercepting
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.threaded.threads import as_program
 from quorate.support.errors import UsageError
@@ -75,12 +73,8 @@ def test_the_exception_of_an_awaited_job_is_retrieved():
 @shallow_cases("among all objects")
 @pytest.mark.parametrize("few", [0, 10**6], ids=["among all objects", "among referrers"])
 def test_locks_that_were_made_on_import_wait_in_virtual_time(few, monkeypatch):
-    monkeypatch.setattr(intercepting, "_FEW", few)
-    gc.unfreeze()  # as in the command
-    try:
-        assert search(threaded.locks_of_import, 8)
-    finally:
-        gc.freeze()
+    monkeypatch.setattr("quorate.support.heap._FEW", few)
+    assert search(threaded.locks_of_import, 8)
 
 
 def test_a_plain_function_that_deadlocks_names_the_line_of_each_thread():

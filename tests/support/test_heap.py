@@ -1,0 +1,140 @@
+"""A frozen heap is read once, and still nothing in it is missed."""
+
+import subprocess
+import sys
+import textwrap
+
+import pytest
+
+IMPORTS = """
+import gc, time
+from quorate.support import heap
+from quorate.support.heap import referrers, set_aside
+"""
+
+
+def in_a_new_process(script):
+    """Freezing is for the whole process, and this one has a large heap that is frozen already."""
+    done = subprocess.run(
+        [sys.executable, "-c", IMPORTS + textwrap.dedent(script)], capture_output=True, text=True
+    )
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize("few", [0, 10**6], ids=["in batches", "by the collector"])
+def test_referrers_are_those_of_a_plain_search(few):
+    in_a_new_process(f"""
+        import random
+        heap._FEW = {few}
+        chance = random.Random(1)
+        tokens = [[] for _ in range(5)]
+        boxes = [[] for _ in range(20)]
+        for _ in range(60):
+            change = chance.randrange(6)
+            if change == 0:
+                with set_aside(kept=()):
+                    pass
+            elif change == 1:
+                gc.freeze()
+            elif change == 2:
+                chance.choice(boxes).clear()
+            elif change == 3:
+                boxes.append([chance.choice(tokens)])
+            else:
+                chance.choice(boxes).append(chance.choice(tokens))
+            if heap._mark:
+                wanted = chance.sample(tokens, 2)
+                plain = [b for b in boxes if any(x is y for x in b for y in wanted)]
+                assert set(map(id, referrers(wanted))) == set(map(id, [*plain, tokens, wanted]))
+        """)
+
+
+def test_a_function_that_moves_from_a_local_variable_to_a_frozen_object_is_found():
+    in_a_new_process("""
+        box = []
+        with set_aside(kept=()):
+            pass
+
+        def search_beside_a_local():
+            clock = time.process_time
+            referrers([clock])
+
+        search_beside_a_local()
+        box.append(time.process_time)
+        assert any(holder is box for holder in referrers([time.process_time]))
+        """)
+
+
+def test_a_reference_of_native_code_costs_one_search():
+    in_a_new_process("""
+        import ctypes
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(time.process_time))
+        box = []
+        with set_aside(kept=()):
+            pass
+        referrers([time.process_time])
+        unfreeze = gc.unfreeze
+        gc.unfreeze = None
+        referrers([time.process_time])
+        gc.unfreeze = unfreeze
+        box.append(time.process_time)
+        assert any(holder is box for holder in referrers([time.process_time]))
+        """)
+
+
+def test_a_second_interception_reads_no_large_heap_and_misses_nothing():
+    in_a_new_process("""
+        import threading, types
+        from datetime import datetime
+        from quorate.harness.event_loop.intercepting import intercepting, wrap_all_locks
+
+        class Peer:
+            pass
+
+        Peer.__module__ = "asyncio.locks"
+        peers = {Peer() for _ in range(20)}
+        data = [[] for _ in range(2 * heap._LARGE)]
+        old = [time.time, datetime.now, threading.Lock()]
+
+        def is_replaced(*holders):
+            before = [id(value) for holder in holders for value in holder]
+            with intercepting():
+                wrap_all_locks()
+                assert all(peer in peers for peer in [*peers])
+                return not {id(value) for holder in holders for value in holder} & {*before}
+
+        assert is_replaced(old)
+        assert len(gc.get_objects()) < heap._LARGE
+        unfreeze = gc.unfreeze
+        gc.unfreeze = None
+        assert is_replaced(old)
+        gc.unfreeze = unfreeze
+        data[0] += [time.monotonic, datetime.utcnow, threading.Lock()]
+        assert is_replaced(old, data[0])
+        data[1] += [time.sleep, datetime.now, threading.Lock()]
+        peers |= {Peer() for _ in range(20)}
+        gc.freeze()
+        assert is_replaced(old, data[0], data[1])
+        """)
+
+
+@pytest.mark.parametrize("is_frozen_by_the_program", [False, True])
+def test_a_full_collection_frees_what_only_we_have_frozen(is_frozen_by_the_program):
+    in_a_new_process(f"""
+        import weakref
+        from quorate.harness.event_loop.intercepting import intercepting
+
+        class Cycle:
+            pass
+
+        cycle = Cycle()
+        cycle.data = [cycle, *([] for _ in range(2 * heap._LARGE))]
+        reference = weakref.ref(cycle)
+        if {is_frozen_by_the_program}:
+            gc.freeze()
+        with intercepting():
+            pass
+        del cycle
+        gc.collect()
+        assert (reference() is not None) == {is_frozen_by_the_program}
+        """)
