@@ -6,8 +6,8 @@ import pytest
 
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import TrapKind
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.verifier import verify
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_search import always_possible, reference_search
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 

@@ -6,7 +6,7 @@ Independent of the front end: what it says about an engine does not rest on the 
 from __future__ import annotations
 
 from quorate.language.ir.nodes import SpecIR
-from quorate.language.ir.text.parser import parse_ir
+from quorate.tests.language.ir.parser import parse_ir
 
 _TEXT = """
 (spec two-phase-commit

@@ -10,26 +10,10 @@ from . import types
 from .sexpr import Node, SexprAtom, form, quoted, write
 
 
-class ParsedDictDefault:
-    """The default of a dict that was parsed from text. It equals the value that was printed."""
-
-    def __init__(self, text: str) -> None:
-        self.text = text
-
-    def __repr__(self) -> str:
-        return self.text
-
-    def __eq__(self, other: object) -> bool:
-        return self.text == _text(other)
-
-    def __hash__(self) -> int:
-        return hash(self.text)
-
-
-def _text(default: object) -> str:
+def default_text(default: object) -> str:
     """A `repr` that is the same in every process."""
     if isinstance(default, set | frozenset):
-        return f"set({', '.join(sorted(map(_text, default)))})"
+        return f"set({', '.join(sorted(map(default_text, default)))})"
     return re.sub(r" at 0x\w+", "", repr(default))
 
 
@@ -47,7 +31,7 @@ def type_node(kind: types.Type) -> Node:
             return form("int", str(low), str(high))
         case types.DictType(key=key, value=value, capacity=capacity):
             plain = form("dict", type_node(key), type_node(value), *_optional(capacity))
-            words = map(string_word, (kind.family, _text(kind.default)))
+            words = map(string_word, (kind.family, default_text(kind.default)))
             return plain if kind.family == "dict" else form("family", *words, plain)
         case types.RecordType("tuple", fields):
             return form("tuple", *(type_node(inner) for _, inner in fields))

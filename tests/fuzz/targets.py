@@ -20,7 +20,6 @@ from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.validation import ValidationLimits, read_log, validate
 from quorate.language import instantiate
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.tlaplus.modules.finding import ModuleFinder
@@ -29,6 +28,7 @@ from quorate.language.tlaplus.pluscal.writing import translated_file
 from quorate.language.values.labels import Label, Trap
 from quorate.support.errors import UsageError
 from quorate.tests.fuzz.everything import Everything
+from quorate.tests.language.ir.parser import IRSyntaxError, parse_ir
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.interchange.matching import match_trace
 from quorate.traces.interchange.reading import read_foreign

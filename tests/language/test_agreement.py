@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from quorate.language import Instance, Spec, instantiate
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition, Trap, Trapped
 from quorate.tests.depth import by_depth
+from quorate.tests.language.ir.parser import parse_ir
 
 from .author_spec import Lock
 from .feature_specs import SPECS as FEATURE_SPECS

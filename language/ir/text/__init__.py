@@ -1,1 +1,1 @@
-"""The IR as text: a canonical printer, and its parser."""
+"""The IR as text: a canonical printer. Its parser is `tests/language/ir/parser.py`."""

@@ -1,4 +1,4 @@
-"""Canonical text of an IR: the same text for equal IR, read back by `parser.py`.
+"""Canonical text of an IR: the same text for equal IR, which the tests read back.
 
     (spec NAME
       (sort rms 3) (enum Vote YES NO) (record Prepared (rm (node rms)))

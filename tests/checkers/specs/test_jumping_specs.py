@@ -10,7 +10,6 @@ import pytest
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.language import SpecErrors
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.symmetry.order_dependence import dependences
@@ -18,6 +17,7 @@ from quorate.language.values.labels import Trap
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.jumps import SPEC, jumping_source
 from quorate.tests.generated.sources import instance_of
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_search import reference_search
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 
 from quorate.language.ir.nodes import SpecIR
-from quorate.language.ir.text.parser import parse_ir
+from quorate.tests.language.ir.parser import parse_ir
 
 FIELDS = {"Ask": ("bal",), "Told": ("who", "bal", "old"), "Done": ("who", "ok")}
 TYPES = {"who": "(node nodes)", "bal": "(int 0 2)", "old": "(option (int 0 1))", "ok": "bool"}

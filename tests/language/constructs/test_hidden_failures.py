@@ -7,10 +7,10 @@ import pytest
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.bmc import search
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.plain_lists import first_steps, instance
+from quorate.tests.language.ir.parser import parse_ir
 
 SEARCHES = [
     "t = any(6 // (x - i) for x in S)",

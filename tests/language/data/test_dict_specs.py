@@ -13,7 +13,6 @@ from quorate.checkers.code.validation.persistent import shared
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.language.ir.dicts import dict_of
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.types import BOOL, IntType, OptionType
 from quorate.language.symmetry.order_dependence import dependences
@@ -21,6 +20,7 @@ from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.language.values.core import order_key
 from quorate.language.values.domains import values_of
 from quorate.tests.generated.sources import instance_of
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_search import reference_search
 from quorate.traces.differences import differences
 from quorate.traces.formatting import show

@@ -15,10 +15,10 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import Instance, SpecErrors
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.sources import instance_of
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.traces.formatting import show
 from quorate.traces.itf.values import ValueCodec
 

@@ -11,8 +11,8 @@ from quorate.checkers.result import PropertyVerdict
 from quorate.checkers.specs.review.proofs import follows_from_types
 from quorate.language import SpecErrors, UsageError
 from quorate.language.formulas import temporal
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
+from quorate.tests.language.ir.parser import parse_ir
 
 SPEC = '''
 from quorate.language import *

@@ -30,9 +30,9 @@ from quorate.language import (
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.evaluation.expressions import EvaluationFrame, ExpressionEvaluator
 from quorate.language.ir.nodes import Fairness
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
+from quorate.tests.language.ir.parser import parse_ir
 
 
 class Phase(Enum):

@@ -8,7 +8,6 @@ import pytest
 
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Kind, TrapKind
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.types import (
     BOOL,
     BagType,
@@ -28,6 +27,7 @@ from quorate.language.values.core import FrozenBag, FrozenMap, Node, order_key
 from quorate.language.values.domains import values_of
 from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.language.values.universe import Universe
+from quorate.tests.language.ir.parser import parse_ir
 
 DECLARATIONS = """
   (sort peers 3)

@@ -3,10 +3,10 @@
 import pytest
 
 from quorate.language.evaluation.evaluator import IREvaluator
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.ltl.runs import Run
+from quorate.tests.language.ir.parser import parse_ir
 
 SPEC = """(spec dial (variable x (int 0 2) (coerce :(int 0 2) 0))
   (assumed moves temporal (atom action () #true) (formula (eventually (is action 0 0))) #true)

@@ -6,11 +6,12 @@ import pytest
 from hypothesis import given, settings
 
 from quorate.language.ir.nodes import SpecIR
-from quorate.language.ir.sexpr import WIDTH, read, write
-from quorate.language.ir.text.parser import IRSyntaxError, parse_ir
+from quorate.language.ir.sexpr import WIDTH, write
 from quorate.language.ir.text.printer import print_ir
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec, specs
+from quorate.tests.language.ir.parser import IRSyntaxError, parse_ir
+from quorate.tests.language.ir.sexpr_reader import read
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 CANONICAL = """\

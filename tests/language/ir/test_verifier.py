@@ -32,7 +32,6 @@ from quorate.language.ir.nodes import (
     Stmt,
     Var,
 )
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.types import (
     BOOL,
     EnumType,
@@ -47,6 +46,7 @@ from quorate.language.ir.types import (
 )
 from quorate.language.ir.verifier import verify
 from quorate.tests.generated.ir.specs import random_spec, specs
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 SMALL = IntType(0, 3)

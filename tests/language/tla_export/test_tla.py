@@ -37,11 +37,11 @@ from quorate.language import (
 )
 from quorate.language import Node as Member
 from quorate.language.evaluation.evaluator import IREvaluator
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_search import reference_search
 
 from ..test_ir_golden import CASES, GOLDEN

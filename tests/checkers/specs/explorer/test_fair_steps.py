@@ -9,10 +9,10 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic import bmc
 from quorate.language.instance import Instance
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.tests.depth import by_depth
+from quorate.tests.language.ir.parser import parse_ir
 
 STATES = range(5)
 GOAL = 4

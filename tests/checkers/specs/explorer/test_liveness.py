@@ -35,9 +35,9 @@ from quorate.language import (
     within,
 )
 from quorate.language.instance import Instance
-from quorate.language.ir.text.parser import parse_ir
 from quorate.support.limits import LimitReached
 from quorate.tests.generated.ir.progress import progress_instance
+from quorate.tests.language.ir.parser import parse_ir
 
 
 class Token(Spec):

@@ -12,7 +12,6 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.explorer import check, explore, width_choice
 from quorate.checkers.specs.explorer.distributed import actors
 from quorate.language.instance import Instance
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
 from quorate.language.values.labels import Trap
@@ -21,6 +20,7 @@ from quorate.tests.checkers.specs.explorer.store.small import squeeze
 from quorate.tests.checkers.specs.explorer.store.test_parts import Hosts
 from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.specs import random_spec
+from quorate.tests.language.ir.parser import parse_ir
 
 COUNTERS = """
 (spec counters

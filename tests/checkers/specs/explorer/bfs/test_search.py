@@ -10,10 +10,10 @@ import pytest
 from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict
 from quorate.checkers.specs.explorer import SearchProgress, explore
 from quorate.language.instance import Instance
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_search import reference_search
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 

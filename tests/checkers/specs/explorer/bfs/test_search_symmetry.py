@@ -26,8 +26,8 @@ from quorate.language import (
     step_property,
 )
 from quorate.language.instance import Instance
-from quorate.language.ir.text.parser import parse_ir
 from quorate.tests.checkers.specs.explorer.bfs.test_search import instance
+from quorate.tests.language.ir.parser import parse_ir
 
 
 @pytest.mark.parametrize("wide", [False, True])

@@ -15,13 +15,13 @@ from quorate.checkers.specs.explorer.lowering.symmetry import SymmetryEmitter
 from quorate.checkers.specs.explorer.states.codec import StateCodec
 from quorate.checkers.specs.explorer.states.layout import StateLayout
 from quorate.language.ir import types
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.values.core import FrozenBag, FrozenMap, Value
 from quorate.language.values.domains import values_of
 from quorate.language.values.universe import Universe
 from quorate.tests.checkers.specs.explorer.agreement import renamed
 from quorate.tests.checkers.specs.explorer.native_calls import Words
 from quorate.tests.depth import by_depth
+from quorate.tests.language.ir.parser import parse_ir
 
 A = "(node a)"
 B = "(node b)"

@@ -12,12 +12,12 @@ from quorate.checkers.specs.explorer.jit.fingerprint import fingerprint
 from quorate.checkers.specs.explorer.jit.native import NativeSpec, compile_instance
 from quorate.checkers.specs.explorer.states.layout import LayoutError
 from quorate.language.ir.nodes import SourceSpan, SpecIR
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.values.core import FrozenBag, State
 from quorate.language.values.labels import Trap
 from quorate.tests.checkers.specs.explorer.agreement import Agreement, compiled
 from quorate.tests.checkers.specs.explorer.native_calls import LIMIT, Calls
 from quorate.tests.generated.ir.specs import random_spec
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.two_phase_commit_ir import two_phase_commit
 
 CHOICES = """

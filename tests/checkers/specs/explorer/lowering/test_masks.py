@@ -9,10 +9,10 @@ from quorate.checkers.specs.explorer.lowering.masks import SetFilterMaskBuilder
 from quorate.checkers.specs.explorer.lowering.rewriting import conjuncts
 from quorate.checkers.specs.explorer.lowering.safety import cannot_trap
 from quorate.language.ir.nodes import Apply, Comprehension, Expr, Op, SpecIR, Var
-from quorate.language.ir.text.parser import parse_ir
 from quorate.tests.checkers.specs.explorer.agreement import Agreement, narrow_layouts
 from quorate.tests.depth import sample
 from quorate.tests.generated.ir.selections import HEAD, UNION, random_selections
+from quorate.tests.language.ir.parser import parse_ir
 
 
 def _spec(predicate: str) -> SpecIR:

@@ -19,10 +19,10 @@ from quorate.checkers.specs.explorer.store import (
     tree,
 )
 from quorate.language.instance import Instance
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.tests.checkers.specs.explorer.bfs import test_search
 from quorate.tests.depth import when_deep
+from quorate.tests.language.ir.parser import parse_ir
 
 _PADDING = "\n  (variable padding (map (int 0 40) (int 0 3)) (each :(map (int 0 40) (int 0 3)) 1))"
 

@@ -27,12 +27,12 @@ from quorate.checkers.specs.symbolic.prove.ranking import (
 from quorate.checkers.specs.symbolic.prove.theory import LogicTransitionSystem
 from quorate.language import instantiate
 from quorate.language.base.diagnostics import SpecErrors
-from quorate.language.ir.text.parser import parse_ir
 from quorate.language.ir.text.printer import print_ir
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.generated.sources import instance_of, loaded
+from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_progress import Answer, Runs
 
 DOOR = """\

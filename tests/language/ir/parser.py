@@ -1,4 +1,4 @@
-"""Reads IR text (`printer.py` shows the form): `parse_ir(print_ir(spec)) == spec`.
+"""Reads IR text in the form of `language/ir/text/printer.py`: `parse_ir(print_ir(spec)) == spec`.
 
 Types that the text leaves out are the natural ones. What is read is well-formed text, not yet a
 well-formed spec: run `verify` on it.
@@ -13,10 +13,9 @@ from functools import partial
 from typing import Any, TypeVar
 from urllib.parse import unquote
 
-from ...ltl.formulas import Formula, Operator
-from .. import types
-from ..dicts import dict_of
-from ..nodes import (
+from quorate.language.ir import types
+from quorate.language.ir.dicts import dict_of
+from quorate.language.ir.nodes import (
     Action,
     ActionSteps,
     Apply,
@@ -53,9 +52,16 @@ from ..nodes import (
     Var,
     Variable,
 )
-from ..sexpr import IRSyntaxError, Node, SexprAtom, SexprList, error, read, unquoted
-from ..signatures import IllTypedError, element_type, natural_fold_type, natural_type
-from ..type_text import ParsedDictDefault
+from quorate.language.ir.sexpr import Node, SexprAtom, SexprList
+from quorate.language.ir.signatures import (
+    IllTypedError,
+    element_type,
+    natural_fold_type,
+    natural_type,
+)
+from quorate.language.ir.type_text import default_text
+from quorate.language.ltl.formulas import Formula, Operator
+from quorate.tests.language.ir.sexpr_reader import IRSyntaxError, error, read, unquoted
 
 __all__ = ["IRSyntaxError", "parse_ir"]
 
@@ -69,6 +75,22 @@ _DECLARATIONS = (
     "sort, enum, record, variable, start, action, constraint, property, assumed, refinement, "
     "weak_fairness, strong_fairness, hidden, trusts_symmetry"
 )
+
+
+class ParsedDictDefault:
+    """The default of a dict that was parsed from text. It equals the value that was printed."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+
+    def __repr__(self) -> str:
+        return self.text
+
+    def __eq__(self, other: object) -> bool:
+        return self.text == default_text(other)
+
+    def __hash__(self) -> int:
+        return hash(self.text)
 
 
 def parse_ir(text: str) -> SpecIR:
