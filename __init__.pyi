@@ -1,1 +1,1 @@
-# With this file, mypy prefers the checkout to the `quorate-stubs` of .ci/stubs.py.
+# Type checkers take `quorate` for a typed package by this file and py.typed. Python ignores both.

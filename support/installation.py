@@ -19,7 +19,6 @@ TOOL_PACKAGES = (
     "reports",
     "runtime",
     "support",
-    "tools",
     "traces",
 )
 PACKAGES = (*PROTOCOL_PACKAGES, *TOOL_PACKAGES)

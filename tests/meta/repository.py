@@ -64,12 +64,13 @@ LAYERS: dict[str, set[str] | None] = {
         *SPECS,
         *SHARED,
     },
-    "cli": EVERYTHING,
     "tools": EVERYTHING,
     "tests": EVERYTHING,
     "benchmarks": EVERYTHING,
     "docs": EVERYTHING,
 }
+NOT_SHIPPED = {"tests", "benchmarks", "docs", "tools"}
+LAYERS["cli"] = LAYERS.keys() - NOT_SHIPPED
 STANDARD_LIBRARY_ONLY = {"implementations", *SHARED}
 # Messages and generated code rightly name the other layers, as in advice to import from `models`.
 ENTRY_LAYERS = {"api", "cli", "tools"}
@@ -141,7 +142,6 @@ OWN_CLOCKS = (
     "integrations.etcd.recorder",  # logs the ticks of a lease
 )
 CODE = ("implementations.", "integrations.")
-NOT_SHIPPED = {"tests", "benchmarks", "docs"}
 # Of users, not modules of ours.
 PROJECTS = (
     "cli/scaffolding/template",

@@ -29,7 +29,7 @@ SOURCES = {
 
 def clone(folder):
     """Write the settings of the repository, with a few small modules in place of its source."""
-    shutil.copytree(ROOT / ".ci", folder / ".ci")
+    shutil.copytree(ROOT / "tools/packaging", folder / "tools/packaging")
     for name in ("pyproject.toml", "__init__.pyi"):
         shutil.copy(ROOT / name, folder)
     for name, text in SOURCES.items():
@@ -68,7 +68,7 @@ def test_the_paths_of_pyright_lead_to_this_clone_before_its_neighbour(tmp_path, 
     folder = clone(tmp_path / name)
     (tmp_path / "quorate").mkdir(exist_ok=True)
     program = "import checkout_links; checkout_links.make_links()"
-    subprocess.run([sys.executable, "-c", program], cwd=folder / ".ci", check=True)
+    subprocess.run([sys.executable, "-c", program], cwd=folder / "tools/packaging", check=True)
     settings = tomllib.loads((folder / "pyproject.toml").read_text(encoding="utf-8"))
     candidates = [folder / path / "quorate" for path in settings["tool"]["pyright"]["extraPaths"]]
     first = next(package for package in candidates if package.exists())

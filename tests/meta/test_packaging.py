@@ -1,4 +1,4 @@
-"""The public imports, and the documented ones of earlier releases, have their types in mypy."""
+"""What a wheel has and lacks, and the types that mypy finds in an installed Quorate."""
 
 import glob
 import inspect
@@ -11,34 +11,41 @@ import tomllib
 import venv
 import zipfile
 from fnmatch import fnmatch
+from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.conformance import Conformance
-from quorate.checkers.result import CheckResult
-from quorate.support.compatibility.earlier_arguments import MovedField
-from quorate.support.installation import ROOT
-from quorate.tests.compatibility.test_names import listed
+from quorate.support.installation import PACKAGES, ROOT
 from quorate.tests.depth import when_deep
 from quorate.tools.public_modules import PUBLIC
 from quorate.tools.reference_pages import public_names
 
-# The build's own setuptools is not in this environment, so `wheel` packs the sources in its place.
+# The build's own setuptools is not in this environment, so the tests pack the files in its place.
 BUILD = """
 import sys, types
 setuptools = types.ModuleType("setuptools")
 setuptools.build_meta = setuptools
-setuptools.build_wheel = lambda *_: "quorate.whl"
+setuptools.build_wheel = setuptools.build_editable = lambda *_: "quorate.whl"
 sys.modules["setuptools"] = sys.modules["setuptools.build_meta"] = setuptools
+sys.path.insert(0, sys.argv[1])
 import build_backend
-build_backend.build_wheel(sys.argv[1])
+getattr(build_backend, sys.argv[2])(".")
 """
 # Type checkers are meant to see these as Python's collections, or with their type arguments.
 TYPED_DIFFERENTLY = {"Map", "Nodes", "OrderedNodes", "Seq", "Set", "AcceptorEvent"}
 
 
+def build(hook, folder):
+    command = [sys.executable, "-c", BUILD, ROOT / "tools/packaging", hook]
+    subprocess.run(command, cwd=folder, check=True)
+
+
 def editable(site):
-    subprocess.run([sys.executable, ROOT / ".ci/stubs.py", site], check=True)
+    with zipfile.ZipFile(site / "quorate.whl", "w") as archive:
+        archive.writestr("quorate.dist-info/RECORD", "")
+    build("build_editable", site)
+    shutil.unpack_archive(site / "quorate.whl", site, "zip")
+    assert (site / "quorate.dist-info/RECORD").read_text("utf-8").startswith("quorate_typing.pth,")
 
 
 def packed_files():
@@ -52,21 +59,38 @@ def packed_files():
 
 
 def wheel(site):
-    with zipfile.ZipFile(site / "quorate.whl", "w") as archive:
-        for name in packed_files():
-            archive.write(ROOT / name, f"quorate/{name}")
-    subprocess.run([sys.executable, "-c", BUILD, site], cwd=ROOT / ".ci", check=True)
-    shutil.unpack_archive(site / "quorate.whl", site, "zip")
+    for name in packed_files():
+        copy = site / "quorate" / name
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(ROOT / name, copy)
 
 
-def test_a_wheel_has_nothing_of_an_earlier_build(tmp_path):
-    stale = tmp_path / "build/lib/quorate/gone.py"
+def test_a_wheel_has_the_product_and_nothing_for_maintainers():
+    files = set(map(Path, packed_files()))
+    folders = {file.parts[0] for file in files if len(file.parts) > 1}
+    assert folders == {*PACKAGES, "benchmarks", "docs", "examples", "tests"}
+    assert "tools" not in folders
+    assert {file.suffix for file in files if file.parts[0] == "benchmarks"} == {".md"}
+    assert {file.parts[1:3] for file in files if file.parts[0] == "tests"} == {("docs", "projects")}
+    assert {file for file in files if file.suffix == ".pyi"} == {Path("__init__.pyi")}
+
+    patterns = "py.typed", "*.md", "checkers/**/*.bc", "traces/corpus/*/*.json"
+    needed = {file.relative_to(ROOT) for pattern in patterns for file in ROOT.glob(pattern)}
+    assert needed - files == set()
+
+
+@pytest.mark.parametrize("folder", ["lib", "bdist.linux-x86_64/wheel"])
+def test_a_wheel_has_nothing_of_an_earlier_build(tmp_path, folder):
+    stale = tmp_path / "build" / folder / "quorate/gone.py"
     stale.parent.mkdir(parents=True)
     stale.touch()
-    zipfile.ZipFile(tmp_path / "quorate.whl", "w").close()
-    program = f"import sys; sys.path.append({str(ROOT / '.ci')!r})\n{BUILD}"
-    subprocess.run([sys.executable, "-c", program, tmp_path], cwd=tmp_path, check=True)
+    build("build_wheel", tmp_path)
     assert not stale.exists()
+
+
+def test_the_folder_of_the_backend_does_not_hide_the_package_of_its_name():
+    command = [sys.executable, "-c", "import packaging.version"]
+    subprocess.run(command, cwd=ROOT / "tools", check=True)
 
 
 def test_a_wheel_has_the_manual_and_the_projects_that_it_shows(tmp_path):
@@ -88,7 +112,6 @@ def test_a_wheel_has_the_manual_and_the_projects_that_it_shows(tmp_path):
 
 
 def imports():
-    yield from listed("documented.txt")
     for group in PUBLIC.values():
         for module in group:
             yield module.path, *public_names(module)
@@ -96,6 +119,7 @@ def imports():
 
 def program():
     """Yield a line for each import, which reveals its type and that of what it gives when run."""
+    yield "from quorate import api; reveal_type(api.check)"
     for number, (module, *names) in enumerate(imports()):
         yield f"import quorate.{module}"
         for name in names:
@@ -112,17 +136,6 @@ def program():
                     line += f"; import {home} as of_{alias}"
                     line += f"; reveal_type(of_{alias}.{thing.__qualname__})"
             yield line
-    yield from moved_fields()
-
-
-def moved_fields():
-    """Yield a line for each field that has moved into a part, with its type in both places."""
-    for cls in CheckResult, Conformance:
-        yield f"import {cls.__module__}"
-        result = cls.__name__.lower()
-        yield f"{result}: {cls.__module__}.{cls.__name__}"
-        for name, moved in inspect.getmembers(cls, lambda member: isinstance(member, MovedField)):
-            yield f"reveal_type({result}.{name}); reveal_type({result}.{moved.part}.{moved.field})"
 
 
 @pytest.mark.parametrize("install", [editable, *when_deep(wheel)])

@@ -12,22 +12,18 @@ from pathlib import Path
 
 from checkout_links import ROOT, make_links
 from mypy.modulefinder import BuildSource
-from mypy.options import Options
 from mypy.plugin import Plugin
 
 
-class CheckoutPlugin(Plugin):
-    """Does its work when it is loaded, which is before mypy reads the first file."""
-
-    def __init__(self, options: Options) -> None:
-        super().__init__(options)
-        # Without the right to make links, mypy still finds the stubs of an editable install.
-        with suppress(OSError):
-            make_links()
-        # Mypy passes its list of files to no hook, and compiled code has no frames to inspect.
-        for source in gc.get_objects():
-            if type(source) is BuildSource and source.path:
-                source.module = _module_name(Path(source.path)) or source.module
+def plugin(version: str) -> object:
+    """The entry point, which mypy calls before it reads the first file. No hook is needed later."""
+    with suppress(OSError):  # `mypy .` is given every file, so it needs no link.
+        make_links()
+    # Mypy passes its list of files to no hook, and compiled code has no frames to inspect.
+    for source in gc.get_objects():
+        if type(source) is BuildSource and source.path:
+            source.module = _module_name(Path(source.path)) or source.module
+    return Plugin
 
 
 def _module_name(path: Path) -> str | None:
@@ -36,11 +32,6 @@ def _module_name(path: Path) -> str | None:
     if path.suffix not in (".py", ".pyi") or not path.is_relative_to(ROOT):
         return None
     parts = path.relative_to(ROOT).with_suffix("").parts
-    if not all(part.isidentifier() for part in parts):
+    if parts[:2] == ("tools", "packaging") or not all(part.isidentifier() for part in parts):
         return None
     return ".".join(["quorate", *parts]).removesuffix(".__init__")
-
-
-def plugin(version: str) -> type[Plugin]:
-    """The entry point that mypy calls."""
-    return CheckoutPlugin
