@@ -22,11 +22,12 @@ from quorate.language.reference import ReferenceSemantics
 from quorate.language.schema.shape import shape_of
 from quorate.language.spec import sizes
 from quorate.support.errors import UsageError
+from quorate.support.system import usable_cores
+from quorate.tests import needs, shares
 from quorate.tests.clock import ManualClock
 from quorate.tests.depth import by_depth, cases_to_run, set_depth
 from quorate.tests.forks import no_fork_beside_our_threads, threads_are_noted  # noqa: F401
 from quorate.tests.imports import forgetting
-from quorate.tests.tiers import needs
 
 # The same examples on every run: a failure in CI is a failure here, and a pass is repeatable.
 # Look further, with new examples each time: HYPOTHESIS_PROFILE=explore make test
@@ -176,11 +177,11 @@ def pytest_make_collect_report(collector):
 
 @pytest.hookimpl(wrapper=True)
 def pytest_pycollect_makeitem(obj):
-    """Apply `shallow_cases`."""
+    """Apply `shallow_cases` and `quick_cases`."""
     items = yield
     if not isinstance(items, list):
         return items
-    return cases_to_run(obj, [(item.name.partition("[")[2][:-1], item) for item in items])
+    return cases_to_run(obj, items)
 
 
 def pytest_collection_finish() -> None:
@@ -197,17 +198,18 @@ def pytest_configure(config):
     set_depth(deep=config.getoption("--deep"))
     gc.set_threshold(200_000)  # until the tests are collected
     config.pluginmanager.register(needs)
-    if config.getoption("--changed"):
-        from quorate.tests.affected import Affected
 
-        config.pluginmanager.register(Affected(*map(config.getoption, ("--changed", "--seconds"))))
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_auto_num_workers():
+    """Each worker collects all tests, and so takes most of a gigabyte."""
+    return min(usable_cores(), 8)
 
 
 def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
     # Before pytest is configured, it loads the `conftest.py` of each folder that it is given.
     given = pluginmanager.get_plugin("pytestconfig").invocation_params.args
     set_depth(deep="--deep" in (*given, *os.environ.get("PYTEST_ADDOPTS", "").split()))
+    pluginmanager.register(shares)
     parser.addoption("--deep", action="store_true", help="all seeds, cases and sizes of each test")
-    parser.addoption("--changed", metavar="REF", help="only tests affected by changes since REF")
-    parser.addoption("--seconds", type=float, default=50, help="with --changed: start none later")
     parser.addoption("--update", action="store_true", help="record golden files anew")

@@ -1,15 +1,17 @@
-"""The depth of a run: `pytest --deep` gives the same test functions more and larger cases.
+"""Chooses the cases of a test for each tier: see `docs/testing.md`.
 
-A test says what it takes at either depth, and never asks which one it is: `tests/meta` holds that.
+`pytest --deep` gives the same test functions more and larger cases. A test says what it takes at
+either depth, and never asks which one it is.
 """
 
 import re
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from typing import TypeVar
+
+import pytest
 
 T = TypeVar("T")
 
-_NAMES = "shallow_cases"
 _deep = False
 
 
@@ -38,35 +40,53 @@ def sample(cases: Iterable[T], count: int) -> list[T]:
     return by_depth([every[at * len(every) // few] for at in range(few)], every)
 
 
-def shallow_cases(*names: str) -> Callable[[T], T]:
+def shallow_cases(*ids: str) -> Callable[[T], T]:
     """Decorate a test: a shallow run takes only the cases with these ids.
 
     `*` stands for any text. An id that matches no case stops the run, at either depth.
     """
-    if not names:
-        raise ValueError("a shallow run on no case cannot fail")
+    return _noting("shallow_cases", ids)
+
+
+def quick_cases(*ids: str) -> Callable[[T], T]:
+    """Decorate a test: all cases but those with these ids get the marker `slow`.
+
+    The ids are written as for `shallow_cases`.
+    """
+    return _noting("quick_cases", ids)
+
+
+def cases_to_run(test: object, cases: list[pytest.Item]) -> list[pytest.Item]:
+    """Apply these two decorators to the cases of a test. Called by `conftest.py`."""
+    shallow = _named(getattr(test, "shallow_cases", None), cases)
+    quick = _named(getattr(test, "quick_cases", None), cases)
+    for case in cases:
+        if case not in quick:
+            case.add_marker(pytest.mark.slow)
+    return [case for case in cases if _deep or case in shallow]
+
+
+def _noting(attribute: str, ids: tuple[str, ...]) -> Callable[[T], T]:
+    if not ids:
+        raise ValueError("a run on no case cannot fail")
 
     def note(test: T) -> T:
-        vars(test)[_NAMES] = names
+        vars(test)[attribute] = ids
         return test
 
     return note
 
 
-def cases_to_run(test: object, cases: Collection[tuple[str, T]]) -> list[T]:
-    """Choose among the cases of a test, each with its id. Called by `conftest.py`.
-
-    Two cases may have one id, since pytest joins those of several `parametrize` with a dash.
-    """
-    names = getattr(test, _NAMES, None)
-    if names is None:
-        return [case for _, case in cases]
-    ids = [case_id for case_id, _ in cases]
+def _named(wanted: tuple[str, ...] | None, cases: list[pytest.Item]) -> set[pytest.Item]:
+    """Two cases may have one id, since pytest joins those of several `parametrize` with a dash."""
+    if wanted is None:
+        return set(cases)
+    ids = {case: case.name.partition("[")[2][:-1] for case in cases}
     chosen = set()
-    for name in names:
+    for name in wanted:
         pattern = ".*".join(map(re.escape, name.split("*")))
-        found = {case_id for case_id in ids if re.fullmatch(pattern, case_id)}
+        found = {case for case in cases if re.fullmatch(pattern, ids[case])}
         if not found:
-            raise ValueError(f"no case has the id {name!r}: {', '.join(ids)}")
+            raise ValueError(f"no case has the id {name!r}: {', '.join(ids.values())}")
         chosen |= found
-    return [case for case_id, case in cases if _deep or case_id in chosen]
+    return chosen
