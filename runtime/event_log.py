@@ -69,7 +69,7 @@ def as_json(value: Any) -> Any:
         case Enum():
             return value.name
         case bytes():
-            return value.decode("utf-8", "replace")
+            return value.decode(errors="surrogateescape")
         case Mapping():
             return {str(as_json(key)): as_json(one) for key, one in value.items()}
         case AbstractSet():

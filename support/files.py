@@ -1,8 +1,13 @@
-"""Text files as people save them: read by their byte-order mark, written whole or not at all."""
+"""Text files as people save them: read by their byte-order mark, written whole or not at all.
+
+All text of users is decoded here. It is UTF-8, unless a byte-order mark says UTF-16 or UTF-32.
+A stray byte, which is one that is not UTF-8, raises UnicodeDecodeError. A reader that ignores parts
+of a file, such as comments, passes `keep_stray`. Each such byte then becomes a lone surrogate of
+its own, so that texts which differ stay different. That reader refuses those that it cannot ignore.
+"""
 
 from __future__ import annotations
 
-import codecs
 import contextlib
 import errno
 import io
@@ -16,13 +21,10 @@ from typing import BinaryIO, TextIO, cast
 
 from .system import sync
 
-_MARKS = (
-    (codecs.BOM_UTF32_LE, "utf-32"),
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
-
+_MARK = "\ufeff"
+_WIDE = "utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be"  # The first mark begins with the third.
+STRAY_BYTE = re.compile("[\udc80-\udcff]")
+"""A byte that `keep_stray` has kept."""
 
 LARGEST = 100_000_000
 """Size limit in bytes for a file that is read whole. Parsing takes up to twenty times as much."""
@@ -53,14 +55,13 @@ def partition_place(text: str) -> tuple[str, str, str]:
     return (drive + place, colon, name) if colon else ("", "", text)
 
 
-def read_text(path: str | Path, most: int = LARGEST) -> str:
+def read_text(path: str | Path, most: int = LARGEST, *, keep_stray: bool = False) -> str:
     """The text of a file, whose lines end with a newline however they were saved.
 
-    It is UTF-8, unless a byte-order mark says UTF-16 or UTF-32. Raises OSError, also for one with
-    more than `most` bytes, and UnicodeDecodeError.
+    Raises OSError, also for one with more than `most` bytes, and UnicodeDecodeError.
     """
-    with opened(path) as file:
-        _require_size(os.fstat(file.fileno()).st_size, path, most)
+    with open(path, "rb") as raw, decoded(raw, keep_stray=keep_stray) as file:
+        _require_size(os.fstat(raw.fileno()).st_size, path, most)
         text = file.read(most + 1)  # a pipe has no size
     _require_size(len(text), path, most)
     return text
@@ -72,22 +73,42 @@ def _require_size(size: int, path: str | Path, most: int) -> None:
 
 
 @contextlib.contextmanager
-def opened(path: str | Path) -> Iterator[TextIO]:
-    """A file to be read line by line, as `read_text` does."""
-    with open(path, "rb") as file, decoded(file) as text:
-        yield text
-
-
-@contextlib.contextmanager
-def decoded(file: BinaryIO) -> Iterator[TextIO]:
-    """The text of a stream of bytes, which stays open."""
+def decoded(
+    file: BinaryIO, *, keep_stray: bool = False, newline: str | None = None
+) -> Iterator[TextIO]:
+    """The text of a stream of bytes, which stays open. `newline` is that of `open`."""
     buffered = io.BufferedReader(cast(io.RawIOBase, file))
-    text = io.TextIOWrapper(buffered, encoding=_marked(buffered.peek(4)) or "utf-8-sig")
     try:
-        yield text
+        encoding, mark = _encoding(buffered.peek(4))
+        buffered.read(len(mark))
+        errors = "surrogateescape" if keep_stray and encoding == "utf-8" else "strict"
+        text = io.TextIOWrapper(buffered, encoding, errors, newline)
+        try:
+            yield text
+        finally:
+            text.detach()
     finally:
-        text.detach()
         buffered.detach()
+
+
+def decode(data: bytes, *, keep_stray: bool = False) -> str:
+    """The text in the bytes of a file, with its own ends of lines. Raises UnicodeDecodeError."""
+    with decoded(io.BytesIO(data), keep_stray=keep_stray, newline="") as file:
+        return file.read()
+
+
+def encode_like(text: str, original: bytes) -> bytes:
+    """Undo `decode`: a text with the encoding, mark and stray bytes of the file that it is from."""
+    encoding, mark = _encoding(original)
+    return mark + text.encode(encoding, "surrogateescape")
+
+
+def _encoding(start: bytes) -> tuple[str, bytes]:
+    """The encoding of a file that begins so, and its byte-order mark if it has one."""
+    for encoding in ("utf-8", *_WIDE):
+        if start.startswith(mark := _MARK.encode(encoding)):
+            return encoding, mark
+    return "utf-8", b""
 
 
 def bounded_lines(file: TextIO) -> Iterator[str]:
@@ -98,10 +119,6 @@ def bounded_lines(file: TextIO) -> Iterator[str]:
         yield line
 
 
-def _marked(start: bytes) -> str | None:
-    return next((name for mark, name in _MARKS if start.startswith(mark)), None)
-
-
 def read_python(path: str | Path) -> str:
     """The text of a Python file, as Python reads it: UTF-8, or what its coding comment says.
 
@@ -109,8 +126,8 @@ def read_python(path: str | Path) -> str:
     """
     with open(path, "rb") as raw:
         _require_size(os.fstat(raw.fileno()).st_size, path, LARGEST_WRITTEN)
-        encoding = _marked(raw.read(4))
-    if encoding is not None:
+        encoding, _ = _encoding(raw.read(4))
+    if encoding in _WIDE:
         raise SyntaxError(f"saved as {encoding.upper()}, which Python does not read: use UTF-8")
     try:
         with tokenize.open(path) as file:

@@ -14,7 +14,7 @@ from quorate.language.base.source_maps import original_line, written_in
 from quorate.language.base.sources import class_file
 from quorate.language.declare.declarations import mark_of
 from quorate.support.annotations import annotations_of
-from quorate.support.files import from_here
+from quorate.support.files import from_here, lines_of, read_text
 from quorate.support.omissions import Omission, SourceLine
 from quorate.traces.display.glossary import class_source
 
@@ -37,7 +37,10 @@ def entry_in(manifest: Path, family: str, name: str) -> SourceLine:
     """The line of a manifest that names an entry, or line 1 if it is not found."""
     table = ""
     file = from_here(str(manifest.absolute()))
-    for number, line in enumerate(linecache.getlines(str(manifest)), start=1):
+    lines = []
+    with contextlib.suppress(OSError, UnicodeDecodeError):
+        lines = lines_of(read_text(manifest))
+    for number, line in enumerate(lines, start=1):
         if line.lstrip().startswith("["):
             table = line.strip().strip("[]").strip()
         found = _NAME.match(line)

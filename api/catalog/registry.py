@@ -424,7 +424,7 @@ def manifests(folder: Path = ROOT / "models") -> dict[str, Manifest]:
 def manifest_of(name: str) -> Manifest | None:
     """Find a built-in model by name, parsing only the manifests that mention it."""
     for path in manifests_in(ROOT / "models", "*"):
-        text = path.read_text(encoding="utf-8", errors="replace")
+        text = path.read_text(encoding="utf-8")
         if (f'"{name}"' in text or f"'{name}'" in text) and load(path).name == name:
             return load(path)
     return None

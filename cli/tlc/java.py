@@ -45,8 +45,9 @@ def java_call(words: Sequence[str]) -> JavaCall:
         word = rest.pop(0)
         name, has_value, value = word.partition("=")
         if word.startswith("@") and os.path.isfile(word[1:]):
-            with open(word[1:], encoding="utf-8", errors="replace") as file:
-                rest[:0] = _split(file.read())
+            from quorate.support.files import read_text
+
+            rest[:0] = _split(read_text(word[1:], keep_stray=True))
         elif word in _CLASS_PATH and rest:
             class_path = rest.pop(0)
         elif name == "--class-path" and has_value:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import os
 from collections.abc import Sequence
 from pathlib import Path
@@ -11,6 +10,7 @@ from quorate import api
 from quorate.api.functions.translate import TranslationReport
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.tlaplus.modules.finding import text_of
+from quorate.language.tlaplus.syntax.tokens import source_text
 from quorate.support.errors import UsageError
 from quorate.support.files import write_whole
 
@@ -64,9 +64,7 @@ def _write_configuration(cfg: Path, report: TranslationReport, console: Console)
     if cfg.exists() and not os.access(cfg, os.W_OK):
         console.line(f"File {cfg} is read only, new version not written.")
         return
-    data = cfg.read_bytes() if cfg.exists() else b""
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    text = text_of(cfg) if is_wide else data.decode("utf-8-sig", "surrogateescape")
+    text = source_text(cfg.read_bytes(), str(cfg)) if cfg.exists() else ""
     write_whole(cfg, _configuration(text, report).encode("utf-8", "surrogateescape"))
     console.line(f"New file {cfg} written.")
 

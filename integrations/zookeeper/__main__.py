@@ -28,7 +28,9 @@ def record(writes: int, keep: Path | None) -> list[Event]:
         finally:
             for log in folder.glob("*.log") if keep else ():
                 shutil.copy(log, str(keep))
-        return extract({one: ensemble.log(one).read_text(errors="replace") for one in SERVERS})
+        return extract(
+            {one: ensemble.log(one).read_text(errors="surrogateescape") for one in SERVERS}
+        )
 
 
 def main(arguments: Sequence[str] | None = None) -> None:

@@ -10,7 +10,7 @@ from functools import lru_cache
 
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
-from quorate.support.files import lines_of, read_python
+from quorate.support.files import lines_of, read_python, read_text
 
 from .kinds import SourceSpan
 
@@ -213,13 +213,12 @@ def syntax_nodes(tree: ast.Module) -> tuple[ast.AST, ...]:
 def _source_line(span: SourceSpan) -> str | None:
     try:
         return lines_of(_shown_source(span.file))[span.line - 1]
-    except (OSError, SyntaxError, IndexError):
+    except (OSError, UnicodeDecodeError, IndexError):
         return None
 
 
 def _shown_source(path: str) -> str:
     try:
         return read_source(path)
-    except UnicodeDecodeError:  # A module of TLA+ may have any bytes in its comments.
-        with open(path, encoding="utf-8-sig", errors="replace") as file:
-            return file.read()
+    except (UnicodeDecodeError, SyntaxError):  # A module of TLA+ need not be what Python reads.
+        return read_text(path, keep_stray=True)

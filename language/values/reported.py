@@ -50,7 +50,7 @@ class OpaquePayload(Node):
     __slots__ = ("_text",)
 
     def __init__(self, sort: NodeSort, text: str) -> None:
-        digest = hashlib.blake2b(text.encode(errors="backslashreplace"), digest_size=8).digest()
+        digest = hashlib.blake2b(text.encode(errors="surrogatepass"), digest_size=8).digest()
         super().__init__(sort, int.from_bytes(digest))
         self._text = text
 

@@ -9,7 +9,15 @@ from typing import Any
 import pytest
 
 from quorate.support.escaping import plain
-from quorate.support.files import decoded, lines_of, read_python, read_text, write_whole
+from quorate.support.files import (
+    decode,
+    decoded,
+    encode_like,
+    lines_of,
+    read_python,
+    read_text,
+    write_whole,
+)
 
 TEXT = "größer\n\ttwo → three\n"
 
@@ -37,6 +45,16 @@ def test_other_bytes_are_no_text(tmp_path: Path) -> None:
         read_text(tmp_path / "file")
     with pytest.raises(UnicodeDecodeError):
         read_python(tmp_path / "file")
+
+
+@pytest.mark.parametrize(
+    "saved",
+    [b"\xe9\r\n\xe8", b"\xef\xbb\xbf\xe9", b"\xfe\xff\0a", "é\r".encode("utf-32"), b""],
+)
+def test_a_text_is_written_back_as_it_was_saved(saved: bytes) -> None:
+    text = decode(saved, keep_stray=True)
+    assert "\ufeff" not in text
+    assert encode_like(text, saved) == saved
 
 
 def test_python_is_read_as_python_reads_it(tmp_path: Path) -> None:

@@ -15,7 +15,7 @@ from quorate.language.base.kinds import ASSERTIONS, SourceSpan
 from quorate.language.tlaplus.core.specification import Specification
 from quorate.language.tlaplus.core.structure import attached, detached, digest_of, parts_of
 from quorate.language.tlaplus.core.terms import Builtin, Call, Definition, Term
-from quorate.language.tlaplus.modules.finding import text_of
+from quorate.language.tlaplus.modules.finding import printable_text_of
 from quorate.language.tlaplus.syntax.errors import deep_stack
 from quorate.reports.contents import OldClaimResult, PromiseChange, ReportChange
 from quorate.support.errors import UsageError
@@ -88,7 +88,7 @@ def _model(manifest: Manifest, instance: str | None) -> ModuleModel:
 @deep_stack()
 def _reading(specification: Specification) -> _Reading:
     module = specification.module
-    lines = cache(lambda file: text_of(Path(file)).split("\n"))
+    lines = cache(lambda file: printable_text_of(Path(file)).split("\n"))
     constants = tuple(module.constants.values())
 
     def formula(name: str, meaning: object, span: SourceSpan, *named: Definition) -> _Formula:

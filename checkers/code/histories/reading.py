@@ -102,9 +102,7 @@ def _opened(file: File, name: str) -> Iterator[tuple[TextIO, str]]:
             stack.callback(buffered.detach)
             is_packed = buffered.peek(2).startswith(b"\x1f\x8b")
             data = stack.enter_context(gzip.open(buffered)) if is_packed else buffered
-            text = stack.enter_context(decoded(cast(BinaryIO, data)))
-            assert isinstance(text, io.TextIOWrapper)
-            text.reconfigure(errors="surrogateescape")
+            text = stack.enter_context(decoded(cast(BinaryIO, data), keep_stray=True))
             yield text, " in gzip" * is_packed
     except (EOFError, zlib.error, gzip.BadGzipFile) as error:
         raise UsageError(f"{name}: the gzip file is cut off or damaged: {error}") from None

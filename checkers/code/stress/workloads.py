@@ -145,7 +145,7 @@ class RegisterWorkload(_WritingWorkload):
 
 def _normalized(result: Any) -> Any:
     """A result, with the number or truth value that a store has given as text."""
-    text = result.decode(errors="replace") if isinstance(result, bytes) else result
+    text = result.decode(errors="surrogateescape") if isinstance(result, bytes) else result
     if not isinstance(text, str):
         return text
     word = text.strip().lower()
@@ -176,7 +176,7 @@ class EchoWorkload(Workload):
         """Any text."""
         if not isinstance(result, str | bytes):
             raise WrongAnswer("a text")
-        return result.decode(errors="replace") if isinstance(result, bytes) else result
+        return result.decode(errors="surrogateescape") if isinstance(result, bytes) else result
 
     def wrong(self, operations: Sequence[Operation]) -> Iterator[str]:
         """Answers that differ from the call."""

@@ -47,7 +47,7 @@ class Go(NativeLanguage):
         folder = self.folder.resolve()
         root = next((x for x in (folder, *folder.parents) if (x / "go.mod").is_file()), None)
         module = root and re.search(
-            r'^module\s+"?([^\s"]+)', read_text(root / "go.mod"), re.MULTILINE
+            r'^module\s+"?([^\s"]+)', read_text(root / "go.mod", keep_stray=True), re.MULTILINE
         )
         if not (root and module):
             raise UsageError("nothing was written: run this in a package of a Go module")
@@ -69,7 +69,8 @@ class Go(NativeLanguage):
     def add_glue(self, plan: ProjectScaffold, types: SpecTypes) -> None:
         """See `NativeLanguage`."""
         sources = (x for x in sorted(self.folder.glob("*.go")) if not x.stem.endswith("_test"))
-        packages = (re.search(r"^package\s+(\w+)", read_text(x), re.MULTILINE) for x in sources)
+        texts = (read_text(source, keep_stray=True) for source in sources)
+        packages = (re.search(r"^package\s+(\w+)", text, re.MULTILINE) for text in texts)
         glue = f"{camel(self.name)}Glue"
         methods = []
         for action, method in self._methods(types):

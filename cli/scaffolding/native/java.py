@@ -109,7 +109,7 @@ class Java(NativeLanguage):
 
     def _add_dependencies(self, plan: ProjectScaffold) -> None:
         file = self._gradle_file or self.folder / "pom.xml"
-        present = read_text(file) if file.exists() else ""
+        present = read_text(file, keep_stray=True) if file.exists() else ""
         missing = [entry for entry in _DEPENDENCIES if entry[1] not in present]
         entry = '    testImplementation("{}:{}:{}")' if self._gradle_file else _DEPENDENCY
         text = "\n".join(entry.format(*parts) for parts in missing)

@@ -214,5 +214,5 @@ def rows(responses: Iterable[bytes]) -> list[list[str]]:
             raise ServerError(response)
         if response.startswith(b"D"):
             row = messages.values(response, HEADER)
-            found.append([(value or b"").decode(errors="replace") for value in row])
+            found.append([messages.decoded(value or b"") for value in row])
     return found

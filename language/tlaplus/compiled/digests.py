@@ -28,13 +28,13 @@ def translation_key(specification: Specification) -> str:
     parts = {**vars(specification), "module": own}
     parts["symmetry"] = frozenset(map(Function, specification.symmetry))
     text = "\0".join((_own_digest(), *_words(tuple(parts.values()))))
-    return hashlib.sha256(text.encode(errors="replace")).hexdigest()
+    return hashlib.sha256(text.encode(errors="surrogatepass")).hexdigest()
 
 
 def meaning_key(root: object) -> str:
     """A digest of some terms and the definitions that they use, wherever those are written."""
     text = "\0".join(_words(root, with_places=False))
-    return hashlib.sha256(text.encode(errors="replace")).hexdigest()
+    return hashlib.sha256(text.encode(errors="surrogatepass")).hexdigest()
 
 
 def _words(root: object, *, with_places: bool = True) -> Iterator[str]:

@@ -12,7 +12,7 @@ from quorate.support.files import lines_of
 from ...base.diagnostics import SpecErrors
 from ...base.kinds import SourceSpan
 from ..core.terms import Builtin, Literal, Reference, Term, Variable
-from ..modules.finding import text_of
+from ..modules.finding import printable_text_of
 
 _NAME_BEFORE_ACTION = re.compile(r"[\w!]+(?=\s*\()")
 _COMMENT_LINE = re.compile(r"\s*(\\\*.*|\(\*.*\*\))\s*")
@@ -27,7 +27,7 @@ _STRING_OR_COMMENT = re.compile(r'("(?:[^"\\\n]|\\.)*")|\\\*[^\n]*|\(\*.*?\*\)',
 def source_lines(file: str) -> list[str]:
     """The lines of a module; none if it cannot be read any more."""
     try:
-        return lines_of(text_of(Path(file)))
+        return lines_of(printable_text_of(Path(file)))
     except SpecErrors:
         return []
 

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from ...base.diagnostics import SpecErrors
 from ...base.kinds import SourceSpan
 from ...inspection import MutationSite, SourceChange
-from ..modules.finding import text_of
+from ..modules.finding import printable_text_of
 from ..pluscal.algorithm import Algorithm, Block, Statement, statements_in
 from ..pluscal.parsing import algorithm_tokens, parse_algorithm
 from ..pluscal.places import markers_in
@@ -207,6 +207,6 @@ _parsed = lru_cache(maxsize=16)(WrittenFile)
 def written_file(file: str) -> WrittenFile:
     """A file as it is now. It is empty if it cannot be read any more."""
     try:
-        return _parsed(file, text_of(Path(file)))
+        return _parsed(file, printable_text_of(Path(file)))
     except SpecErrors:
         return _parsed(file, "")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import linecache
 import os
 from collections.abc import Iterable, Mapping
@@ -10,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
 from pathlib import Path
 
+from quorate.support.files import STRAY_BYTE
 from quorate.support.suggestions import brief, suggestion
 
 from ...base.diagnostics import Code, Diagnostic
@@ -18,7 +18,7 @@ from ..syntax import tree
 from ..syntax.algorithms import ALGORITHM, TranslationStatus
 from ..syntax.errors import error
 from ..syntax.parsing import HEADER, parse_module
-from ..syntax.tokens import Token
+from ..syntax.tokens import Token, source_text
 from . import standard
 
 PATH_VARIABLE = "QUORATE_TLA_PATH"
@@ -63,10 +63,12 @@ def bytes_of(path: Path) -> bytes:
 
 
 def text_of(path: Path) -> str:
-    """The text of a module or a configuration. Bytes that are not UTF-8 are replaced."""
+    """The text of a module or a configuration. Raises SpecErrors.
+
+    Public specs have Latin-1 in their comments, so stray bytes are kept. No token may have one.
+    """
     data = bytes_of(path)
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    text = data.decode("utf-16" if is_wide else "utf-8-sig", errors="replace")
+    text = source_text(data, str(path))
     if path.suffix == ".launch":
         from ..syntax.toolbox import model_text
 
@@ -74,6 +76,11 @@ def text_of(path: Path) -> str:
         # A diagnostic finds the line for its caret there.
         linecache.cache[str(path)] = len(text), None, text.splitlines(keepends=True), str(path)
     return text.replace("\r\n", "\n").replace("\r", "\n")
+
+
+def printable_text_of(path: Path) -> str:
+    """`text_of` a module that has been parsed, with U+FFFD for the stray bytes in its comments."""
+    return STRAY_BYTE.sub("\ufffd", text_of(path))
 
 
 def definitions_of(module: tree.Module) -> dict[str, tree.Declared]:

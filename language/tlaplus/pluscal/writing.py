@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import codecs
 import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from quorate.support.errors import UsageError
+from quorate.support.files import encode_like
 
 from ..syntax.algorithms import ALGORITHM, misspelt_heading
+from ..syntax.tokens import source_text
 from .options import Options, effective, options_in
 from .parsing import parse_algorithm
 from .places import BEGIN, END, Markers, line_after_comment, markers_in
@@ -21,7 +22,6 @@ _NOTED = re.compile(rf"{re.escape(_NOTE)}(?: with the options (.*))?\. Edit the 
 # Without checksums, TLA+'s own tools do not look for a divergence.
 _CHECKSUMS = re.compile(r" *(?:\(chksum\(pcal\).*chksum\(tla\)[^()]*\)|- the hash of .*-[0-9a-f]+)")
 _LINE = re.compile(r"[^\r\n]*(?:\r\n|\r|\n)|[^\r\n]+")
-_WIDE = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 
 class TranslatedFile(NamedTuple):
@@ -62,13 +62,8 @@ def lines_of_translation(translation: Translation, options: Options) -> list[str
 
 def translated_file(data: bytes, file: str, words: Sequence[str]) -> TranslatedFile:
     """Translate a file with the options of a command line. Raises UsageError, SpecErrors."""
-    encoding = _WIDE.get(data[:2], "utf-8")
-    errors = "surrogateescape" if encoding == "utf-8" else "surrogatepass"
-    try:
-        lines = _LINE.findall(data.decode(encoding, errors))
-    except UnicodeDecodeError:
-        raise UsageError(f"{file} begins like UTF-16, but is damaged") from None
-    text = "\n".join(line.rstrip("\r\n") for line in lines).removeprefix("\ufeff") + "\n"
+    lines = _LINE.findall(source_text(data, file))
+    text = "\n".join(line.rstrip("\r\n") for line in lines) + "\n"
     found = ALGORITHM.search(text)
     if found is None:
         advice = misspelt_heading(text) or "one begins with `--algorithm Name`"
@@ -92,7 +87,7 @@ def translated_file(data: bytes, file: str, words: Sequence[str]) -> TranslatedF
     before = lines[first - 1]
     ending = before[len(before.rstrip("\r\n")) :] or "\n"
     lines[first:end] = [line + ending for line in body]
-    return TranslatedFile("".join(lines).encode(encoding, errors), translation)
+    return TranslatedFile(encode_like("".join(lines), data), translation)
 
 
 def _note(words: Sequence[str]) -> str:

@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from quorate.support.files import STRAY_BYTE, decode
+
 from ...base.diagnostics import Code
 from ...base.kinds import SourceSpan
 from .errors import error
@@ -46,6 +48,7 @@ _TOKEN = re.compile(
     re.VERBOSE | re.ASCII,
 )
 _COMMENT_MARK = re.compile(r"\(\*|\*\)")
+_SAVE_AS_UTF8 = "save the file as UTF-8"
 _ADVICE = {
     ";": "TLA+ has no semicolons; PlusCal belongs in a comment",
     **dict.fromkeys("“”‘’`", 'write a string between plain quotes: "text"'),
@@ -65,6 +68,15 @@ class Token:
     line: int
     column: int
     indent: int
+
+
+def source_text(data: bytes, file: str) -> str:
+    """The text in the bytes of a file, with any stray bytes. Raises SpecErrors."""
+    try:
+        return decode(data, keep_stray=True)
+    except UnicodeDecodeError as failure:
+        message = f"{file} begins like {failure.encoding.upper()}, but is damaged"
+        raise error(Code.SOURCE, message, None, _SAVE_AS_UTF8) from None
 
 
 def tokenize(text: str, file: str, start: int = 0) -> list[Token]:
@@ -115,6 +127,8 @@ def scanned(text: str, file: str, position: int, also: str = "") -> Iterator[Tok
         if group in ("comment", "remark"):
             continue
         word = text[start:position]
+        if not word.isascii():
+            _refuse_stray_byte(word, file, line, column)
         kind = _KINDS.get(word, group)
         if kind == "symbol" and word in also:
             kind = word
@@ -122,6 +136,15 @@ def scanned(text: str, file: str, position: int, also: str = "") -> Iterator[Tok
             word = _number_set(word, SourceSpan(file, line, column, line, column + 1))
             kind = NAME
         yield Token(kind, word, line, column, column + widening)
+
+
+def _refuse_stray_byte(word: str, file: str, line: int, column: int) -> None:
+    """Nothing says which character such a byte is, or which other strings its string equals."""
+    if stray := STRAY_BYTE.search(word):
+        column += stray.start()
+        message = f"the byte 0x{ord(stray[0]) & 0xFF:02X} is not UTF-8"
+        span = SourceSpan(file, line, column, line, column + 1)
+        raise error(Code.SYNTAX, message, span, _SAVE_AS_UTF8)
 
 
 def _comment_end(text: str, start: int, span: SourceSpan) -> int:

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from decimal import Decimal
 from pathlib import Path
 
-from quorate.support.files import lines_of
+from quorate.support.files import decode, lines_of
 
 from ...core.specification import Input
 from ...core.values import FALSE, TRUE, Function, ModelValue, Value, function_of
@@ -187,7 +187,7 @@ class Inputs:
             problem = "there is no such file in the current folder, or beside the module"
             raise self._unreadable(path, problem)
         try:
-            return content.decode("utf-8-sig")
+            return decode(content)
         except UnicodeDecodeError:
             raise self._unreadable(path, "it is not UTF-8") from None
 

@@ -13,6 +13,7 @@ from quorate.checkers.code.stress import ClientCall, Refused
 from quorate.checkers.code.stress.workloads import (
     BroadcastWorkload,
     CounterWorkload,
+    EchoWorkload,
     RegisterWorkload,
 )
 from quorate.implementations.leader_election.stress import ElectionWorkload
@@ -132,3 +133,12 @@ def test_reads_of_missing_keys_test_nothing():
     history = [done("read", None, 0, 1), done("write", 1, 2, 3), done("read", None, 4, NEVER)]
     assert RegisterWorkload().untested(history)
     assert not RegisterWorkload().untested([*history, done("read", None, 5, 6, 1)])
+
+
+def test_answers_whose_bytes_differ_stay_different():
+    register = RegisterWorkload()
+    read = ClientCall("read", 1)
+    register.answer(read, b"1")
+    assert register.answer(read, b"\xe8") != register.answer(read, b"\xe9")
+    echo = ClientCall("echo")
+    assert EchoWorkload().answer(echo, b"\xe8") != EchoWorkload().answer(echo, b"\xe9")

@@ -13,6 +13,7 @@ import pytest
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.tlaplus.core.values import TRUE, ModelValue
 from quorate.language.tlaplus.evaluation.evaluator import Evaluator
+from quorate.language.tlaplus.inspection.texts import source_lines
 from quorate.language.tlaplus.modules.finding import PATH_VARIABLE, text_of
 from quorate.language.tlaplus.modules.reading import read_module
 from quorate.language.tlaplus.syntax.parsing import parse_module
@@ -211,12 +212,49 @@ def test_a_missing_configuration_points_to_the_others(tmp_path):
         read_module(tmp_path / "M.tla")
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "latin-1"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "latin-1", "utf-16", "utf-32"])
 @pytest.mark.parametrize("newline", ["\r\n", "\r"])
 def test_an_error_shows_its_line_in_any_encoding(tmp_path, encoding, newline):
     text = newline.join(["---- MODULE M ----", "\\* Gödel", "A == B", "===="])
     (tmp_path / "M.tla").write_bytes(text.encode(encoding))
     with pytest.raises(SpecErrors, match=r"3 \| A == B"):
+        read_module(tmp_path / "M.tla")
+
+
+@pytest.mark.parametrize(
+    ("body", "cfg", "place"),
+    [
+        ('A == "René"', "", r"M\.tla:2:10"),
+        ("René == 1", "", r"M\.tla:2:4"),
+        ("CONSTANT C", 'CONSTANT C = "René"', r"M\.cfg:1:18"),
+        ('(* --algorithm A\nvariable x = "René"; begin a: skip end algorithm *)', "", r"tla:3:18"),
+    ],
+    ids=["string", "name", "configuration", "algorithm"],
+)
+def test_a_byte_that_is_not_utf_8_is_refused_outside_comments(tmp_path, body, cfg, place):
+    (tmp_path / "M.tla").write_text(f"---- MODULE M ----\n{body}\n====\n", encoding="latin-1")
+    (tmp_path / "M.cfg").write_text(cfg, encoding="latin-1")
+    with pytest.raises(SpecErrors, match=rf"(?s)0xE9 is not UTF-8.*{place}.*save the file as"):
+        read_module(tmp_path / "M.tla")
+
+
+def test_such_bytes_are_harmless_in_comments_and_around_the_module(tmp_path):
+    text = 'é\n---- MODULE M ----\nA == (* "é" *) 1 \\* "è"\n====\n"é"'
+    (tmp_path / "M.tla").write_text(text, encoding="latin-1")
+    (tmp_path / "M.cfg").write_text("\\* é", encoding="latin-1")
+    assert value(read_module(tmp_path / "M.tla"), "A") == 1
+    assert source_lines(str(tmp_path / "M.tla"))[0] == "\N{REPLACEMENT CHARACTER}"
+
+
+def test_a_string_may_have_any_character_of_utf_8(tmp_path):
+    assert value(read(tmp_path, 'A == "é\ufffd"'), "A") == "é\ufffd"
+
+
+def test_damaged_utf_16_is_refused(tmp_path):
+    text = '---- MODULE M ----\nA == "\ud800" = "\ud801"\n====\n'
+    (tmp_path / "M.tla").write_bytes(text.encode("utf-16", "surrogatepass"))
+    (tmp_path / "M.cfg").touch()
+    with pytest.raises(SpecErrors, match=r"begins like UTF-16.*damaged"):
         read_module(tmp_path / "M.tla")
 
 

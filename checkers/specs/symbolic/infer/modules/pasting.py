@@ -12,7 +12,7 @@ from quorate.language.instance import Instance
 from quorate.language.tlaplus.core.values import State
 from quorate.language.tlaplus.evaluation.errors import EvaluationError
 from quorate.language.tlaplus.instance import ModuleInstance
-from quorate.language.tlaplus.modules.finding import text_of
+from quorate.language.tlaplus.modules.finding import printable_text_of
 from quorate.language.tlaplus.syntax.parsing import parse_module
 
 
@@ -32,7 +32,7 @@ def extension(instance: Instance, name: str, text: str) -> str:
 def objection(instance: ModuleInstance, text: str, formula: str, states: Sequence[State]) -> str:
     """The reason why a text cannot be pasted, or why its formula is false in some states."""
     path = instance.source.path
-    return _objection(instance, path.name, pasted(text_of(path), text), formula, states)
+    return _objection(instance, path.name, pasted(printable_text_of(path), text), formula, states)
 
 
 def objection_to_extension(instance: Instance, name: str, text: str) -> str:
