@@ -30,7 +30,7 @@ EPILOG = (
     "The limits hold for each file. The memory limit is at most 4G unless you give one."
 )
 
-_FILES = "JSON, EDN, CSV or Jepsen's log, also in gzip; - for stdin."
+_FILES = "JSON, EDN, CSV or Jepsen's log, also in gzip or zstd; - for stdin."
 _FIELD = f"Read a field in a role: {', '.join(USUAL_NAMES)}; or ignore. Repeatable."
 _MODEL = f"{', '.join(MODELS)}; or a spec, as path/to/file.py[:Class]. Transactions need none."
 _ISOLATION = f"Judge transactions at a level: {', '.join(LEVELS)}."

@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 import csv
-import gzip
-import io
 import json
 import re
 import sys
-import zlib
 from collections.abc import Collection, Generator, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import lru_cache
 from itertools import chain, count, islice
 from os import PathLike, fspath
-from typing import Any, BinaryIO, NamedTuple, TextIO, cast
+from typing import Any, NamedTuple, TextIO, cast
 
+from quorate.support.compression import unpacked
 from quorate.support.errors import UsageError
 from quorate.support.files import decoded
 from quorate.support.omissions import OmissionKind
@@ -37,7 +35,7 @@ _LIKE_LOGGED = re.compile(
     r"(?:^\s*|jepsen\.(?:util|print)(?: -|:)?\s+)(?:\d+|:nemesis)\s+:|:invoke\s+:\w+\t"
 )
 _LOG_FORM = "a line of a log ends in process, :type, :f and value, as in `0 :invoke :write 3`"
-_FORMS = "JSON, EDN, CSV with a header, or Jepsen's log; also in gzip"
+_FORMS = "JSON, EDN, CSV with a header, or Jepsen's log; also in gzip or zstd"
 _NO_EVENT = f"not an event (allowed: {_FORMS})"
 _NAMES = re.compile(r'"?[^\W\d]?[\w :.@-]{0,60}+"?([,;\t|])(?: ?"?[\w :.@-]{1,60}+"?\1?){2,}+')
 _ABOVE_CSV = re.compile(r'#|"?sep=."?\s*$|[\s,;|]*$')
@@ -98,14 +96,9 @@ def _opened(file: File, name: str) -> Iterator[tuple[TextIO, str]]:
     try:
         with ExitStack() as stack:
             raw = sys.stdin.buffer if file == "-" else stack.enter_context(open(file, "rb"))
-            buffered = io.BufferedReader(cast(io.RawIOBase, raw))
-            stack.callback(buffered.detach)
-            is_packed = buffered.peek(2).startswith(b"\x1f\x8b")
-            data = stack.enter_context(gzip.open(buffered)) if is_packed else buffered
-            text = stack.enter_context(decoded(cast(BinaryIO, data), keep_stray=True))
-            yield text, " in gzip" * is_packed
-    except (EOFError, zlib.error, gzip.BadGzipFile) as error:
-        raise UsageError(f"{name}: the gzip file is cut off or damaged: {error}") from None
+            content, compression = stack.enter_context(unpacked(raw))
+            text = stack.enter_context(decoded(content, keep_stray=True))
+            yield text, f" in {compression}" if compression else ""
     except OSError as error:
         raise UsageError(f"{name}: {error.strerror or error}") from None
     except UnicodeError as error:

@@ -6,6 +6,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+import zstandard
 
 from quorate.checkers.code.histories import check_history, edn
 from quorate.checkers.code.histories.check import judge_history
@@ -84,6 +85,7 @@ def test_every_form_reads_alike_however_it_was_saved(form, tmp_path):
         text.encode("utf-8-sig"),
         text.encode("utf-16"),
         gzip.compress(text.encode()),
+        zstandard.compress(text.encode()),
     ):
         assert facts(judged(tmp_path, content)) == clean
 
@@ -147,7 +149,8 @@ def test_a_broken_line_in_the_middle_is_never_left_out(broken, tmp_path):
         ("f,pid,start,end\nread,1,1,5\nread,1,2,3\n", ":3: process 1 calls .*ignore=pid"),
         ("{:process 0 :type}\n", ":1: not EDN"),
         ("0 :invoke :read nil\n0 :okay :read 1\n", ":2: a line of a log ends in"),
-        (b"\x1f\x8b\x08\0\0\0\0\0\0", "gzip file is cut off"),
+        (b"\x1f\x8b\x08\0\0\0\0\0\0", "the compressed data is cut short"),
+        (b"BZh91AY", "compressed with bzip2"),
         (b"\x89PNG\0\0", ":1: not a text"),
         ("# run 3\n" + FORMS["json"], ":1: not an event"),
         ('{"process": 0,}', ":1: not JSON"),

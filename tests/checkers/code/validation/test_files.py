@@ -3,7 +3,6 @@
 import gzip
 import struct
 
-import cramjam
 import pytest
 import zstandard
 
@@ -16,12 +15,16 @@ HALVES = TEXT[:301], TEXT[301:]
 
 
 def lz4_block(data):
-    packed = bytes(cramjam.lz4.compress_block(data, store_size=False))
+    """A block with a single literal."""
+    full, rest = divmod(len(data) - 15, 255)
+    packed = b"\xf0" + b"\xff" * full + bytes([rest]) + data
     return b"LZ4Block" + struct.pack("<BIII", 0x25, len(packed), len(data), 0) + packed
 
 
 def snappy_block(data):
-    packed = bytes(cramjam.snappy.compress_raw(data))
+    """A block with a single literal, of 128 to 16,383 bytes."""
+    high, low = divmod(len(data), 128)
+    packed = struct.pack("<BBBH", 128 + low, high, 61 << 2, len(data) - 1) + data
     return b"\x82SNAPPY\0" + struct.pack(">III", 1, 1, len(packed)) + packed
 
 
