@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import functools
+import io
 import os
 import sys
 import traceback
@@ -55,6 +56,8 @@ def prepare_process() -> None:
                 os.close(handle)
             setattr(sys, name, open(number, mode, closefd=False))  # noqa: SIM115 - stays open
         prepare_stream(getattr(sys, name))
+    if isinstance(sys.stdout, io.TextIOWrapper):  # A missing character must not lose a result.
+        sys.stdout.reconfigure(errors="backslashreplace")
 
 
 _lost: list[OSError] = []

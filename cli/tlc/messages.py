@@ -76,8 +76,7 @@ class Console:
     def line(self, text: str) -> None:
         """Write text outside any message."""
         with tolerating_closed_output():
-            encoding = sys.stdout.encoding or "utf-8"
-            sys.stdout.write(text.encode(encoding, "backslashreplace").decode(encoding) + "\n")
+            sys.stdout.write(f"{text}\n")
             sys.stdout.flush()
 
     def say(self, message: Message, text: str, severity: Severity = Severity.PLAIN) -> None:

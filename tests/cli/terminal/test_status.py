@@ -16,7 +16,7 @@ import pytest
 from quorate.api.folders import require_writable
 from quorate.checkers.errors import InternalDisagreement, SpecProblem
 from quorate.cli.terminal.outputs import JsonOutput
-from quorate.cli.terminal.status import outcome
+from quorate.cli.terminal.status import outcome, prepare_process, tell
 from quorate.language.base.diagnostics import Code, Diagnostic, SpecErrors
 from quorate.support.errors import UsageError
 from quorate.support.results import Status
@@ -87,6 +87,14 @@ def test_json_that_cannot_be_put_in_place_leaves_nothing(
     assert not JsonOutput(str(tmp_path / "out.json")).write({"a": 1})
     assert "--json" in capsys.readouterr().err
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_character_that_the_terminal_lacks_is_escaped(monkeypatch: pytest.MonkeyPatch) -> None:
+    written = io.BytesIO()
+    monkeypatch.setattr(sys, "stdout", io.TextIOWrapper(written, "latin-1"))
+    prepare_process()
+    tell("é → è")
+    assert written.getvalue() == b"\xe9 \\u2192 \xe8\n"
 
 
 def _umask() -> int:
