@@ -13,9 +13,10 @@ import errno
 import io
 import os
 import re
-import tempfile
 import tokenize
 from collections.abc import Iterator
+from functools import partial
+from itertools import count
 from pathlib import Path
 from typing import BinaryIO, TextIO, cast
 
@@ -32,6 +33,8 @@ LARGEST_WRITTEN = 10_000_000
 """Size limit in bytes for a source file, such as a spec or a manifest."""
 LONGEST_LINE = 20_000_000
 """Characters of a line in a file that is read line by line."""
+
+_drafts = count()
 
 
 def from_here(file: str) -> str:
@@ -150,30 +153,40 @@ def write_whole(path: Path, text: str | bytes, *, is_durable: bool = False) -> N
         path.write_bytes(data)
         return
     path = Path(os.path.realpath(path))  # a link stays one
-    mode = path.stat().st_mode & 0o7777 if path.exists() else 0o666 & ~_umask()
-    with replacing(path, ".quorate-", mode) as file:
+    kept_mode = path.stat().st_mode & 0o7777 if path.exists() else None
+    with replacing(path, ".quorate-", 0o666 if kept_mode is None else 0o600) as file:
         file.write(data)
+        file.flush()
+        if kept_mode is not None:
+            os.chmod(file.name, kept_mode)
         if is_durable:
-            file.flush()
             sync(file.fileno())
 
 
 @contextlib.contextmanager
 def replacing(path: Path, prefix: str, mode: int = 0o600) -> Iterator[BinaryIO]:
-    """A new file that takes the place of another at the end. An interrupt leaves nothing behind."""
-    handle, name = tempfile.mkstemp(dir=path.parent, prefix=prefix)
+    """A new file that takes the place of another at the end. An interrupt leaves nothing behind.
+
+    The system applies the umask to `mode`.
+    """
+    file = _create(path.parent, prefix, mode)
     try:
-        with open(handle, "wb") as file:
+        with file:
             yield file
-        os.chmod(name, mode)
-        os.replace(name, path)
+        os.replace(file.name, path)
     except BaseException:
         with contextlib.suppress(OSError):
-            os.unlink(name)
+            os.unlink(file.name)
         raise
 
 
-def _umask() -> int:
-    mask = os.umask(0)
-    os.umask(mask)
-    return mask
+def _create(folder: Path, prefix: str, mode: int) -> BinaryIO:
+    """A file with an unused name.
+
+    `mkstemp` takes no mode, and to learn the umask one has to change it for all threads.
+    """
+    opener = partial(os.open, mode=mode)
+    while True:
+        name = os.path.join(folder, f"{prefix}{os.getpid()}-{next(_drafts)}")
+        with contextlib.suppress(FileExistsError):
+            return open(name, "xb", opener=opener)

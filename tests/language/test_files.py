@@ -94,6 +94,15 @@ def test_a_file_is_written_whole_or_left(tmp_path: Path, monkeypatch: pytest.Mon
     assert sorted(tmp_path.iterdir()) == [file, link]
 
 
+def test_a_new_file_obeys_the_umask_without_changing_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "usual").touch()
+    monkeypatch.setattr("os.umask", lambda _: pytest.fail("other threads would see this mask"))
+    write_whole(tmp_path / "file", "new")
+    assert (tmp_path / "file").stat().st_mode == (tmp_path / "usual").stat().st_mode
+
+
 def test_control_characters_are_shown_as_signs() -> None:
     assert plain("a\x1b[31mred\x07\r\x9b2J\u202eb\ud800") == "a␛[31mred␇␍\ufffd2J\ufffdb\ufffd"
     assert plain("größer\t→\n[red] 👩‍🚀") == "größer\t→\n[red] 👩‍🚀"

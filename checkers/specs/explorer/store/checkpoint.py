@@ -26,6 +26,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.support.errors import UsageError
+from quorate.support.files import write_whole
 from quorate.support.limits import Deadline
 from quorate.support.system import read_at, sync, sync_folder, try_lock
 from quorate.support.watchdog import handling_interrupts
@@ -173,12 +174,8 @@ class Checkpoint:
 
     def _replace(self, summary: dict[str, Any]) -> None:
         summary = json.loads(json.dumps(summary))
-        new = self.folder / f"{_SUMMARY}.new"
-        with new.open("w", encoding="utf-8") as file:
-            json.dump({**summary, "checksum": _checksum(summary)}, file)
-            file.flush()
-            sync(file.fileno())
-        new.replace(self.folder / _SUMMARY)
+        text = json.dumps({**summary, "checksum": _checksum(summary)})
+        write_whole(self.folder / _SUMMARY, text, is_durable=True)
         self.summary = summary
         self._kept = summary["length"]
         self.can_be_resumed = self.levels > 0
