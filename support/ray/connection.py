@@ -173,15 +173,13 @@ def require_quorate(machines: list[RayNode]) -> None:
     """Raise UsageError unless every machine that has cores has the same Quorate as this one."""
     import ray
 
+    module = __name__
+
     def installed() -> str:  # nested, so that it travels by value and runs without Quorate
-        found = "no Quorate"
         try:
-            # The other machine may have any release, and all of them know these paths.
-            release = importlib.import_module("quorate.language.version").VERSION
-            found = f"Quorate {release} without --cluster"
-            return str(importlib.import_module("quorate.checkers.cluster.connection").version())
+            return str(importlib.import_module(module).version())
         except ImportError:
-            return found
+            return "no Quorate"
 
     ask = ray.remote(num_cpus=0)(installed)
     answers = {

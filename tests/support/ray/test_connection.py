@@ -7,6 +7,7 @@ import subprocess
 import sys
 import threading
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -141,13 +142,28 @@ def test_each_machine_runs_tasks_and_none_sees_the_private_folder():
             assert ray.get(task.remote(private_folder())) == (machine.node_id, False)
 
 
+def test_a_machine_with_this_quorate_is_accepted(monkeypatch):
+    """The question to a machine runs in this process, so the test needs no cluster."""
+
+    def task(function):
+        return SimpleNamespace(options=lambda **_: SimpleNamespace(remote=function))
+
+    answers = []
+
+    def get(answer):
+        answers.append(answer)
+        return answer
+
+    monkeypatch.setitem(sys.modules, "ray", SimpleNamespace(remote=lambda **_: task, get=get))
+    require_quorate([Mock(cores=1)])
+    assert answers == [version()]
+
+
 @on_two_nodes
 def test_a_machine_without_this_quorate_is_refused_by_name(tmp_path):
-    release = tmp_path / "quorate/language/version.py"
-    sources = tmp_path / "quorate/checkers/cluster/connection.py"
-    for file in (release, sources):
-        file.parent.mkdir(parents=True)
-        file.write_text("raise ModuleNotFoundError")
+    sources = tmp_path / "quorate/support/ray/connection.py"
+    sources.parent.mkdir(parents=True)
+    sources.write_text("raise ModuleNotFoundError")
     (tmp_path / "quorate/__init__.py").touch()
     with connect("local") as cluster, another_node(PYTHONPATH=str(tmp_path)) as node_id:
 
@@ -158,7 +174,5 @@ def test_a_machine_without_this_quorate_is_refused_by_name(tmp_path):
 
         name = f"{socket.gethostname()} (node {node_id[:8]})"
         assert refusal() == f"{name} has no Quorate; install {version()} on every machine"
-        release.write_text("VERSION = '0.0.1'")
-        assert refusal().startswith(f"{name} has Quorate 0.0.1 without --cluster;")
         sources.write_text("def version(): return 'Quorate 0.1.0 (sources 0)'")
         assert refusal().startswith(f"{name} has Quorate 0.1.0 (sources 0);")
