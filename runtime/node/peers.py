@@ -39,7 +39,7 @@ from .tls import PEER_NAME, FailedHandshakes, HandshakeProbe
 
 _SERVICE = "quorate.v1.Peer"
 _METHOD = "Exchange"
-_GREETING = "_greeting"  # in place of a core; earlier releases pass such a name over
+_GREETING = "_greeting"  # in place of a core
 _MARK = "_mark"  # likewise, as the first item of a frame
 _PROBE_SECONDS = 2.0  # between two searches for the reason why dials fail
 _UNCERTIFIED = "refused", "certificate"  # in the trailers, so that the caller looks at its own
@@ -356,13 +356,12 @@ class PeerStreams:
             if _UNCERTIFIED in tuple(error.trailing_metadata() or ()):
                 return False
             if error.code() is grpc.StatusCode.PERMISSION_DENIED:
-                # The first sentence is the reason. Earlier releases go on with harmful advice.
-                link.refusal = PeerObjection((error.details() or "").partition(". ")[0][:300])
+                link.refusal = PeerObjection((error.details() or "")[:300])
             elif error.code() is grpc.StatusCode.FAILED_PRECONDITION:
                 link.refusal = replaced_folder(self._me.node, link.name)
             return False
         greeting = answer.removesuffix(greetings.ANSWERS_HERE)
-        link.refusal = self._admit(greetings.from_answer, self._me, greeting, link.name)
+        link.refusal = self._admit(greetings.decoded, greeting, link.name)
         if link.refusal is not None:
             return False
         link.answered = greeting != answer
@@ -402,13 +401,13 @@ class PeerStreams:
             await context.abort(grpc.StatusCode.PERMISSION_DENIED, _OTHER_GROUP)
         if self._may_yet_be_taken_back(name, said):
             await context.abort(grpc.StatusCode.UNAVAILABLE, "it is still asking its other peers")
-        if objection := self._admit(greetings.from_metadata, self._me, said):
+        if objection := self._admit(greetings.from_metadata, said):
             self._node.warn(f"refused {name}: {objection.text}")
             if objection.is_foreign or objection.replaced == self._me.node:
                 self._note_claim(name)
-            # An earlier release would end at the second status, however healthy it is.
-            codes = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.FAILED_PRECONDITION
-            code = codes[objection.replaced == name and greetings.KEY in said]
+            code = grpc.StatusCode.PERMISSION_DENIED
+            if objection.replaced == name:
+                code = grpc.StatusCode.FAILED_PRECONDITION
             await context.abort(code, objection.text)
         link = self._links.setdefault(name, _PeerLink(name))
         if link.reader is not None:  # The peer has given the old stream up.
@@ -419,7 +418,7 @@ class PeerStreams:
         self._note(link)
         try:
             here = link.address is None
-            answer = greetings.answer(self._me, said, self._mark_of(name))
+            answer = greetings.encoded(self._me, name, self._mark_of(name))
             await context.write(answer + greetings.ANSWERS_HERE if here else answer)
             if not here:
                 await _first_of(reader)
@@ -447,7 +446,7 @@ class PeerStreams:
         if me.met or not me.may_lose_data or all(x.tried or not x.address for x in others):
             return False
         with suppress(ValueError):
-            return greetings.from_metadata(me, said).is_new
+            return greetings.from_metadata(said).is_new
         return False
 
     def _note_claim(self, name: str) -> None:

@@ -50,8 +50,7 @@ class RejoiningService(NodeService):
         except TimeoutError:
             raise NotYetError(f"{peer} does not answer") from None
         except HttpError as error:
-            reason = f"{peer} runs an earlier release" if error.status == 404 else str(error)
-            raise NotYetError(reason) from None
+            raise NotYetError(str(error)) from None
 
     async def wait_until_safe(self, check: Callable[[], Awaitable[T]]) -> T:
         """Retry a check that questions the peers. Only then do they give up the earlier folder."""

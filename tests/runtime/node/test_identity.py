@@ -110,18 +110,9 @@ def test_lost_data_admits_no_node_of_another_cluster():
     assert not meet(second, spare)
 
 
-def test_a_peer_of_an_earlier_release_is_judged_by_its_folder():
-    a, b, _ = founders("", "abc", same_founders=True)
-    assert meet(a, b)
-    for peer, is_refused in [
-        (b, False),
-        (founders("", "abc", same_founders=True)[2], False),
-        (founders("new ", "abc", same_founders=True)[1], True),
-        (founders("", "z", same_founders=True)[0], True),
-    ]:
-        said = {key: one for key, one in greetings.metadata(peer, "a") if key != greetings.KEY}
-        assert (a.objection(greetings.from_metadata(a, said)) is not None) is is_refused
-        assert greetings.answer(a, said) == b"a"
+def test_a_peer_without_a_greeting_is_refused():
+    with pytest.raises(ValueError, match="it is missing"):
+        greetings.from_metadata({"from": "b", "to": "a"})
 
 
 def test_a_wrong_request_for_a_member_is_refused_and_ends_nobody(tmp_path):

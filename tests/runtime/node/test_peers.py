@@ -9,6 +9,8 @@ import grpc
 import msgspec
 import pytest
 
+from quorate.runtime.contract.identity import ClusterIdentity, NodeIdentity
+from quorate.runtime.node import greetings
 from quorate.runtime.node.cluster import LocalCluster
 from quorate.tests.runtime.node import nodes
 from quorate.tests.runtime.node.nodes import answer, eventually, health
@@ -44,7 +46,8 @@ def exchange(node, folder, certificate, sender, frames=()):
     )
     options = [("grpc.enable_http_proxy", 0)]
     with grpc.secure_channel(f"127.0.0.1:{node.peer_port}", credentials, options) as channel:
-        said = [("from", sender), ("to", node.name), ("group-bin", b"Notes ")]
+        identity = NodeIdentity(sender, "its folder", ClusterIdentity())
+        said = [*greetings.metadata(identity, node.name), ("group-bin", b"Notes ")]
         method = channel.stream_stream("/quorate.v1.Peer/Exchange")
         call = method(iter(frames), metadata=said, timeout=nodes.PATIENCE)
         try:
