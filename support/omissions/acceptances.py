@@ -33,6 +33,8 @@ _UNREACHED_KINDS = frozenset(
 ACCEPTABLE_KINDS = tuple(
     kind.name.lower() for kind in OmissionKind if kind.is_doubt and kind not in BUG_KINDS
 )
+RETIRED_KINDS = "guessed_network", "library_state", "uncalled_function"
+"""No result has these. A stored manifest may accept one, and that entry is dropped on reading."""
 _WIDTH = 90
 _FILE_AND_LINE = re.compile(r"(\.(?:py[iwx]?|tla|cfg|toml|sql|jsonl?)|>)(?::\d+)+")
 _LINE = re.compile(r"\bline \d+")

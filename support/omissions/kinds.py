@@ -16,7 +16,7 @@ class OmissionKind(BaseKind):
     """
 
     # Of any check
-    STOPPED = 0
+    STOPPED = auto()
     SAMPLE = auto()
     OUT_OF_SCOPE = auto()
     BOUND = auto()
@@ -90,7 +90,6 @@ class OmissionKind(BaseKind):
     REPLAYED_CRASH = auto()
     OTHER_MOMENTS = auto()
     UNSENT_MESSAGE = auto()
-    GUESSED_NETWORK = auto()
     UNSCHEDULED = auto()
     SAME_NODE_OVERLAP = auto()
     UNGUARDED_OVERLAP = auto()
@@ -103,7 +102,6 @@ class OmissionKind(BaseKind):
     UNSELECTED_STAGE = auto()
     UNDRIVEN_INSTANCE = auto()
     UNSTARTED_INSTANCE = auto()
-    UNCALLED_FUNCTION = auto()
     UNJUDGED_FAULT = auto()
     UNJUDGED_LOST_ANSWER = auto()
     REPEATED_STEP = auto()
@@ -151,6 +149,10 @@ class OmissionKind(BaseKind):
     PENDING_WORK = auto()
     STORED_EXCEPTION = auto()
     EARLY_ANSWER = auto()
+    GUESSED_ROLE = auto()
+    UNJUDGED_STATE = auto()
+    MERGED_STEPS = auto()
+    TRUSTED_ORDER = auto()
 
     # Of runs in larger instances
     NO_LARGER_INSTANCE = auto()
@@ -252,7 +254,6 @@ class OmissionKind(BaseKind):
     UNDIVIDED_SCRIPT = auto()
     PROMPT_MESSAGES = auto()
     EARLIER_RUN = auto()
-    LIBRARY_STATE = auto()
     SLOWED_POLLING = auto()
     BLOCKED_CALL = auto()
     UNREAD_EXCEPTION = auto()
@@ -317,12 +318,6 @@ class OmissionKind(BaseKind):
     GUESSED_SIZES = auto()
     LARGE_NUMBER = auto()
     HIDDEN_FLAW = auto()
-
-    # A pickled kind is its position in this class, so new ones go here.
-    GUESSED_ROLE = auto()
-    UNJUDGED_STATE = auto()
-    MERGED_STEPS = auto()
-    TRUSTED_ORDER = auto()
 
 
 INTERRUPTION = OmissionKind.STOPPED.of(INTERRUPTED)

@@ -22,7 +22,6 @@ TURNING_FAILURES = frozenset(
         OmissionKind.DATED_ROWS,
         OmissionKind.UNCONTROLLED_SERVER,
         OmissionKind.SERVER_TIMING,
-        OmissionKind.LIBRARY_STATE,
         OmissionKind.SLOWED_POLLING,
     }
 )

@@ -24,7 +24,6 @@ class BaseKind(Enum):
         self.meaning = record.meaning
         self.remedy = record.remedy
         self.is_doubt = record.is_doubt
-        self.is_retired = record.is_retired
 
     def of(
         self,

@@ -23,8 +23,6 @@ class KindRecord:
     """The words that replace a long text in a terminal without `-v`."""
     is_doubt: bool = False
     """True if it could turn the verdict. Changing this would change which strict projects pass."""
-    is_retired: bool = False
-    """True if no new result has it. Stored results, scripts and manifests may still name it."""
 
 
 _FOLDER = Path(__file__).with_name("records")

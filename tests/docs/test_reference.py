@@ -65,7 +65,7 @@ def test_every_optional_method_of_an_adapter_is_there() -> None:
 
 
 def test_every_kind_of_omission_is_there_by_its_name_in_json() -> None:
-    keys = omission_keys(kind.of() for kind in OmissionKind if not kind.is_retired)
+    keys = omission_keys(kind.of() for kind in OmissionKind)
     for key, shown in (("doubts", "doubt"), ("limits", "not checked")):
         row = rf"^\| `(\w+)` \| {shown} \| .+\. \| .+\. \|$"
         listed = re.findall(row, text_of("doubts.md"), re.MULTILINE)

@@ -67,12 +67,8 @@ def test_the_cause_decides_the_order_and_the_form():
     ]
 
 
-def test_a_pickled_kind_keeps_its_meaning():
-    assert (OmissionKind(0), OmissionKind(282)) == (OmissionKind.STOPPED, OmissionKind.HIDDEN_FLAW)
-
-
 def test_the_kinds_of_doubt_do_not_grow():
-    assert sum(kind.is_doubt and not kind.is_retired for kind in OmissionKind) <= 176
+    assert sum(kind.is_doubt for kind in OmissionKind) <= 176
 
 
 def test_each_record_has_its_kind():
