@@ -15,6 +15,7 @@ import os
 import re
 import sys
 import traceback
+from collections.abc import Mapping
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -29,6 +30,7 @@ from quorate.language.base.diagnostics import (
 from quorate.language.declare.computed import advice_at
 from quorate.language.declare.formulas import import_advice
 from quorate.language.ir.nodes import SourceSpan
+from quorate.support import toml
 from quorate.support.errors import UsageError
 from quorate.support.files import read_python
 from quorate.support.installation import ROOT, Owner, file_owner
@@ -109,11 +111,33 @@ def _load(place: str) -> ModuleType:
     if not all(part.isidentifier() for part in place.split(".")):
         raise UsageError(f"{place!r} is neither a Python file (*.py) nor `package.module`")
     _search_in(Path.cwd())
-    return _import(place, f"the module {place!r}")
+    return _import(_present_module(place), f"the module {place!r}")
+
+
+@functools.cache
+def _stored_names() -> Mapping[str, Any]:
+    return toml.read(Path(__file__).with_name("stored_names.toml")).value
+
+
+def _present_module(place: str) -> str:
+    """The module that has taken the place of one of ours that a stored file names."""
+    package, _, path = place.partition(".")
+    if package != "quorate" or path not in _stored_names()["modules"]:
+        return place
+    return f"quorate.{_stored_names()['modules'][path]}"
+
+
+def present_name(module: str, name: str) -> str:
+    """The present name of a member of one of our modules, which a stored file may not know."""
+    package, _, path = module.partition(".")
+    if package != "quorate":
+        return name
+    return str(_stored_names()["members"].get(f"{path}:{name}", name))
 
 
 def member(module: ModuleType, name: str, what: str, kind: type | None = None) -> Any:
     """The member of a module; unknown names are reported with those of the same kind."""
+    name = present_name(module.__name__, name)
     if hasattr(module, name):
         return getattr(module, name)
     place = module.__file__ or module.__name__

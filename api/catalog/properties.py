@@ -92,6 +92,7 @@ def _invariants(manifest: Manifest) -> dict[str, Callable[..., Any]]:
 
 def _is_about(function: Callable[..., Any], word: str) -> bool:
     """True if the word is the name of a property's subject, or another name in its module."""
+    word = loading.present_name(function.__module__, word)
     kind = getattr(sys.modules.get(function.__module__), word, None)
     subject = subject_of(function)
     return subject == word or (isinstance(kind, type) and subject == kind.__name__)
