@@ -11,7 +11,6 @@ from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from quorate.support.compatibility import moved  # noqa: F401 - keeps old import paths working
 from quorate.support.version import VERSION as __version__  # noqa: N811
 
 if TYPE_CHECKING:

@@ -4,18 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
-from enum import StrEnum
-from typing import TYPE_CHECKING, Any, NamedTuple, Self
+from typing import TYPE_CHECKING, NamedTuple, Self
 
 from quorate.language.base.diagnostics import CompilerObstacle
 from quorate.language.declare.processes import ALL_ENDED
 from quorate.support import limits
-from quorate.support.compatibility.earlier_arguments import (
-    WITH_MOVED_FIELDS,
-    MovedField,
-    convert_texts,
-    earlier_arguments,
-)
 from quorate.support.limits import Limit, Stop, kind_of
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
 from quorate.support.plurals import counted
@@ -234,13 +227,6 @@ NEVER_ASKED = f"{NEVER_TRUE} on a run that satisfies the assumptions"
 """The remark on a claim of progress that holds because it never applies."""
 
 
-class StopCause(StrEnum):
-    """The texts of `CheckResult.stopped_by` that never change. The kinds of `stops` say more."""
-
-    INTERRUPTED = "interrupted"
-    NO_START = "there is no initial state"
-
-
 INTERRUPTED: str = limits.INTERRUPTED
 """The reason given when the user stops a run."""
 
@@ -319,11 +305,9 @@ NO_START: str = Stop("there is no initial state", Limit.NO_START)
 """The reason given when every property would hold vacuously."""
 
 
-def restore_stop(arguments: dict[str, Any], name: str = "reason") -> None:
-    """Give an argument its kind if it is one of the fixed texts, as from a caller or from JSON."""
-    for stop in INTERRUPTED, NO_START:
-        if arguments.get(name) == stop:
-            arguments[name] = stop
+def with_stop_kind(text: str) -> str:
+    """Give the fixed text of a stop its kind again, which joining or formatting has dropped."""
+    return next((stop for stop in (INTERRUPTED, NO_START) if text == stop), text)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -456,87 +440,8 @@ class ResourceUse:
     """The size of the states that went from one actor of a cluster to another."""
 
 
-class _EarlierFields:
-    """The names under which `CheckResult` also offers the fields of its parts."""
-
-    if WITH_MOVED_FIELDS:
-        witnesses = MovedField[Mapping[str, int]]("claims.witnesses")
-        witness_traces = MovedField[Mapping[str, Trace]]("claims.witness_traces")
-        progress_assumptions = MovedField[Mapping[str, tuple["ProgressAssumption", ...]]](
-            "claims.progress_assumptions"
-        )
-        fair_runs = MovedField[Mapping[str, bool]]("claims.fair_runs")
-        remarks = MovedField[tuple[tuple[str, str], ...]]("claims.remarks")
-        open_for = MovedField[tuple[str, ...]]("claims.undecided")
-        unrefuted = MovedField[tuple[str, ...]]("claims.passed_by_tlc")
-        unconfirmed = MovedField[tuple[Violation, ...]]("claims.possible_violations")
-        levels = MovedField[tuple[int, ...]]("search.levels")
-        coverage = MovedField[Mapping[str, int]]("search.coverage")
-        found_by = MovedField[Mapping[str, int] | None]("search.found_by")
-        switched_off = MovedField[tuple[str, ...]]("search.switched_off")
-        shortest_runs = MovedField[tuple[ShortestRun | None, ...]]("search.shortest_runs")
-        symmetry_obstacles = MovedField[tuple[SymmetryObstacle, ...]]("search.symmetry_obstacles")
-        skipped_steps = MovedField[int | None]("search.skipped_steps")
-        unskipped = MovedField[str]("search.partial_order_obstacle")
-        recounted = MovedField[str]("search.recounted")
-        resumable = MovedField[str]("search.checkpoint")
-        left_out = MovedField[Mapping[str, int]]("bounds.cut_steps")
-        proposed_bounds = MovedField[Mapping[str, str]]("bounds.proposed")
-        growing = MovedField[tuple[str, ...]]("bounds.growing")
-        growth_limits = MovedField[Mapping[str, str]]("bounds.growth_limits")
-        growth = MovedField[tuple[GrowingPart, ...]]("bounds.growth")
-        queries = MovedField[tuple[SolverQuery, ...]]("proof.queries")
-        obligations = MovedField[tuple[ProofObligation, ...]]("proof.obligations")
-        unproved = MovedField[tuple[Violation, ...]]("proof.counterexamples")
-        any_value = MovedField[tuple[str, ...]]("proof.any_value")
-        other_sizes = MovedField[tuple[OtherSizeCheck, ...]]("proof.other_sizes")
-        events = MovedField[int | None]("random_runs.events")
-        reach = MovedField[RandomSearchCoverage | None]("random_runs.reach")
-        walked = MovedField[RandomSearchCoverage | None]("random_runs.long_walks")
-        not_compiled = MovedField[str]("compilation.refusal")
-        compiler_obstacles = MovedField[tuple[CompilerObstacle, ...]]("compilation.obstacles")
-        at_capacity = MovedField[bool]("compilation.at_capacity")
-        second_opinion = MovedField[SecondOpinion | None]("compilation.second_opinion")
-        coroutines = MovedField[CoroutineOpinion | None]("compilation.coroutines")
-        workers = MovedField[int]("resources.workers")
-        engine_bytes = MovedField[int]("resources.engine_bytes")
-        state_bits = MovedField[int]("resources.state_bits")
-        disk_bytes = MovedField[int]("resources.disk_bytes")
-        exchanged_bytes = MovedField[int]("resources.exchanged_bytes")
-
-
-_ARGUMENT_ORDER = """
-    engine verdict reason depth seconds peak_memory_bytes properties violations distinct_states
-    generated_states levels engine_bytes coverage omissions witnesses witness_traces covered
-    assumptions any_value queries events obligations unproved reach other_sizes
-    symmetry_obstacles left_out proposed_bounds growing fair_runs progress_assumptions
-    skipped_steps unskipped growth_limits at_capacity not_compiled second_opinion cut_short
-    resumable workers disk_bytes exchanged_bytes walked remarks stopped_by open_for would_help
-    coroutines shortest_runs state_bits growth recounted switched_off total_seconds found_by
-"""
-
-
-def _from_texts(arguments: dict[str, Any]) -> None:
-    convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
-    convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
-    restore_stop(arguments, "stopped_by")
-    if assumed := dict(arguments.get("progress_assumptions", {})):
-        from quorate.language.progress import ProgressAssumption  # It brings the IR along.
-
-        for claim in assumed:
-            convert_texts(assumed, claim, ProgressAssumption)
-        arguments["progress_assumptions"] = assumed
-
-
-@earlier_arguments(
-    _from_texts,
-    _ARGUMENT_ORDER,
-    not_checked="omissions",
-    unreduced="symmetry_obstacles",
-    assumed="progress_assumptions",
-)
 @dataclass(frozen=True)
-class CheckResult(_EarlierFields):
+class CheckResult:
     """The result of a check. A part that does not concern the engine is empty."""
 
     engine: str
@@ -588,6 +493,9 @@ class CheckResult(_EarlierFields):
     """The limits of compiled code, and its cross-checks against the spec's source."""
     resources: ResourceUse = field(default_factory=ResourceUse)
     """The threads, memory, disk and network that an engine used."""
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "stopped_by", with_stop_kind(self.stopped_by))
 
     @classmethod
     def unanswered(cls, engine: str, cause: str, names: Iterable[str] = ()) -> Self:

@@ -3,5 +3,3 @@
 Imports go one way: `terminal` <- `rendering` <- `commands`.
 Heavy modules (the engines, rich) are imported on demand to keep start-up fast.
 """
-
-from quorate.support.compatibility import moved  # noqa: F401 - keeps old import paths working

@@ -3,7 +3,6 @@
 import importlib
 from typing import TYPE_CHECKING, Any
 
-from quorate.support.compatibility import moved  # noqa: F401 - keeps old import paths working
 from quorate.traces import Label, Setting
 from quorate.traces.partial_states import IGNORE, Named, any_of
 from quorate.traces.plain_values import plain

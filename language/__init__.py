@@ -2,7 +2,6 @@
 
 from typing import TYPE_CHECKING
 
-from quorate.support.compatibility import moved  # noqa: F401 - keeps old import paths working
 from quorate.support.errors import UsageError
 
 from .base.diagnostics import SpecErrors

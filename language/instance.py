@@ -284,10 +284,6 @@ class Instance:
         if self._origin is not None and sizes != self.capacities:
             self._take_translation(self._origin.again(CapacityTable(sizes)))
 
-    # Their earlier names.
-    rooms = capacities
-    take_rooms = take_capacities
-
     def edited(self, edit: Callable[[SpecIR], SpecIR]) -> Instance:
         """An instance with a changed IR, which keeps the change when it grows."""
         ir = edit(self.ir)

@@ -6,10 +6,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises, restore_stop
+from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises, with_stop_kind
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.judgement import ReplayVerdict
-from quorate.support.compatibility.earlier_arguments import earlier_arguments
 from quorate.support.limits import Limit, kind_of
 from quorate.support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
 from quorate.support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
@@ -59,7 +58,6 @@ class PropertySource:
     line: int
 
 
-@earlier_arguments(restore_stop)
 @dataclass(frozen=True)
 class JobResult:
     """The result for one instance of a manifest.
@@ -130,6 +128,9 @@ class JobResult:
     """True if a doubt keeps this result from passing."""
     rules: Strictness = True
     """The value of `strict`, which says which doubts do so."""
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "reason", with_stop_kind(self.reason))
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:

@@ -40,7 +40,7 @@ def _prefix(path: str | Path) -> str:
 
 
 _ROOTS = ROOT, Path(__file__).parents[1]
-_OURS = tuple(_prefix(root / name) for root in _ROOTS for name in (*PACKAGES, "moved.py"))
+_OURS = tuple(_prefix(root / name) for root in _ROOTS for name in PACKAGES)
 # Homebrew's `sysconfig` names the library through a link. Windows keeps compiled modules apart.
 _LIBRARY = os.path.dirname(os.__file__), sysconfig.get_path("stdlib"), f"{sys.base_prefix}/DLLs"
 _PYTHONS = "<frozen", *map(_prefix, _LIBRARY), *map(_prefix, map(os.path.realpath, _LIBRARY))

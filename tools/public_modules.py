@@ -1,8 +1,4 @@
-"""The public modules, all below `quorate`.
-
-`docs/reference/public.md` is made from this table, and so are the stubs of `.ci/stubs.py`. The
-build reads this file before Quorate is installed, so it imports nothing of Quorate.
-"""
+"""The public modules, all below `quorate`. `docs/reference/public.md` is made from this table."""
 
 from typing import NamedTuple
 
@@ -101,30 +97,3 @@ PUBLIC = {
         PublicModule("implementations.counters.gossip", "the gossip counter", "CODEC"),
     ],
 }
-
-FORMERLY_PUBLIC = [
-    "checkers.conformance",
-    "checkers.explorer",
-    "checkers.histories",
-    "checkers.opinion.verdict",
-    "checkers.simulation",
-    "checkers.stateful.machine",
-    "cli.manifest",
-    "implementations.contract",
-    "implementations.event_log",
-    "implementations.runtime.service",
-    "implementations.sessions",
-    "implementations.sessions.clients",
-    "implementations.simulation",
-    "implementations.storage",
-    "implementations.storage.file",
-    "implementations.stress",
-    "invariants.atomic_commitment",
-    "language.growing",
-    "language.handover",
-    "language.temporal",
-    "models.environment.crashes",
-    "models.environment.timers",
-    "traces.adapter",
-]
-"""Further paths that the manual of an earlier release has named."""

@@ -24,7 +24,6 @@ from typing import Any
 
 from quorate.api.catalog.schema import descriptions
 from quorate.language.declare.temporal import ClaimDecorator
-from quorate.support.compatibility import moved
 from quorate.support.installation import ROOT
 from quorate.support.omissions import Cause, OmissionKind
 
@@ -56,22 +55,16 @@ def renewed(text: str) -> str:
         else:
             module = importlib.import_module(path)
             blocks = [f"In `{path}`:"]
-            for name in names or _exported(module):
+            for name in names or module.__all__:
                 blocks += _entry(module, name)
         return "\n\n".join([match[1].rstrip(), *filter(None, blocks), match[5]])
 
     return REGION.sub(region, text)
 
 
-def _exported(module: ModuleType) -> list[str]:
-    """A module's `__all__`, without the old names that `moved.py` adds to it."""
-    old = moved.NAMES.get(module.__name__, ())
-    return [name for name in vars(module)["__all__"] if name not in old]
-
-
 def public_names(public: PublicModule) -> list[str]:
     """The names that new code may import from a module."""
-    return public.names.split() or _exported(importlib.import_module(f"quorate.{public.path}"))
+    return public.names.split() or list(importlib.import_module(f"quorate.{public.path}").__all__)
 
 
 def _section(heading: str, *columns: str) -> str:
@@ -92,9 +85,7 @@ def _doubts() -> Iterator[str]:
     kinds = sorted(OmissionKind, key=lambda kind: (not kind.is_doubt, kind.name))
     for cause in Cause:
         yield _section(str(cause).capitalize(), "kind", "shown as", "meaning", "remedy")
-        yield from (_kind_row(x) for x in kinds if x.cause is cause and not x.is_retired)
-    yield _section("Retired kinds", "kind", "meaning")
-    yield from (f"| `{x.name.lower()}` | {x.meaning} |" for x in kinds if x.is_retired)
+        yield from (_kind_row(x) for x in kinds if x.cause is cause)
 
 
 def _kind_row(kind: OmissionKind) -> str:

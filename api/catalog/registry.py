@@ -79,7 +79,7 @@ _LIBRARY = re.compile(r"typing$|quorate\.(language|models\.environment)\.")
 
 @dataclass(frozen=True, init=False)
 class ClassModel(AnyModel):
-    """A spec in Python. `moved.txt` also gives it the name `Model` in this module."""
+    """A spec in Python."""
 
     spec: type[Spec] = dataclasses.field()
 

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
-from quorate.support.compatibility.earlier_arguments import WITH_MOVED_FIELDS, MovedField
 from quorate.traces.trace import Setting
 
 
@@ -115,49 +114,3 @@ class FaultCoverage:
     """The number of requests that were cancelled at an await."""
     lost_answers: int = 0
     """The number of commits whose acknowledgement was lost."""
-
-
-ARGUMENT_ORDER = """
-    cover control states edges driven wanted covered actions steps sessions least graph_seconds
-    seconds divergences groups attempts bounded reasons refused excused compared hidden
-    not_driven overlooked tears halfway unjudged pending overlaps instances stages failed_stage
-    left_out never_ran larger can_tear cancellations early crash_points lost_answers tolerated
-    guards guard_steps unseen
-"""
-"""The positional arguments of `Conformance`."""
-
-
-class EarlierConformanceFields:
-    """The names under which `Conformance` also offers the fields of its parts."""
-
-    if WITH_MOVED_FIELDS:
-        cover = MovedField[CoverageGoal]("transitions.cover")
-        instances = MovedField[tuple[DrivenInstance, ...]]("transitions.instances")
-        states = MovedField[int]("transitions.states")
-        edges = MovedField[int]("transitions.edges")
-        driven = MovedField[int]("transitions.driven")
-        wanted = MovedField[int]("transitions.wanted")
-        covered = MovedField[int]("transitions.covered")
-        actions = MovedField[Mapping[str, tuple[int, int]]]("transitions.actions")
-        not_driven = MovedField[tuple[str, ...]]("transitions.bounds")
-        steps = MovedField[int]("transitions.steps")
-        least = MovedField[int | None]("transitions.min_steps")
-        sessions = MovedField[int]("transitions.sessions")
-        seconds = MovedField[float]("transitions.seconds")
-        graph_seconds = MovedField[float]("transitions.graph_seconds")
-        attempts = MovedField[int]("forbidden.attempts")
-        refused = MovedField[Mapping[str, int]]("forbidden.refused")
-        excused = MovedField[Mapping[str, int]]("forbidden.excused")
-        bounded = MovedField[int]("forbidden.bounded")
-        halfway = MovedField[Mapping[str, int]]("forbidden.halfway")
-        compared = MovedField[Mapping[str, int]]("comparison.variables")
-        hidden = MovedField[tuple[str, ...]]("comparison.hidden")
-        unseen = MovedField[tuple[tuple[str, str], ...]]("comparison.hidden_changes")
-        overlooked = MovedField[tuple[str, ...]]("comparison.unchecked_effects")
-        pending = MovedField[tuple[str, ...]]("comparison.pending")
-        early = MovedField[tuple[str, ...]]("comparison.early_answers")
-        tears = MovedField[int]("faults.crashes")
-        crash_points = MovedField[Mapping[str, int]]("faults.crash_points")
-        can_tear = MovedField[bool]("faults.can_tear")
-        cancellations = MovedField[int]("faults.cancellations")
-        lost_answers = MovedField[int]("faults.lost_answers")

@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
-from quorate.support.compatibility.earlier_arguments import earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.memory import without_collector
@@ -64,7 +63,6 @@ class ScheduledTimeout(NamedTuple):
     number: int
 
 
-@earlier_arguments(calm="fault_free_from")
 @dataclass
 class SimulationResult:
     """The result of a simulation. A violation, if any, follows the last step."""
@@ -86,11 +84,6 @@ class SimulationResult:
     """The work that stayed open after that, with `SETTLES`."""
     clients: ClientHistory | None = None
     """The history of the clients, if the session records one."""
-
-    @property
-    def calm(self) -> int | None:
-        """The earlier name of `fault_free_from`."""
-        return self.fault_free_from
 
     def log(self) -> str:
         """One line for each event. The same seed gives the same bytes."""

@@ -267,7 +267,7 @@ def test_a_wrong_translation_of_a_process_does_not_hold(monkeypatch):
 
 def test_a_right_translation_of_a_process_is_confirmed():
     result = explore(instantiate(Waiting))
-    assert (result.verdict, result.coroutines.whole) == (Verdict.HOLDS, True)
+    assert (result.verdict, result.compilation.coroutines.whole) == (Verdict.HOLDS, True)
     assert doubts(result.omissions) == []
 
 

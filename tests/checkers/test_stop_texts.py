@@ -6,16 +6,14 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.checkers.result import INTERRUPTED, NO_START, CheckResult, StopCause
+from quorate.checkers.result import INTERRUPTED, CheckResult
 from quorate.reports.judged import JobResult
 from quorate.support.limits import Limit
 from quorate.support.omissions import INTERRUPTION, OmissionKind, merged
 from quorate.support.omissions.lists import has_interrupt
 
 
-@pytest.mark.parametrize(
-    "text", ["interrupted", StopCause.INTERRUPTED, json.loads(json.dumps(INTERRUPTED))]
-)
+@pytest.mark.parametrize("text", ["interrupted", json.loads(json.dumps(INTERRUPTED))])
 def test_the_plain_text_of_an_interrupt_gets_its_kind(text):
     result = pickle.loads(pickle.dumps(CheckResult.unanswered("explore", text)))
     assert [stop.kind for stop in result.stops] == [Limit.INTERRUPT]
@@ -28,8 +26,7 @@ def test_the_plain_text_of_an_interrupt_gets_its_kind(text):
 
 
 def test_the_plain_text_of_a_missing_start_gets_its_kind():
-    assert NO_START == StopCause.NO_START
-    assert CheckResult.unanswered("explore", StopCause.NO_START.value).has_no_start()
+    assert CheckResult.unanswered("explore", "there is no initial state").has_no_start()
 
 
 def test_an_omission_of_an_interrupt_keeps_its_kind():

@@ -297,7 +297,7 @@ class FreshCounter(Counter):
 @pytest.mark.parametrize(("beyond", "verdict"), [(False, "conforms"), (True, "diverged")])
 def test_a_late_worker_conforms_with_a_doubt_unless_it_takes_a_forbidden_step(beyond, verdict):
     found = conform(instantiate(Once), FreshCounter(), beyond=beyond, stages=["transitions"])
-    assert (found.agreement.value, found.early) == (verdict, ("add",))
+    assert (found.agreement.value, found.comparison.early_answers) == (verdict, ("add",))
     assert OmissionKind.EARLY_ANSWER.of("add") in found.omissions(beyond=beyond)
 
 
@@ -442,7 +442,7 @@ def test_a_file_of_an_earlier_session_is_told_from_a_mistake(tmp_path, draw, exc
 
 def test_a_lone_walk_is_repeated_before_a_later_stage_meets_its_file(tmp_path):
     found = conform(instantiate(Once), CarefulUploader(tmp_path), workers=1)
-    assert (found.agreement.value, found.sessions) == ("inconclusive", 1)
+    assert (found.agreement.value, found.transitions.sessions) == ("inconclusive", 1)
     assert "seed 0" in str(found)
 
 

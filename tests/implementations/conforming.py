@@ -52,7 +52,7 @@ def check_edges(
     found = conform(instance, adapter, **how)
     assert not found.divergences, found.divergences[0].reason
     assert found.agreement is ConformanceVerdict.CONFORMS
-    counts = (found.states, found.edges, found.driven)
+    counts = (found.transitions.states, found.transitions.edges, found.transitions.driven)
     assert counts == (states, edges, edges), counts
     return found
 

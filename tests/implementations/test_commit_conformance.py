@@ -144,7 +144,7 @@ def test_sites_agree_and_finish_once_faults_stop(model: str, instance: str) -> N
 def test_the_cores_take_every_step(model: str, instance: str) -> None:
     found = conform(*made(model, instance))
     assert not found.divergences
-    assert found.driven == found.edges > 1000
+    assert found.transitions.driven == found.transitions.edges > 1000
 
 
 @pytest.mark.parametrize(

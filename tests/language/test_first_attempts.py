@@ -62,12 +62,14 @@ def test_every_obstacle_is_listed_with_its_replacement():
     Path("many.py").write_text(MANY)
     result = api.check("many.py").evidence.result
     lines = [at for at, line in enumerate(MANY.splitlines(), 1) if line.endswith("# obstacle")]
-    assert [found.place for found in result.compiler_obstacles] == [f"many.py:{n}" for n in lines]
+    assert [found.place for found in result.compilation.obstacles] == [
+        f"many.py:{n}" for n in lines
+    ]
     shown = "\n".join(map(str, _obstacles(result)))
     assert all(
-        f"{found}\n    instead: {found.advice}" in shown for found in result.compiler_obstacles
+        f"{found}\n    instead: {found.advice}" in shown for found in result.compilation.obstacles
     )
-    assert all(found.advice for found in result.compiler_obstacles)
+    assert all(found.advice for found in result.compilation.obstacles)
 
 
 @pytest.mark.parametrize(("seconds", "times"), [(0, 1), (1e9, 0)])

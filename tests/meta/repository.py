@@ -35,7 +35,6 @@ SHARED = {"runtime", "runtime.contract", "runtime.event_log", "runtime.storage"}
 ADAPTERS = {"adapter", "adapters", "log_map", "nodes", "stress", "wire"}
 SPECS = {"support", "language", "traces"}
 LAYERS: dict[str, set[str] | None] = {
-    "moved": {"support"},
     "support": set(),
     "language": {"support"},
     "models": {"language", "support"},
@@ -288,10 +287,9 @@ def layering(root: Path) -> list[str]:
                     found.append(f"{where}:{line}: a core uses the standard library only: {target}")
                 continue
             other = layer_of(rest)
-            hook = rest.startswith("support.compatibility") and "." not in name
             if name.startswith(f"{rest}."):  # `from .. import module` is judged by the module
                 continue
-            if rest and other != layer and other not in allowed and not hook:
+            if rest and other != layer and other not in allowed:
                 found.append(f"{where}:{line}: {layer} may not import {other} ({target})")
     return sorted(found)
 
@@ -564,7 +562,7 @@ def _is_string(node: ast.stmt) -> bool:
 
 
 def _is_preamble(node: ast.stmt) -> bool:
-    return isinstance(node, ast.ImportFrom) and node.names[0].name in ("annotations", "moved")
+    return isinstance(node, ast.ImportFrom) and node.names[0].name == "annotations"
 
 
 def _dunder_all(tree: ast.Module) -> list[str] | None:
@@ -718,8 +716,6 @@ def _is_stop_text(node: ast.expr) -> bool:
             return bool(STOP_TEXT.search(text))
         case ast.Name(id=name) | ast.Attribute(value=ast.Name(id="limits"), attr=name):
             return name in STOP_NAMES
-        case ast.Attribute(value=ast.Name(id="StopCause")):
-            return True
         case ast.Call(func=ast.Name(id="str")):
             return any(map(_is_stop_text, node.args))
         case ast.Call(func=ast.Name(id="Stop") | ast.Attribute(value=ast.Name(id="Stop"))):

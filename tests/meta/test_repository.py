@@ -155,7 +155,6 @@ def test_the_made_up_repository_keeps_every_rule(tree: Path) -> None:
         (repository.stops, "api/x.py", "result.reason == INTERRUPTED\n", "x.py:1: ask"),
         (repository.stops, "api/x.py", "reason in (NO_START, other)\n", "x.py:1: ask"),
         (repository.stops, "api/x.py", "INTERRUPTION in omissions\n", "x.py:1: ask"),
-        (repository.stops, "api/x.py", "cause != StopCause.NO_START\n", "x.py:1: ask"),
         (repository.stops, "api/x.py", "reason == Stop.at(kind)\n", "x.py:1: ask"),
         (repository.stops, "api/x.py", "'memory limit' in reason\n", "x.py:1: ask"),
         (repository.stops, "api/x.py", "reason.startswith('interrupted')\n", "x.py:1: ask"),

@@ -407,7 +407,8 @@ def holding(
     instance: str, *, engine: str = "explore", is_proof: bool = False, **answers: str
 ) -> ReportedInstance:
     job = job_result("design", instance, Verdict.HOLDS, answers)
-    result = replace(job.result, engine=engine, obligations=("one",) * is_proof)
+    proof = replace(job.result.proof, obligations=("one",) * is_proof)
+    result = replace(job.result, engine=engine, proof=proof)
     return ReportedInstance(replace(job, evidence=replace(job.evidence, result=result)))
 
 

@@ -6,7 +6,7 @@ from contextlib import closing
 from pathlib import Path
 
 from quorate.harness import Control
-from quorate.traces import StepRefused
+from quorate.harness import StepRefused
 
 from service import FollowGraph, Refused
 

@@ -19,7 +19,6 @@ from quorate.harness.replay import IMPLEMENTATION, SPEC
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
-from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
 from quorate.support.omissions.lists import stopped
 from quorate.support.plurals import counted
@@ -30,8 +29,6 @@ from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace, TraceMeta, stored
 
 from ..result_parts import (
-    ARGUMENT_ORDER,
-    EarlierConformanceFields,
     FaultCoverage,
     ForbiddenSteps,
     StateComparison,
@@ -214,13 +211,8 @@ class CrashCoverage:
     """The actions that a crash has struck."""
 
 
-def _from_texts(arguments: dict[str, Any]) -> None:
-    convert_texts(arguments, "unjudged", OmissionKind.OUT_OF_SCOPE.of)
-
-
-@earlier_arguments(_from_texts, ARGUMENT_ORDER, not_checked="unjudged")
 @dataclass(frozen=True, kw_only=True)
-class Conformance(EarlierConformanceFields):
+class Conformance:
     """Coverage and divergences of a conformance check."""
 
     control: Control

@@ -9,7 +9,6 @@ from itertools import islice
 from operator import attrgetter, le
 from typing import Any
 
-from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.memory import without_collector
 from quorate.support.omissions import Omission, OmissionKind
@@ -73,11 +72,6 @@ class Operation:
         return f"{named(self.f)}({given})" + (f" → {show(self.result)}" if tells else "")
 
 
-def _from_texts(arguments: dict[str, Any]) -> None:
-    convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
-
-
-@earlier_arguments(_from_texts, notes="omissions")
 @dataclass
 class History:
     """The operations in the order of their calls, and the faults, each at its position.

@@ -12,7 +12,6 @@ from typing import Any, Self
 
 from quorate.harness.event_loop.schedule import ZEROS, Schedule, crashing_functions, duration
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
-from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text, write_whole
 from quorate.support.limits import Cause, Limit, Reason, Stop, kind_of
@@ -131,27 +130,6 @@ def _reason(omission: Omission) -> Reason:
     return Reason(str(omission), omission.cause)
 
 
-def _from_texts(arguments: dict[str, Any]) -> None:
-    """Make omissions of the earlier arguments `notes`, `hindrances` and `is_doubtful`."""
-    convert_texts(arguments, "omissions", OmissionKind.OUT_OF_SCOPE.of)
-    hindrances = arguments.pop("hindrances", ())
-    is_doubtful = arguments.pop("is_doubtful", False)
-    # By position, they arrive in the place of today's fields.
-    if not isinstance(arguments.get("coverage"), ThreadCoverage | None):
-        hindrances = arguments.pop("coverage")
-    if isinstance(arguments.get("first"), bool):
-        is_doubtful = arguments.pop("first")
-    if obstacle := arguments.get("obstacle"):  # It is a hindrance and a doubt by itself.
-        hindrances = [text for text in hindrances if text != obstacle.text]
-    elif is_doubtful and not hindrances:
-        hindrances = ["a failure may have been missed"]
-    if hindrances:
-        kind = OmissionKind.UNREPEATED_FAILURE if is_doubtful else OmissionKind.STOPPED
-        notes = (note for note in arguments.get("omissions", ()) if str(note) not in hindrances)
-        arguments["omissions"] = (*kind.each(hindrances), *notes)
-
-
-@earlier_arguments(_from_texts, notes="omissions")
 @dataclass(frozen=True)
 class Interleaving:
     """The result of `interleave`. It is true if nothing was found.

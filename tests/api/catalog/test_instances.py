@@ -13,7 +13,13 @@ from quorate.api.catalog.manifest import InstanceEntry, Manifest
 from quorate.api.catalog.model import Model
 from quorate.api.catalog.settings import resolve_settings, typed_parameters
 from quorate.api.running.engines import CheckLimits
-from quorate.checkers.result import CheckResult, PropertyVerdict, Verdict, Violation
+from quorate.checkers.result import (
+    CheckResult,
+    PropertyVerdict,
+    RandomRunDetails,
+    Verdict,
+    Violation,
+)
 from quorate.checkers.specs.explorer import jit_tiers
 from quorate.cli.commands import check, listing
 from quorate.cli.terminal.detail import Verbosity, detailed
@@ -108,10 +114,8 @@ def result(length: int) -> CheckResult:
         depth=5,
         seconds=0.1,
         peak_memory_bytes=0,
-        engine_bytes=0,
         properties={"p": PropertyVerdict.VIOLATED, "w": PropertyVerdict.REACHED},
         violations=(Violation("p", "always", trace, ""),),
-        coverage={},
     )
 
 
@@ -147,7 +151,9 @@ def test_a_witness_is_not_blamed_when_a_violation_stops_the_search() -> None:
 
 def test_random_runs_need_not_find_a_shortest_one() -> None:
     def drawn(length: int) -> CheckResult:
-        return dataclasses.replace(result(length), distinct_states=None, events=100)
+        return dataclasses.replace(
+            result(length), distinct_states=None, random_runs=RandomRunDetails(events=100)
+        )
 
     assert unmet_expectations(EXPECTED, drawn(4)) == []
     assert unmet_expectations(EXPECTED, drawn(2)) == ["p: expected 2 steps (length = 3), got 1"]

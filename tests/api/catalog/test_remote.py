@@ -75,8 +75,8 @@ def test_sessions_are_copied_there(tmp_path: Path) -> None:
     parameters = {"servers": 2, "values": 1, "max_log": 0}
     instance = build(model, {**parameters, "max_term": 1, "max_crashes": 0}, ())
     found = conform(instance, RemoteAdapter("raft", "raft", tmp_path), beyond=True)
-    assert found.driven == found.edges > 20
-    assert found.attempts > 0
+    assert found.transitions.driven == found.transitions.edges > 20
+    assert found.forbidden.attempts > 0
 
 
 def test_modules_in_the_folder_come_first(tmp_path: Path) -> None:
@@ -109,5 +109,8 @@ def test_torn_and_half_refused_steps_are_judged_there_as_here(tmp_path):
         conform(instance, adapter, beyond=True, max_states=30)
         for adapter in (model.adapter(name), RemoteAdapter(model.name, name, tmp_path))
     )
-    assert here.halfway
-    assert (there.halfway, there.tears) == (here.halfway, here.tears)
+    assert here.forbidden.halfway
+    assert (there.forbidden.halfway, there.faults.crashes) == (
+        here.forbidden.halfway,
+        here.faults.crashes,
+    )

@@ -6,8 +6,8 @@ import sys
 import pytest
 
 from quorate import api
+from quorate.harness import Control
 from quorate.tests.depth import shallow_cases
-from quorate.traces import Control
 
 SPEC = """
 from dataclasses import dataclass

@@ -58,7 +58,7 @@ def test_compiled(seed):
         # An automaton does not know that a claim which is not waiting at a bound may hold.
         if verdicts == ("holds", "inconclusive"):
             assert general.bounds_felt()
-            assert claim.name in general.unrefuted
+            assert claim.name in general.claims.passed_by_tlc
         # Only an automaton sees that the goal is met just beyond the constraint.
         elif verdicts == ("inconclusive", "holds"):
             assert claim.kind is PropertyKind.EVENTUALLY

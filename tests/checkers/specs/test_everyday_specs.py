@@ -15,5 +15,5 @@ def test_a_small_instance_holds_and_has_its_counts(name):
     workload = SMALL[name]
     instance = build(find(workload.model), workload.settings().parameters, ())
     result = explored(instance, workload.known, None, workers=1)
-    assert 2**result.state_bits >= result.distinct_states
-    assert result.witnesses
+    assert 2**result.resources.state_bits >= result.distinct_states
+    assert result.claims.witnesses

@@ -135,7 +135,7 @@ both = pytest.mark.parametrize("engine", ENGINES.values(), ids=ENGINES)
 def test_a_fair_loop_may_pass_a_state_twice(engine: Engine, name: str, length: int) -> None:
     result = engine(instantiate(Hub), [name])
     (found,) = result.violations
-    assert (result.verdict, result.fair_runs) == (Verdict.VIOLATED, {name: True})
+    assert (result.verdict, result.claims.fair_runs) == (Verdict.VIOLATED, {name: True})
     assert (len(found.trace), found.trace.loop) == (length, 0)
 
 

@@ -174,7 +174,7 @@ def test_a_pass_names_the_lines_that_never_ran(tested, control):
     missed = [CODE.splitlines()[line - 1].strip() for line in file.missed]
     assert missed[:3] == ['return "used"', "raise error", "self.redeem(error)"]
     assert (result.agreement, doubted(result)) == (ConformanceVerdict.CONFORMS, [])
-    assert sum(action.steps for action in result.evidence.actions) == result.steps
+    assert sum(action.steps for action in result.evidence.actions) == result.transitions.steps
 
 
 @both_controls

@@ -57,7 +57,7 @@ def test_right_code_gets_no_alarm(conform, adapter, method):
     found = conform(adapter, method)
     assert found.outcome == "conforms", found
     assert not found.doubts
-    assert found.evidence.result.lost_answers >= 2
+    assert found.evidence.result.faults.lost_answers >= 2
 
 
 @pytest.mark.parametrize(

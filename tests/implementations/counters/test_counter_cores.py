@@ -23,7 +23,7 @@ def test_every_edge(model, settings):
     assert found.agreement is ConformanceVerdict.CONFORMS, [
         one.reason for one in found.divergences[:1]
     ]
-    assert found.driven == found.edges
+    assert found.transitions.driven == found.transitions.edges
 
 
 def test_walks_with_three_nodes():

@@ -29,7 +29,7 @@ def test_every_edge(model, settings, flaws):
     found = conform(*pair(model, settings, flaws))
     assert not found.divergences, found.divergences[0].reason
     assert found.agreement is ConformanceVerdict.CONFORMS
-    assert found.driven == found.edges
+    assert found.transitions.driven == found.transitions.edges
 
 
 @pytest.mark.parametrize("more", ["duplicating=true", "sequencers=false lock_delay=1"])

@@ -106,7 +106,7 @@ def test_a_message_before_its_write_diverges_also_in_a_replay(tmp_path):
 
 def test_a_record_that_changes_nothing_may_come_late(tmp_path):
     found, _, _ = driven(tmp_path, f"written, {SENDS}, written")
-    assert (found.agreement, found.tears > 0) == (ConformanceVerdict.CONFORMS, True)
+    assert (found.agreement, found.faults.crashes > 0) == (ConformanceVerdict.CONFORMS, True)
 
 
 def test_a_state_between_two_records_has_to_be_one_of_the_spec(tmp_path):
@@ -123,7 +123,8 @@ def test_effects_that_nobody_looks_at_are_named(tmp_path, asked_for, overlooked)
         session.sites["server1"].past(asked_for)
         return {}
 
-    assert driven(tmp_path, f"written, {SENDS}, 'done'", shown)[0].overlooked == overlooked
+    found = driven(tmp_path, f"written, {SENDS}, 'done'", shown)[0]
+    assert found.comparison.unchecked_effects == overlooked
 
 
 def test_a_state_between_two_records_may_be_one_that_the_spec_has():

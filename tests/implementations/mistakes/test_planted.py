@@ -49,7 +49,7 @@ def found_by(spec: Any, adapter: Any) -> str:
     driven = conform(small, adapter)
     if driven.agreement is not ConformanceVerdict.CONFORMS:
         return "conform"
-    if driven.hidden or not all(driven.compared.values()):
+    if driven.comparison.hidden or not all(driven.comparison.variables.values()):
         return "told"
     if conform(small, adapter, beyond=True).agreement is not ConformanceVerdict.CONFORMS:
         return "beyond"

@@ -100,7 +100,7 @@ TORN = {
 @pytest.mark.parametrize("style", TORN)
 def test_a_crash_within_a_step_is_no_false_alarm(tmp_path, style):
     found = conform(*built(tmp_path, *TORN[style]))
-    assert (found.agreement, found.tears > 0) == (ConformanceVerdict.CONFORMS, True)
+    assert (found.agreement, found.faults.crashes > 0) == (ConformanceVerdict.CONFORMS, True)
 
 
 def test_a_late_write_is_found_though_persist_gives_it_back(tmp_path):
@@ -146,8 +146,11 @@ def test_a_refusal_of_a_later_event_may_change_nothing_either(tmp_path):
 def test_a_step_that_ends_halfway_does_not_count_as_refused(tmp_path):
     found = conform(*built(tmp_path, *two_events("self.safe.clear()")), beyond=True)
     assert found.agreement is ConformanceVerdict.CONFORMS
-    assert list(found.halfway) == ["write"]
-    assert found.halfway["write"] + sum(found.refused.values()) == found.attempts
+    assert list(found.forbidden.halfway) == ["write"]
+    assert (
+        found.forbidden.halfway["write"] + sum(found.forbidden.refused.values())
+        == found.forbidden.attempts
+    )
 
 
 def test_simulation_judges_the_state_after_a_refusal(tmp_path):

@@ -50,7 +50,7 @@ GRAPHS = graphs(
 
 @pytest.mark.parametrize(("model", "settings", "flaws", "states", "edges"), GRAPHS)
 def test_the_cores_take_every_edge(model, settings, flaws, states, edges) -> None:
-    assert check_edges(*pair(model, settings, flaws), states, edges).attempts == 0
+    assert check_edges(*pair(model, settings, flaws), states, edges).forbidden.attempts == 0
 
 
 @pytest.mark.parametrize(
@@ -64,14 +64,17 @@ def test_the_cores_take_every_edge(model, settings, flaws, states, edges) -> Non
     ],
 )
 def test_the_cores_do_what_the_system_spec_allows_and_nothing_else(settings, states, edges) -> None:
-    assert check_edges(*pair("paxos-system", settings), states, edges, beyond=True).attempts > 0
+    assert (
+        check_edges(*pair("paxos-system", settings), states, edges, beyond=True).forbidden.attempts
+        > 0
+    )
 
 
 def test_replicas_do_what_the_spec_allows_and_repeat_promises(monkeypatch) -> None:
     monkeypatch.delattr(MultiPaxosSession, "options")  # This leaves the core's defaults.
     slots, counts = by_depth((1, (69, 45)), (2, (315, 156)))
     found = conform(*pair("multi-paxos", f"{LOG} acceptors=1 slots={slots}"), beyond=True)
-    assert (found.driven, found.states) == counts
+    assert (found.transitions.driven, found.transitions.states) == counts
     # A candidate that misses a promise asks again, and is answered again; the spec has no second
     # request. Its leader leads by then, and needs no promise, or is not the one that is promised.
     assert found.divergences
@@ -80,7 +83,7 @@ def test_replicas_do_what_the_spec_allows_and_repeat_promises(monkeypatch) -> No
 
 def test_replicas_that_promise_once_do_nothing_beyond_the_spec() -> None:
     small = pair("multi-paxos", f"{LOG} acceptors=1 slots=1")
-    assert check_edges(*small, 45, 69, beyond=True).attempts > 0
+    assert check_edges(*small, 45, 69, beyond=True).forbidden.attempts > 0
 
 
 def test_a_candidate_that_cannot_ask_again_takes_a_higher_ballot() -> None:
@@ -100,7 +103,7 @@ def test_a_leader_that_counts_too_few_promises_goes_beyond_the_graph() -> None:
 
 def test_with_repeated_promises_replicas_do_nothing_beyond_the_spec() -> None:
     small = pair("multi-paxos-repeats", f"{LOG} acceptors=1 slots=1 promises_again=true")
-    assert check_edges(*small, 69, 163, beyond=True).attempts > 0
+    assert check_edges(*small, 69, 163, beyond=True).forbidden.attempts > 0
 
 
 def repeats_a_promise(found: Divergence) -> bool:
@@ -115,7 +118,7 @@ def repeats_a_promise(found: Divergence) -> bool:
 
 def test_an_acceptor_that_does_not_check_parts_from_the_graph() -> None:
     found = conform(*pair("paxos-system", COPIES), flaws=("accept_without_check",))
-    assert 0 < found.driven < found.edges
+    assert 0 < found.transitions.driven < found.transitions.edges
     assert {one.label.action for one in found.divergences if one.label} == {"receive_accept"}
     assert any("max_bal[acceptor1]" in one.reason for one in found.divergences)
     assert found.agreement is ConformanceVerdict.DIVERGED

@@ -87,8 +87,8 @@ def test_the_core_takes_every_edge(
 
 def test_with_pre_vote_only_timeouts_exceed_the_bounds() -> None:
     found = conform(*pair("raft-prevote", POLLING), beyond=True)
-    assert found.driven == found.edges
-    assert found.attempts > 30
+    assert found.transitions.driven == found.transitions.edges
+    assert found.forbidden.attempts > 30
     assert {one.label.action for one in found.divergences if one.label} == {"time_out"}
     assert all(one.beyond for one in found.divergences)
 

@@ -38,7 +38,7 @@ def test_the_library_takes_every_step_of_the_spec(more: dict[str, Setting], edge
     instance = build(MODEL, parameters, ())
     found = conform(instance, ADAPTER)
     assert not found.divergences
-    assert (found.driven, found.edges) == (edges, edges)
+    assert (found.transitions.driven, found.transitions.edges) == (edges, edges)
 
 
 def parting(more: dict[str, Setting], flaws: tuple[str, ...] = ()) -> str:

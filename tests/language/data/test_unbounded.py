@@ -153,7 +153,7 @@ GROWS = "log: list[int] = []", "require(len(self.log) < 6)\nself.log.append(len(
 def test_a_violation_beyond_the_first_room_is_found(engine) -> None:
     result = engine(instance(*GROWS, claim="len(self.log) < 6"))
     if engine is induction.prove:  # its counterexample may start in an unreachable state
-        assert result.unproved or result.verdict is Verdict.VIOLATED
+        assert result.proof.counterexamples or result.verdict is Verdict.VIOLATED
     else:
         assert result.violations[0].trace.states[-1] == ((0, 1, 2, 3, 4, 5),)
 

@@ -185,5 +185,5 @@ def test_verdicts_are_those_of_all_short_lassos(tmp_path, seed):
     path.write_text(source, encoding="utf-8")
     for engine in ("explore", "python"):
         result = api.check(str(path), engine=engine, trace_dir=tmp_path).evidence.result
-        assert result.engine == engine, result.not_compiled
+        assert result.engine == engine, result.compilation.refusal
         assert {name: result.properties[name].value for name in expected} == expected, source

@@ -211,9 +211,9 @@ def test_all_engines_try_the_same_values(spec: type[Spec], states: int | None) -
         seen |= found
         todo += found
     result = explore(instance)
-    assert (result.distinct_states, sum(result.coverage.values())) == (len(seen), steps)
+    assert (result.distinct_states, sum(result.search.coverage.values())) == (len(seen), steps)
     assert states in (None, len(seen))
-    assert all(result.coverage.values())
+    assert all(result.search.coverage.values())
 
 
 class Divided(Spec):

@@ -161,7 +161,7 @@ def test_a_formula_in_an_invariant_asks_for_temporal(check):
     """
     result = check("True", more).evidence.result
     assert result.reason.endswith("nor False; a claim that returns a formula needs @temporal")
-    assert "@temporal" in result.compiler_obstacles[0].advice
+    assert "@temporal" in result.compilation.obstacles[0].advice
 
 
 def test_a_missing_import_is_named(tmp_path):

@@ -352,5 +352,5 @@ def test_generated_steps_are_refused_or_agree_with_the_twin():
 @pytest.mark.parametrize(("guard", "idle"), [("self.lossy", []), ("self.turn", ["hear"])])
 def test_an_action_that_a_parameter_switches_off_is_no_doubt(guard, idle):
     result = checked(source(f"self.receive(m)\nrequire({guard})"), 1)
-    assert result.coverage["lose"] == 0
+    assert result.search.coverage["lose"] == 0
     assert result.never_taken() == idle

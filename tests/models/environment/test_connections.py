@@ -93,4 +93,4 @@ def test_a_full_connection_is_a_bound_unless_senders_wait(waiting):
     instance = instantiate(Flood, {"hosts": 2, "capacity": 1, "breaking": False, **waiting})
     found = explore(instance)
     assert found.distinct_states == 1 + 2 * 2
-    assert bool(found.left_out) is not bool(waiting)
+    assert bool(found.bounds.cut_steps) is not bool(waiting)

@@ -296,7 +296,7 @@ def test_what_happens_without_copies_happens_with_them(room: int) -> None:
 
 def test_a_trace_from_before_copies_could_go_replays() -> None:
     instance = instantiate(PingPong, {"clients": 1, "max_messages": 2, "duplicating": True})
-    (found,) = explore(instance, witness_traces=True).witness_traces.values()
+    (found,) = explore(instance, witness_traces=True).claims.witness_traces.values()
     assert any(label.choices for label in found.labels)
     older = replace(found, labels=tuple(replace(one, choices=()) for one in found.labels))
     result = replay(older, instance.reference(), ir=instance.ir, universe=instance.universe)
@@ -307,9 +307,9 @@ def test_copies_that_are_kept_fill_a_network_and_that_is_said() -> None:
     given = {"clients": 2, "max_messages": 3, "duplicating": True}
     assert not search(PingPong, **given, keeps_copies=True).reached
     kept = explore(instantiate(PingPong, {**given, "keeps_copies": True}), properties=[])
-    assert kept.left_out["more messages in flight (max_messages=3)"] > 0
+    assert kept.bounds.cut_steps["more messages in flight (max_messages=3)"] > 0
     enough = {**given, "keeps_copies": True, "max_messages": 4}
-    assert explore(instantiate(PingPong, enough)).left_out == {}
+    assert explore(instantiate(PingPong, enough)).bounds.cut_steps == {}
 
 
 @pytest.mark.parametrize(

@@ -8,10 +8,9 @@ from contextlib import closing, nullcontext
 from dataclasses import dataclass, field, replace
 from enum import Enum
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from quorate.checkers.result import SymmetryObstacle
-from quorate.support.compatibility.earlier_arguments import convert_texts, earlier_arguments
 from quorate.support.errors import UsageError
 from quorate.support.limits import (
     CANCELLATIONS,
@@ -81,11 +80,6 @@ class SearchEnd(Enum):
         }.get(self)
 
 
-def _from_texts(arguments: dict[str, Any]) -> None:
-    convert_texts(arguments, "symmetry_obstacles", SymmetryObstacle)
-
-
-@earlier_arguments(_from_texts, unreduced="symmetry_obstacles")
 @dataclass(frozen=True)
 class SearchProgress:
     """Figures of a running search. `frontier` counts the states still to expand on this level.

@@ -2,8 +2,8 @@
 
 import asyncio
 
+from quorate.harness import Control
 from quorate.language import Spec, crash, invariant, request, require
-from quorate.traces import Control
 
 
 class Store(Spec):

@@ -3,9 +3,9 @@
 import asyncio
 from dataclasses import dataclass
 
+from quorate.harness import Control
 from quorate.language import Node, Nodes, deliver, invariant, request, require, start
 from quorate.models.environment import UnorderedNetwork
-from quorate.traces import Control
 
 
 @dataclass(frozen=True)

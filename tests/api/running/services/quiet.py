@@ -2,8 +2,8 @@
 
 import asyncio
 
+from quorate.harness import Control
 from quorate.language import Node, Nodes, Spec, each, invariant, request, require
-from quorate.traces import Control
 
 
 class Tally(Spec):

@@ -1,7 +1,7 @@
 import asyncio
 
+from quorate.harness import Control, StepRefused
 from quorate.language import Spec, crash, request, require, restart
-from quorate.traces import Control, StepRefused
 
 
 class Tickets(Spec):

@@ -1,7 +1,7 @@
 import asyncio
 
+from quorate.harness import Control, StepRefused
 from quorate.language import Spec, request, require
-from quorate.traces import Control, StepRefused
 
 
 class Echo(Spec):

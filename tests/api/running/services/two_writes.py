@@ -1,7 +1,7 @@
 import asyncio
 
+from quorate.harness import Control
 from quorate.language import Spec, crash, invariant, request, require
-from quorate.traces import Control
 
 
 class Move(Spec):

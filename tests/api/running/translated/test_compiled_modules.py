@@ -102,12 +102,14 @@ def facts(result):
         lengths = {len(trace) for trace in traces if trace and not trace.is_lasso}
         return result.verdict, {found.property for found in result.violations}, lengths
     omissions = {(omission.kind, omission.subject) for omission in result.omissions}
-    return result.verdict, result.levels, list(result.properties.items()), omissions
+    return result.verdict, result.search.levels, list(result.properties.items()), omissions
 
 
 def require_agreement(path, **options):
     result = checked(path, **options)
-    assert result.engine == "explore", result.not_compiled or result.second_opinion
+    assert result.engine == "explore", (
+        result.compilation.refusal or result.compilation.second_opinion
+    )
     assert facts(result) == facts(checked(path, engine="python"))
     return result
 
@@ -141,7 +143,7 @@ def test_both_engines_agree(statements, tmp_path):
 def test_generated_modules(seed, tmp_path):
     path = specs.spec(seed).write(tmp_path)
     result = checked(path, confirm=by_depth("none", 0.2))
-    assert not (result.second_opinion and result.second_opinion.difference)
+    assert not (result.compilation.second_opinion and result.compilation.second_opinion.difference)
     assert facts(result) == facts(checked(path, engine="python"))
 
 
@@ -162,7 +164,7 @@ def test_only_a_long_search_is_compiled(tmp_path, monkeypatch):
     for seconds, engine in ((1e9, "python"), (-1, "explore")):
         monkeypatch.setattr(translator.ModuleTranslator, "expected_seconds", lambda _, s=seconds: s)
         result = checked(queue(tmp_path))
-        assert (result.engine, result.not_compiled) == (engine, "")
+        assert (result.engine, result.compilation.refusal) == (engine, "")
     monkeypatch.setattr(pilot.Pilot, "is_long", lambda *_: False)
     monkeypatch.setattr(race, "_LOOK_EVERY", 0)
     monkeypatch.setattr(translator.ModuleTranslator, "was_compiled", lambda _: True)
@@ -209,7 +211,7 @@ def test_the_opinion_on_wider_types_runs_beside_their_search(is_large, tmp_path,
         threading, "active_count", lambda: 1 + len(set(threading.enumerate()) - others)
     )
     result = checked(queue(tmp_path, most=12), workers=2, confirm="all")
-    assert result.second_opinion.whole
+    assert result.compilation.second_opinion.whole
     assert len(searched) > 1
     assert all(searched)
 
@@ -222,7 +224,7 @@ def test_workers_leave_the_opinion_its_core(cores, threads, tmp_path, monkeypatc
     monkeypatch.setattr(SearchThreadPool, "add_workers", added)
     monkeypatch.setattr(local, "usable_cores", lambda: cores)
     monkeypatch.setattr(local, "running_tasks", lambda: 1)
-    assert checked(queue(tmp_path, most=2), workers=2).workers == 2
+    assert checked(queue(tmp_path, most=2), workers=2).resources.workers == 2
     assert added.call_count == threads
 
 
@@ -231,14 +233,14 @@ def test_the_evaluator_takes_over_if_types_keep_growing(tmp_path, monkeypatch):
     monkeypatch.setattr(instance, "MOST_TRANSLATIONS", 1)
     result = checked(queue(tmp_path, most=12))
     assert (result.engine, result.verdict) == ("python", Verdict.HOLDS)
-    assert "Queue.tla:" in result.not_compiled
+    assert "Queue.tla:" in result.compilation.refusal
 
 
 def test_a_refused_module_gets_its_verdict_and_the_line(tmp_path):
     path = queue(tmp_path, "INVARIANT Few SYMMETRY Rotation")
     result = checked(path)
     assert result.verdict is Verdict.VIOLATED
-    assert "Queue.tla:25" in result.not_compiled
+    assert "Queue.tla:25" in result.compilation.refusal
     with pytest.raises(UsageError, match=r"--checkpoint needs a compiled spec.*Queue\.tla:25"):
         checked(path, checkpoint=tmp_path / "saved")
 
@@ -248,7 +250,7 @@ def test_a_failure_of_the_compiler_costs_no_verdict(tmp_path, monkeypatch, trans
     translations.side_effect = KeyError("lost")
     result = checked(queue(tmp_path, "INVARIANT Few"), engine="swarm", runs=100)
     assert result.verdict is Verdict.VIOLATED
-    assert "lost" in result.not_compiled
+    assert "lost" in result.compilation.refusal
 
 
 def _claiming(ir, truth):
@@ -288,14 +290,14 @@ def test_the_evaluator_overrules_a_wrong_translation(name, tmp_path, monkeypatch
     monkeypatch.setattr(instance, "translate", spoiled)
     path = queue(tmp_path, statements)
     result = checked(path, confirm="none" if name == "false alarm" else "all")
-    assert result.second_opinion.summary.startswith("the evaluator decides")
+    assert result.compilation.second_opinion.summary.startswith("the evaluator decides")
     assert facts(result) == facts(checked(path, engine="python"))
 
 
 def test_a_right_translation_is_confirmed_everywhere(tmp_path):
     result = checked(queue(tmp_path), confirm="all")
-    assert result.second_opinion.whole
-    assert result.second_opinion.states == result.distinct_states
+    assert result.compilation.second_opinion.whole
+    assert result.compilation.second_opinion.states == result.distinct_states
 
 
 @pytest.mark.parametrize(("most", "is_wrong"), [(200_000, False), (200_000, True), (9, True)])
@@ -325,14 +327,14 @@ def test_the_start_of_a_claim_about_steps_gets_a_second_opinion(tmp_path, monkey
     monkeypatch.setattr(CompiledSearch, "_fails_at_start", lambda _: False)
     result = checked(queue(tmp_path, "PROPERTY Late"), confirm="all")
     assert (result.engine, result.verdict) == ("python", Verdict.VIOLATED)
-    assert result.second_opinion.difference
+    assert result.compilation.second_opinion.difference
 
 
 def test_workers_and_disk(tmp_path, monkeypatch):
     squeeze(monkeypatch, most=16)
     result = require_agreement(queue(tmp_path), workers=2)
-    assert result.workers == 2
-    assert result.disk_bytes
+    assert result.resources.workers == 2
+    assert result.resources.disk_bytes
 
 
 def test_an_edit_keeps_the_hints_as_long_as_the_states_fit(tmp_path, monkeypatch, translations):
@@ -358,7 +360,7 @@ def test_a_checkpoint_resumes_without_the_cache_and_with_other_hints(tmp_path, m
     path = queue(tmp_path, most=12)
     with monkeypatch.context() as patch:
         patch.setattr(samples, "_RUN", 2)
-        assert checked(path, checkpoint=tmp_path / "saved", max_depth=3).resumable
+        assert checked(path, checkpoint=tmp_path / "saved", max_depth=3).search.checkpoint
     for entry in tmp_path.glob("*.ir"):
         entry.write_bytes(b"damaged")
     require_agreement(path, resume=tmp_path / "saved")
@@ -368,7 +370,7 @@ def test_a_checkpoint_resumes_without_the_cache_and_with_other_hints(tmp_path, m
 def _on_ray(folder):
     with mock.patch.dict(os.environ, QUORATE_COMPILE="always"):
         path = queue(folder, "INVARIANT Short VIEW Senders")
-        assert require_agreement(path, cluster="local", actors=2).exchanged_bytes
+        assert require_agreement(path, cluster="local", actors=2).resources.exchanged_bytes
 
 
 @pytest.mark.parametrize("team", ["in this process", *when_deep("on Ray")])
@@ -378,7 +380,7 @@ def test_a_cluster(team, tmp_path, monkeypatch):
         return
     monkeypatch.setattr(connection, "connect", lambda _: contextlib.nullcontext())
     monkeypatch.setattr(actors, "RayShardHosts", Hosts)
-    assert require_agreement(queue(tmp_path), cluster="local", actors=2).exchanged_bytes
+    assert require_agreement(queue(tmp_path), cluster="local", actors=2).resources.exchanged_bytes
 
 
 @pytest.mark.parametrize(
@@ -391,8 +393,8 @@ def test_a_cluster(team, tmp_path, monkeypatch):
 )
 def test_other_engines(options, tmp_path):
     result = checked(queue(tmp_path, "INVARIANT Few PROPERTY Drains VIEW Senders"), **options)
-    assert (result.engine, result.not_compiled) == (options["engine"], "")
-    assert result.second_opinion is not None
+    assert (result.engine, result.compilation.refusal) == (options["engine"], "")
+    assert result.compilation.second_opinion is not None
     assert [(found.property, len(found.trace)) for found in result.violations] == [("Few", 6)]
     assert result.properties["Drains"] is PropertyVerdict.INCONCLUSIVE
     is_left_out = OmissionKind.UNJUDGED_PROPERTY.of("Drains") in result.omissions
@@ -416,7 +418,7 @@ def test_random_runs_stay_compiled_if_values_grow_for_ever(tmp_path, monkeypatch
     monkeypatch.setattr(samples, "_RUN", 2)
     monkeypatch.setattr("quorate.checkers.specs.stateful.swarm.search._WIDENINGS", 0)
     result = checked(queue(tmp_path, most=10**9), engine="swarm", runs=50)
-    assert not result.not_compiled
+    assert not result.compilation.refusal
     assert "runs in which a value does not fit the inferred types" in result.not_checked
 
 

@@ -31,4 +31,4 @@ def test_a_late_initial_state_widens_the_types(tmp_path, monkeypatch):
     result = api.check("Pairs.tla", workers=1).evidence.result
     assert result.verdict is Verdict.HOLDS
     assert result.distinct_states == 5940
-    assert not result.not_compiled
+    assert not result.compilation.refusal

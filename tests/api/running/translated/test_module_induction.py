@@ -93,7 +93,7 @@ def test_the_manifest_adds_invariants_that_an_instance_leaves_out(proved, tmp_pa
 def test_a_counterexample_to_induction_is_a_table(proved):
     result = proved(counter("x' = (x + 2) % 6", r"\A n \in {5} : x # n"), "INVARIANT Inv")
     assert result.reason == "not inductive: Inv"
-    assert result.unproved[0].message.split("\n  ") == [
+    assert result.proof.counterexamples[0].message.split("\n  ") == [
         "Next breaks Inv, from a state that need not be reachable",
         "     before  after Next",
         "  x  3       5",
@@ -161,14 +161,14 @@ def test_a_failure_beyond_all_guesses_is_no_proof(proved, monkeypatch, body):
     monkeypatch.setattr(samples, "_RUN", 3)
     result = proved(body, "INVARIANT Inv")
     assert result.reason.startswith("a proof is out of reach: x has ")
-    assert result.unproved[0].message.startswith("Next leaves the types")
+    assert result.proof.counterexamples[0].message.startswith("Next leaves the types")
 
 
 def test_long_sequences_are_refused_before_any_query(proved):
     body = counter(r"\E n \in {0, 999} : x' = Append(x, <<n, n, n, n>>)", "TRUE", start="x = <<>>")
     result = proved(body, "INVARIANT Inv")
     assert result.reason.startswith("a proof is out of reach: x has sequences of guessed size")
-    assert (result.queries, result.would_help[:2]) == ((), reach.INSTEAD)
+    assert (result.proof.queries, result.would_help[:2]) == ((), reach.INSTEAD)
 
 
 @pytest.mark.parametrize(("has_worked", "verdict"), [(False, "holds"), (True, "inconclusive")])
@@ -251,7 +251,7 @@ Same == Permutations(Node)"""
 
 def test_a_claim_of_progress_is_left_open(proved):
     result = proved(TOKEN, NODES + "INVARIANT One PROPERTY Returns")
-    assert (result.verdict.value, result.open_for) == ("inconclusive", ("Returns",))
+    assert (result.verdict.value, result.claims.undecided) == ("inconclusive", ("Returns",))
 
 
 def test_a_module_without_an_initial_state_is_refused(proved):
@@ -384,12 +384,12 @@ def test_a_wide_step_on_which_a_claim_has_no_value_is_not_listed(proved):
 def test_progress_after_a_wide_choice_is_left_open(proved):
     body = counter("x' = x", "<>(x < 99999999)", rf"x \in {WIDE}")
     result = proved(body, STOPS + "PROPERTY Inv", "bmc")
-    assert (result.verdict.value, result.open_for) == ("inconclusive", ("Inv",))
+    assert (result.verdict.value, result.claims.undecided) == ("inconclusive", ("Inv",))
 
 
 def test_a_deadlock_after_a_wide_choice_is_shown(proved):
     body = counter(rf"\E n \in {WIDE} : n + x < 5 /\ x' = n", rf"x \in {WIDE}")
-    assert proved(body, "INVARIANT Inv").open_for == ("deadlock",)
+    assert proved(body, "INVARIANT Inv").claims.undecided == ("deadlock",)
 
 
 def test_the_verdict_names_a_standard_operator_that_is_replaced(proved):

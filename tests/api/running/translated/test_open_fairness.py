@@ -29,4 +29,4 @@ def test_the_evaluator_takes_over_only_if_that_branch_is_reached(
     (tmp_path / "Counter.cfg").write_text("SPECIFICATION Spec PROPERTY Ends CHECK_DEADLOCK FALSE")
     result = api.check("Counter.tla", workers=1).evidence.result
     assert result.verdict is Verdict.HOLDS
-    assert bool(result.not_compiled) is not is_compiled
+    assert bool(result.compilation.refusal) is not is_compiled

@@ -62,14 +62,18 @@ def out_of_memory(*_):
 def test_the_evaluator_does_not_wait_for_the_compiler(tmp_path, monkeypatch):
     monkeypatch.setattr(instance, "translate", for_ever)
     result = checked(queue(tmp_path))
-    assert (result.engine, result.verdict, result.not_compiled) == ("python", Verdict.HOLDS, "")
+    assert (result.engine, result.verdict, result.compilation.refusal) == (
+        "python",
+        Verdict.HOLDS,
+        "",
+    )
 
 
 @pytest.mark.parametrize("claim", ["INVARIANT Few", "INVARIANT Fails", "PROPERTY Drains Stays"])
 def test_the_answer_of_compiled_code_comes_back(claim, tmp_path, patient):
     path = queue(tmp_path, claim)
     result = checked(path, confirm="none")
-    assert result.engine == "explore", result.not_compiled
+    assert result.engine == "explore", result.compilation.refusal
     assert facts(result) == facts(checked(path, engine="python"))
 
 
@@ -89,7 +93,7 @@ def test_the_evaluator_finishes_if_compiled_code_fails(
     monkeypatch.setattr(search.CompiledSearch, "outcome", failure)
     result = checked(queue(tmp_path))
     assert (result.engine, result.verdict) == ("python", Verdict.HOLDS)
-    assert words in result.not_compiled
+    assert words in result.compilation.refusal
 
 
 def test_the_evaluator_finishes_without_a_fork(tmp_path, monkeypatch):
@@ -99,7 +103,7 @@ def test_the_evaluator_finishes_without_a_fork(tmp_path, monkeypatch):
     monkeypatch.setattr(os, "fork", refuse)
     result = checked(queue(tmp_path))
     assert result.verdict is Verdict.HOLDS
-    assert "no more processes" in result.not_compiled
+    assert "no more processes" in result.compilation.refusal
 
 
 def test_compiled_code_finishes_if_the_evaluator_has_no_memory(tmp_path, monkeypatch):
@@ -121,7 +125,11 @@ def test_an_interrupt_keeps_the_figures_of_compiled_code(tmp_path, monkeypatch, 
     monkeypatch.setattr(search.CompiledSearch, "outcome", report)
     result = checked(queue(tmp_path), progress=interrupt)
     assert result.interrupted
-    assert (result.engine, result.distinct_states, result.levels) == ("explore", 1000, (1, 9, 990))
+    assert (result.engine, result.distinct_states, result.search.levels) == (
+        "explore",
+        1000,
+        (1, 9, 990),
+    )
 
 
 def test_a_compiled_search_that_falls_behind_is_ended(tmp_path, monkeypatch):
@@ -263,7 +271,7 @@ def test_the_time_limit_keeps_a_violation_that_waits_for_its_opinion(tmp_path, m
     monkeypatch.setattr(race.Race, "_yields", yields)
     result = checked(queue(tmp_path, "INVARIANT Few"), time_limit=600, confirm=1)
     assert (result.engine, result.verdict) == ("explore", Verdict.VIOLATED)
-    assert result.second_opinion.obstacle == TOO_LATE
+    assert result.compilation.second_opinion.obstacle == TOO_LATE
 
 
 def test_the_time_limit_ends_only_the_opinion_in_a_program_with_threads(monkeypatch):
@@ -273,7 +281,7 @@ def test_the_time_limit_ends_only_the_opinion_in_a_program_with_threads(monkeypa
     monkeypatch.setattr(threading, "active_count", lambda: 2)
     monkeypatch.setattr(CrossCheck, "searched", compare)
     result = checked("two-phase-commit", time_limit=600, confirm=1)
-    assert (result.verdict, result.second_opinion.obstacle) == (Verdict.HOLDS, TOO_LATE)
+    assert (result.verdict, result.compilation.second_opinion.obstacle) == (Verdict.HOLDS, TOO_LATE)
 
 
 def test_a_solver_gets_only_the_time_that_is_left(monkeypatch):
@@ -377,8 +385,8 @@ def test_compiled_code_finds_initial_states_for_which_the_evaluator_needs_long(
     monkeypatch.setattr(evaluator.Evaluator, "_first_states", first_states)
     monkeypatch.setattr(Pilot, "is_long", lambda _, search: search.deadline.elapsed > 0.1)
     result = checked(path, confirm=0.2)
-    assert (result.engine, result.levels) == ("explore", expected.levels)
-    assert result.second_opinion.lacks_starts
+    assert (result.engine, result.search.levels) == ("explore", expected.search.levels)
+    assert result.compilation.second_opinion.lacks_starts
 
 
 @pytest.mark.parametrize(("confirm", "expected"), [(None, [0.3]), (0.1, [])])
@@ -390,5 +398,5 @@ def test_only_the_default_opinion_is_shortened(confirm, expected, tmp_path, monk
     monkeypatch.setattr(
         BackgroundComparison, "shorten", lambda it, time: times.append(time) or shorten(it, time)
     )
-    assert checked(queue(tmp_path), confirm=confirm).second_opinion.states
+    assert checked(queue(tmp_path), confirm=confirm).compilation.second_opinion.states
     assert times == expected

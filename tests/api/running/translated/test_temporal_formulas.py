@@ -30,7 +30,7 @@ def check(request, monkeypatch, tmp_path):
         (tmp_path / "Ring.tla").write_text(f"{RING}{definitions}\n====\n")
         (tmp_path / "Ring.cfg").write_text(f"SPECIFICATION {statements}")
         ran = api.check("Ring.tla", engine=request.param, deadlock=deadlock)
-        assert ran.evidence.result.engine == engine, ran.evidence.result.second_opinion
+        assert ran.evidence.result.engine == engine, ran.evidence.result.compilation.second_opinion
         return ran
 
     return checked
@@ -96,7 +96,7 @@ def test_a_run_that_the_specification_excludes_is_no_violation(check, conjunct, 
     result = check(definitions, f"Strict {claim}", deadlock=deadlock).evidence.result
     assert (result.verdict.value, result.violations) == ("inconclusive", ())
     assert "the specification excludes (Strict_line_11" in result.reason
-    assert result.unconfirmed[0].trace is not None
+    assert result.claims.possible_violations[0].trace is not None
 
 
 def test_a_counterexample_is_one_that_a_behaviour_begins_with(check):

@@ -251,7 +251,7 @@ def test_pending_work_is_named_and_ends_with_its_session():
     found = conform(RAFFLE, Desk(then))
     gate.set()
     assert found.agreement is ConformanceVerdict.CONFORMS
-    names = {one.partition(" (test_background.py:")[0] for one in found.pending}
+    names = {one.partition(" (test_background.py:")[0] for one in found.comparison.pending}
     assert names >= {"task remind", "timer fail", "thread guard"}
 
 
@@ -358,7 +358,7 @@ def test_forbidden_steps_get_a_session_of_their_own_one_at_a_time():
             self.winners.add(player)
 
     found = conform(RAFFLE, Alone(), beyond=True)
-    assert (found.agreement, found.refused) == (ConformanceVerdict.CONFORMS, {"enter": 6})
+    assert (found.agreement, found.forbidden.refused) == (ConformanceVerdict.CONFORMS, {"enter": 6})
     found = conform(RAFFLE, Careless(), beyond=True)
     assert found.agreement is ConformanceVerdict.DIVERGED
     outcomes = [one.first.outcome for one in found.groups]

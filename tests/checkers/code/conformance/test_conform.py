@@ -107,9 +107,9 @@ def test_all_is_driven_and_every_session_is_closed(
     building = kind()
     found = conform(LIFT, building, cover=cover)
     assert found.agreement is ConformanceVerdict.CONFORMS
-    assert (found.covered, found.wanted) == (wanted, wanted)
-    assert (found.states, found.edges, found.divergences) == (3, 5, ())
-    assert 3 <= found.steps <= 15
+    assert (found.transitions.covered, found.transitions.wanted) == (wanted, wanted)
+    assert (found.transitions.states, found.transitions.edges, found.divergences) == (3, 5, ())
+    assert 3 <= found.transitions.steps <= 15
     assert not building.open
 
 
@@ -144,7 +144,7 @@ def test_every_initial_state_is_begun_in(cover: CoverageGoal) -> None:
     found = conform(instantiate(Found), lift, cover=cover)
     assert found.agreement is ConformanceVerdict.CONFORMS
     assert set(lift.begun) == {0, 1, 2}
-    assert (found.states, found.driven >= 3) == (4, True)
+    assert (found.transitions.states, found.transitions.driven >= 3) == (4, True)
     wrong = conform(instantiate(Found), Building(), cover=cover)
     assert wrong.agreement is ConformanceVerdict.DIVERGED
     assert {one.label for one in wrong.divergences} == {None}
@@ -164,7 +164,10 @@ def miss(building: Building, action: str) -> None:
 def test_a_refused_step_is_one_finding_and_the_rest_is_driven() -> None:
     found = conform(LIFT, Building(refuse))
     assert found.agreement is ConformanceVerdict.DIVERGED
-    assert (found.driven, found.actions) == (4, {"stairs": (2, 2), "ride": (1, 2), "home": (1, 1)})
+    assert (found.transitions.driven, found.transitions.actions) == (
+        4,
+        {"stairs": (2, 2), "ride": (1, 2), "home": (1, 1)},
+    )
     (group,) = found.groups
     assert (group.count, group.first.outcome) == (1, Outcome.STEP_REFUSED)
     assert group.first.reason == "out of order"
@@ -191,7 +194,7 @@ def test_a_difference_at_the_start_leaves_nothing_to_drive() -> None:
             return {"floor": self.floor + 1}
 
     found = conform(LIFT, Upstairs())
-    assert (found.agreement, found.driven) == (ConformanceVerdict.DIVERGED, 0)
+    assert (found.agreement, found.transitions.driven) == (ConformanceVerdict.DIVERGED, 0)
     (one,) = found.divergences
     assert (one.label, one.outcome) == (None, Outcome.STATE_MISMATCH)
     assert len(found.groups[0].trace) == 1
@@ -208,7 +211,10 @@ def test_what_code_remembers_of_the_way_is_found_by_paths(first: str, second: st
     assert found.agreement is ConformanceVerdict.DIVERGED
     (group,) = found.groups
     assert [label.action for label in group.trace.labels] == [first, second]
-    assert (found.driven, found.covered) == (found.edges, found.wanted - 1)
+    assert (found.transitions.driven, found.transitions.covered) == (
+        found.transitions.edges,
+        found.transitions.wanted - 1,
+    )
 
 
 def test_edges_need_not_find_it() -> None:
@@ -231,7 +237,7 @@ def test_what_is_no_divergence(error: Exception, agreement: ConformanceVerdict) 
             raise error
 
     found = conform(LIFT, Building(fails))
-    assert (found.agreement, found.driven) == (agreement, 4)
+    assert (found.agreement, found.transitions.driven) == (agreement, 4)
 
 
 def test_a_call_that_never_returns_keeps_nothing_else_from_being_driven(manual_clock) -> None:
@@ -248,7 +254,7 @@ def test_a_call_that_never_returns_keeps_nothing_else_from_being_driven(manual_c
 
     found = conform(LIFT, Building(hangs), step_limit=0.3, progress=tick)
     over.set()
-    assert (found.agreement, found.driven) == (ConformanceVerdict.INCONCLUSIVE, 4)
+    assert (found.agreement, found.transitions.driven) == (ConformanceVerdict.INCONCLUSIVE, 4)
     (one,) = found.divergences
     assert one.reason == "apply home() did not return within 0.3 seconds"
 
@@ -269,11 +275,15 @@ def held_until(stop: Callable[[], None], **options: float):
 
 def test_limits_say_what_was_driven(manual_clock) -> None:
     found = conform(LIFT, Building(), max_states=1)
-    assert (found.agreement, found.driven, found.states) == (ConformanceVerdict.INCONCLUSIVE, 2, 2)
+    assert (found.agreement, found.transitions.driven, found.transitions.states) == (
+        ConformanceVerdict.INCONCLUSIVE,
+        2,
+        2,
+    )
     assert found.reasons == ("the limit of 1 state was reached",)
     late = held_until(lambda: manual_clock.advance(1), time_limit=0.5)
     assert late.agreement is ConformanceVerdict.INCONCLUSIVE
-    assert 0 < late.driven < 5
+    assert 0 < late.transitions.driven < 5
     assert late.reasons == ("the limit of 0.5 seconds was reached",)
     assert kind_of(late.reasons[0]) is Limit.TIME
     for wrong in ({"max_states": 0}, {"time_limit": -1.0}, {"workers": 0}):
@@ -289,7 +299,7 @@ def test_an_interrupt_leaves_what_was_driven() -> None:
     assert found.reasons == ("interrupted",)
     assert kind_of(found.reasons[0]) is Limit.INTERRUPT
     assert found.agreement is ConformanceVerdict.INCONCLUSIVE
-    assert found.driven < 5
+    assert found.transitions.driven < 5
 
 
 def test_steps_beyond_the_spec_are_refused_or_told() -> None:
@@ -298,9 +308,9 @@ def test_steps_beyond_the_spec_are_refused_or_told() -> None:
             raise StepRefused("no")
 
     found = conform(LIFT, Copied(strict), beyond=True)
-    assert (found.agreement, found.attempts) == (ConformanceVerdict.CONFORMS, 2 + 2)
+    assert (found.agreement, found.forbidden.attempts) == (ConformanceVerdict.CONFORMS, 2 + 2)
     found = conform(LIFT, Copied(), beyond=True)
-    assert found.driven == 5
+    assert found.transitions.driven == 5
     assert all(one.beyond for one in found.divergences)
     # On the first floor, what goes home is where it was; on the top, two lead to a fourth floor.
     assert sorted(one.label.action for one in found.divergences if one.label) == [
@@ -309,7 +319,10 @@ def test_steps_beyond_the_spec_are_refused_or_told() -> None:
         "stairs",
     ]
     again = conform(LIFT, Building(), beyond=True)  # its sessions have no `fork`
-    assert (again.attempts, again.divergences) == (found.attempts, found.divergences)
+    assert (again.forbidden.attempts, again.divergences) == (
+        found.forbidden.attempts,
+        found.divergences,
+    )
 
 
 class Trusting(Copied):
@@ -322,7 +335,7 @@ def test_steps_that_others_answer_for_are_not_tried() -> None:
     found = conform(LIFT, Trusting(), beyond=True)
     assert {one.label.action for one in found.divergences if one.label} == {"ride", "stairs"}
     trusted = type("AllTrusted", (Trusting,), {"trusted": ("home", Kind.REQUEST)})
-    assert conform(LIFT, trusted(), beyond=True).attempts == 0
+    assert conform(LIFT, trusted(), beyond=True).forbidden.attempts == 0
 
 
 class Shaft(Spec):
@@ -363,9 +376,9 @@ def test_a_step_that_only_a_bound_forbids_is_no_divergence() -> None:
 
     small, high = (instantiate(Shaft, {"top": top}) for top in (1, 9))
     found = conform(small, Endless(), beyond=True)
-    assert (len(found.divergences), found.bounded) == (3, 0)
+    assert (len(found.divergences), found.forbidden.bounded) == (3, 0)
     found = conform(small, Endless(), beyond=True, roomy=high)
-    assert found.bounded == 1
+    assert found.forbidden.bounded == 1
     assert {one.state for one in found.divergences} == {(0, True), (1, True)}
 
 
@@ -447,7 +460,11 @@ class Rooms(Building):
 @pytest.mark.parametrize("workers", [1, 3])
 def test_several_workers_find_the_same(workers: int) -> None:
     found = conform(instantiate(Tower), Rooms(), workers=workers)
-    assert (found.states, found.edges, found.driven) == (100, 1800, 1800 - 18 - 18)
+    assert (found.transitions.states, found.transitions.edges, found.transitions.driven) == (
+        100,
+        1800,
+        1800 - 18 - 18,
+    )
     assert [
         (group.first.label.action, group.count) for group in found.groups if group.first.label
     ] == [

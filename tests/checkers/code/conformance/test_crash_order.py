@@ -96,4 +96,4 @@ def test_crashes_that_were_cut_short_go_on_in_the_spare_time(redis_database, mon
     resumed = run(redis_database)
     assert not allowances
     assert (resumed.status, resumed.doubts) == (0, whole.doubts)
-    assert resumed.evidence.result.tears == whole.evidence.result.tears
+    assert resumed.evidence.result.faults.crashes == whole.evidence.result.faults.crashes

@@ -101,11 +101,13 @@ def driven(library: type[Library], **options: Any) -> Conformance:
 def test_what_is_right_conforms_and_says_what_was_compared() -> None:
     found = driven(Library, beyond=True)
     assert found.agreement is ConformanceVerdict.CONFORMS
-    assert found.compared == dict.fromkeys(("owner", "past"), found.steps + found.sessions)
-    assert found.hidden == ()
-    assert found.overlooked == (ALL_EFFECTS,)
-    assert found.refused.keys() == {"lend", "give_back"}
-    assert sum(found.refused.values()) == found.attempts
+    assert found.comparison.variables == dict.fromkeys(
+        ("owner", "past"), found.transitions.steps + found.transitions.sessions
+    )
+    assert found.comparison.hidden == ()
+    assert found.comparison.unchecked_effects == (ALL_EFFECTS,)
+    assert found.forbidden.refused.keys() == {"lend", "give_back"}
+    assert sum(found.forbidden.refused.values()) == found.forbidden.attempts
 
 
 class Thief(Library):
@@ -197,7 +199,7 @@ def test_sessions_that_are_counted_were_started() -> None:
             started.append(parameters)
             return Library()
 
-    assert driven(Counted).sessions == len(started) > 1
+    assert driven(Counted).transitions.sessions == len(started) > 1
 
 
 def test_who_shows_nothing_does_not_conform() -> None:
@@ -209,7 +211,7 @@ def test_who_shows_nothing_does_not_conform() -> None:
     assert found.agreement is ConformanceVerdict.INCONCLUSIVE
     (reason,) = found.reasons
     assert reason == "the adapter shows nothing that a claim reads, so little was compared"
-    assert found.compared == {"owner": 0, "past": 0}
+    assert found.comparison.variables == {"owner": 0, "past": 0}
 
 
 def test_where_nothing_can_happen_nothing_conforms() -> None:
@@ -301,7 +303,10 @@ def test_parts_that_are_never_shown_are_named() -> None:
             return {"full": {**self.full, hidden: IGNORE}}
 
     found = conform(instantiate(Shelves, {"readers": 2}), Half())
-    assert (found.agreement, found.hidden) == (ConformanceVerdict.CONFORMS, ("full[reader1]",))
+    assert (found.agreement, found.comparison.hidden) == (
+        ConformanceVerdict.CONFORMS,
+        ("full[reader1]",),
+    )
 
 
 def test_a_step_that_the_spec_does_not_have_stays_a_divergence_until_it_is_refused() -> None:

@@ -254,7 +254,10 @@ def test_a_spec_without_a_class_gets_its_crashes(tested, monkeypatch, service, i
     adapters = __import__("till_adapter")
     instance = Instance.from_ir(instantiate(spec.Till).ir)
     result = conform(instance, adapters.adapter(service), stages=["crashes"])
-    assert (result.agreement is ConformanceVerdict.CONFORMS, bool(result.tears)) == (is_right, True)
+    assert (result.agreement is ConformanceVerdict.CONFORMS, bool(result.faults.crashes)) == (
+        is_right,
+        True,
+    )
 
 
 @pytest.mark.parametrize(

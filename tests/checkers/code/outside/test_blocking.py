@@ -22,7 +22,7 @@ from quorate.tests.depth import when_deep
 __all__ = ["intercepted_once"]
 
 IMPATIENT = """
-from quorate.checkers.code.conformance.runner import timeouts
+from quorate.harness.lockstep import timeouts
 from quorate.api.running import conform
 conform.STEP_LIMIT, timeouts.OVERTIME = 2, 2
 """

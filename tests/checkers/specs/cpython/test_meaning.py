@@ -137,7 +137,7 @@ def test_a_step_that_does_not_end_is_an_error(monkeypatch):
 def test_a_spec_without_an_end_names_the_variable_that_grows(more):
     body = f"n = 0\nok = False\nstep go(): self.n += {more}"
     result = checked(spec(body), limits=PythonSearchLimits(depth=30))
-    assert (result.verdict.value, result.growing) == ("inconclusive", ("n",))
+    assert (result.verdict.value, result.bounds.growing) == ("inconclusive", ("n",))
 
 
 def test_a_chain_of_objects_without_an_end_is_inconclusive():

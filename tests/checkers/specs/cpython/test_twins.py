@@ -45,7 +45,9 @@ def compared(spec, parameters):
 def test_shared_objects_mean_what_they_mean_in_python(seed):
     result = checked(sharing_source(seed))
     assert outcome(result) == by_deepcopy(seed)
-    assert result.coverage == checked(sharing_source(seed), remembering=False).coverage
+    assert (
+        result.search.coverage == checked(sharing_source(seed), remembering=False).search.coverage
+    )
 
 
 def test_the_comparison_finds_the_stores_that_copies_get_wrong():
@@ -113,6 +115,9 @@ def test_the_result_is_that_of_the_explorer(name, flaws):
     ours = under_python(instances.under_python(*given), deadlock=True)
     theirs = explore(instances.build(*given), deadlock=True, once=True)
     assert (outcome(ours), ours.properties) == (outcome(theirs), theirs.properties)
-    assert ours.witnesses == theirs.witnesses
+    assert ours.claims.witnesses == theirs.claims.witnesses
     if not flaws:
-        assert (ours.levels, ours.generated_states) == (theirs.levels, theirs.generated_states)
+        assert (ours.search.levels, ours.generated_states) == (
+            theirs.search.levels,
+            theirs.generated_states,
+        )

@@ -41,7 +41,7 @@ def after(depth: int, seconds: float) -> SearchProgress:
 
 def test_the_range_has_the_count_of_a_real_search_and_narrows() -> None:
     paxos = instantiate(Paxos, {"acceptors": 3, "values": 2, "ballots": 3})
-    levels = explore(paxos, properties=[]).levels
+    levels = explore(paxos, properties=[]).search.levels
     ranges = [total_states(levels[:depth]) for depth in range(1, len(levels))]
     assert all(low <= sum(levels) <= high for low, high in ranges)
     widths = [high / low for low, high in ranges if high < math.inf]
@@ -89,7 +89,9 @@ def test_no_end_is_promised_against_the_evidence() -> None:
 def test_symmetry_gains_no_more_than_is_said() -> None:
     commit = instantiate(TwoPhaseCommit, {"rms": 4})
     whole, reduced = (explore(commit, properties=[], symmetry=on) for on in (False, True))
-    assert 1 < sum(whole.levels) / sum(reduced.levels) <= symmetry_gain(commit, []) == 24
+    assert (
+        1 < sum(whole.search.levels) / sum(reduced.search.levels) <= symmetry_gain(commit, []) == 24
+    )
 
 
 def test_symmetry_is_not_advised_where_it_is_not_sound() -> None:

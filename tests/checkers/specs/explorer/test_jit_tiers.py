@@ -40,7 +40,8 @@ search_module = importlib.import_module("quorate.checkers.specs.explorer.bfs.sea
 
 def facts(result: CheckResult) -> CheckResult:
     """A result without what depends on the clock and the machine."""
-    return dataclasses.replace(result, seconds=0.0, peak_memory_bytes=0, engine_bytes=0)
+    resources = dataclasses.replace(result.resources, engine_bytes=0)
+    return dataclasses.replace(result, seconds=0.0, peak_memory_bytes=0, resources=resources)
 
 
 def kernels_of(level: int) -> dict[str, kernel_code._LoadedKernels]:

@@ -91,9 +91,9 @@ def test_all_that_step_count_the_same(most: int, workers: int) -> None:
             seen += {step.target for step in machine.steps(one, cuts=cuts)} - {*seen}
     found = explore(instance, workers=workers)
     assert found.distinct_states == len(states)
-    assert found.left_out == evaluator.left_out
-    assert found.left_out.keys() == {CRASHES.format(most), SUM}
-    assert sum(found.left_out.values()) == len(cuts)
+    assert found.bounds.cut_steps == evaluator.left_out
+    assert found.bounds.cut_steps.keys() == {CRASHES.format(most), SUM}
+    assert sum(found.bounds.cut_steps.values()) == len(cuts)
     (note,) = (note for note in found.not_checked if "more crashes" in note)
     assert note.endswith("steps were left out")
 
@@ -110,7 +110,7 @@ def test_one_of_a_thing_is_counted_as_one() -> None:
 
 def test_a_bound_that_leaves_nothing_out_is_not_mentioned() -> None:
     found = explore(instantiate(Bounded, {"nodes": 1, "most": 40}), max_depth=4)
-    assert CRASHES.format(40) not in found.left_out
+    assert CRASHES.format(40) not in found.bounds.cut_steps
 
 
 class Crowded(Spec):
@@ -137,7 +137,7 @@ class Crowded(Spec):
 def test_starts_beyond_a_bound_are_said_to_be_left_out() -> None:
     instance = instantiate(Crowded, {"nodes": 3})
     found = explore(instance)
-    assert found.left_out == {"more of them": 2}
+    assert found.bounds.cut_steps == {"more of them": 2}
     assert "more of them: 2 steps were left out" in found.not_checked
     solved = bmc.search(instance)
     assert "more of them" in solved.not_checked

@@ -234,7 +234,7 @@ def test_the_analysis_counts_against_the_memory_limit():
     instance = instantiate(LivenessStressSpec, {"dials": 4})
     whole = explore(instance)
     assert whole.verdict is Verdict.HOLDS
-    short = explore(instance, max_memory=whole.engine_bytes - 1)
+    short = explore(instance, max_memory=whole.resources.engine_bytes - 1)
     assert short.reason == "stops: the memory limit was reached"
 
 

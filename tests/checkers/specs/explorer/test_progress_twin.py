@@ -27,7 +27,7 @@ KINDS = {kind.value for kind in PropertyKind if kind.of_runs} - {
 
 def answer(result: CheckResult, name: str) -> Answer:
     if result.properties[name] is PropertyVerdict.INCONCLUSIVE:
-        return Answer.EMPTY if result.fair_runs.get(name) is False else Answer.CUT
+        return Answer.EMPTY if result.claims.fair_runs.get(name) is False else Answer.CUT
     return Answer(result.properties[name].value)
 
 

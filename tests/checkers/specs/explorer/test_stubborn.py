@@ -103,7 +103,7 @@ def test_nothing_is_lost(variable, bodies, claims, verdict):
     reduced = explore(instance, partial_order=True, once=True)
     assert reduced.verdict is verdict
     assert findings(reduced) == findings(explore(instance, once=True))
-    assert reduced.skipped_steps or "constraint" in claims
+    assert reduced.search.skipped_steps or "constraint" in claims
 
 
 NUMBERED = """
@@ -124,7 +124,11 @@ NUMBERED = """
 def test_the_representative_of_an_initial_state_need_not_be_one(rank):
     instance = instance_of(HEADER + NUMBERED.replace("RANK", rank))
     result = explore(instance, partial_order=True, symmetry=True, once=True)
-    assert (result.verdict, result.unskipped, result.unreduced) == (Verdict.VIOLATED, "", ())
+    assert (result.verdict, result.search.partial_order_obstacle, result.unreduced) == (
+        Verdict.VIOLATED,
+        "",
+        (),
+    )
 
 
 def test_nothing_is_said_about_all_states():
@@ -137,7 +141,7 @@ def test_nothing_is_said_about_all_states():
         1,
     )
     assert result.covered.endswith("to find any violation inside the constraint")
-    assert not result.proposed_bounds
+    assert not result.bounds.proposed
     constraint = "the steps from states outside the constraint"
     assert {constraint, "more: steps may be left out in skipped states"} < {*result.not_checked}
 
@@ -156,8 +160,12 @@ def test_a_spec_that_is_too_large_is_searched_in_full(monkeypatch):
     for name in ("EARLY_WORK", "MOST_WORK", "LARGE"):
         monkeypatch.setattr(choice, name, 1)
     result = explore(once_each("int = 0", "V = 1", invariant="V < 2"), partial_order=True)
-    assert "too many cases" in result.unskipped
-    assert (result.covered, result.distinct_states, result.skipped_steps) == (EVERY_STATE, 2, None)
+    assert "too many cases" in result.search.partial_order_obstacle
+    assert (result.covered, result.distinct_states, result.search.skipped_steps) == (
+        EVERY_STATE,
+        2,
+        None,
+    )
 
 
 def test_the_analysis_counts_against_the_time_limit(monkeypatch):
@@ -174,7 +182,7 @@ def test_the_analysis_counts_against_the_time_limit(monkeypatch):
     monkeypatch.setattr("time.monotonic", lambda: float(len(operations)))
     result = explore(instance, partial_order=True, time_limit=3.5, once=True)
     assert (result.verdict, len(operations)) == (Verdict.INCONCLUSIVE, 4)
-    assert "time ran out" in result.unskipped
+    assert "time ran out" in result.search.partial_order_obstacle
 
 
 @pytest.mark.parametrize("symmetry", [False, True])
@@ -187,7 +195,10 @@ def test_counts_do_not_depend_on_workers(symmetry):
         for n in (1, 3)
     )
     assert findings(one) == findings(three) == findings(full)
-    assert (one.levels, one.skipped_steps) == (three.levels, three.skipped_steps)
+    assert (one.search.levels, one.search.skipped_steps) == (
+        three.search.levels,
+        three.search.skipped_steps,
+    )
     assert 2 * one.distinct_states < full.distinct_states
 
 
@@ -200,12 +211,12 @@ def test_a_long_analysis_waits_until_the_search_is_large_or_at_its_limit(monkeyp
     reduced = commit().distinct_states
     monkeypatch.setattr(choice, "EARLY_WORK", 10)
     small = commit()
-    assert (small.distinct_states, small.skipped_steps) == (8832, None)
-    assert "at this size" in small.unskipped
+    assert (small.distinct_states, small.search.skipped_steps) == (8832, None)
+    assert "at this size" in small.search.partial_order_obstacle
     assert commit(max_states=2000).distinct_states == reduced
     monkeypatch.setattr(choice, "LARGE", 2000)
     large = commit()
-    assert (large.distinct_states, large.unskipped) == (reduced, "")
+    assert (large.distinct_states, large.search.partial_order_obstacle) == (reduced, "")
 
 
 def appends():
@@ -222,8 +233,8 @@ def test_a_check_that_cannot_reduce_gives_up_once(monkeypatch):
     instance = appends()
     result = explore(instance, partial_order=True, once=True)
     assert instance.capacities
-    assert (len(analyses), result.distinct_states, result.skipped_steps) == (1, 1957, None)
-    assert "almost no step" in result.unskipped
+    assert (len(analyses), result.distinct_states, result.search.skipped_steps) == (1, 1957, None)
+    assert "almost no step" in result.search.partial_order_obstacle
 
 
 def test_a_saved_search_keeps_its_choice(monkeypatch, tmp_path):
@@ -232,4 +243,7 @@ def test_a_saved_search_keeps_its_choice(monkeypatch, tmp_path):
         patch.setattr(choice, "TRIAL", 10)
         first = commit(checkpoint=tmp_path, max_states=500)
     resumed = commit(resume=tmp_path)
-    assert (resumed.distinct_states, resumed.unskipped) == (8832, first.unskipped)
+    assert (resumed.distinct_states, resumed.search.partial_order_obstacle) == (
+        8832,
+        first.search.partial_order_obstacle,
+    )

@@ -71,7 +71,7 @@ def compare_natively(instance, twin, states, seed):
     }
     reduced = explore(instance, partial_order=True, **asked)
     full = explore(instance, **asked)
-    assert reduced.skipped_steps is not None
+    assert reduced.search.skipped_steps is not None
     if "limit" not in full.reason:
         assert findings(reduced) == findings(full)
     if full.verdict is Verdict.HOLDS and not symmetry and instance.ir.actions == twin.ir.actions:

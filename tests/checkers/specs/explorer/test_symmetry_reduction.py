@@ -22,7 +22,7 @@ from .loop_specs import COMPARED, OPEN, REDUCED, REFUSED, WATCHED
 def answers(result: CheckResult) -> tuple[object, ...]:
     """All that has to be the same with symmetry and without."""
     lengths = {v.property: v.trace and len(v.trace) for v in result.violations}
-    return result.verdict, result.properties, lengths, result.witnesses
+    return result.verdict, result.properties, lengths, result.claims.witnesses
 
 
 @pytest.mark.parametrize(

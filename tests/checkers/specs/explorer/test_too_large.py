@@ -123,4 +123,4 @@ def test_with_a_bound_it_is_explored() -> None:
 
 def test_a_spec_without_steps_has_its_initial_state() -> None:
     result = explore(instantiate(Still, {"nodes": 1}))
-    assert (result.distinct_states, result.generated_states, result.coverage) == (1, 1, {})
+    assert (result.distinct_states, result.generated_states, result.search.coverage) == (1, 1, {})

@@ -86,7 +86,7 @@ def test_the_first_state_stands_for_its_view(seed):
         replace(ir, hidden=hidden, properties=(), refinements=(), constraint=None)
     )
     expected = plain_levels(subject, 4)
-    assert explore(subject, max_depth=4, workers=1).levels[: len(expected)] == expected
+    assert explore(subject, max_depth=4, workers=1).search.levels[: len(expected)] == expected
 
 
 @pytest.mark.parametrize("symmetry", [False, True])

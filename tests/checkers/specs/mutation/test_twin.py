@@ -76,7 +76,7 @@ def require_same(mutant: MutantVerdict, original) -> None:
         assert fresh.verdict is Verdict.HOLDS
         assert fresh.distinct_states == (states_of(mutant) or original.distinct_states)
         if mutant.outcome == "without effect":
-            assert fresh.levels == original.levels
+            assert fresh.search.levels == original.search.levels
 
 
 @pytest.mark.parametrize("name", CASES)

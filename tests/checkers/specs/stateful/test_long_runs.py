@@ -29,8 +29,8 @@ def test_what_was_not_found_is_not_proved(manual_clock) -> None:
     result = walk(instance, max_depth=300, time_limit=2)
     assert result.verdict is Verdict.INCONCLUSIVE
     assert "nothing found in" in result.reason
-    assert result.events is not None
-    assert result.events == sum(result.coverage.values()) > 0
+    assert result.random_runs.events is not None
+    assert result.random_runs.events == sum(result.search.coverage.values()) > 0
     assert result.properties["ElectionSafety"] is PropertyVerdict.INCONCLUSIVE
     assert result.properties["two-leaders"] is PropertyVerdict.REACHED
     assert "claims that this engine cannot judge: electable" in result.not_checked
@@ -38,7 +38,7 @@ def test_what_was_not_found_is_not_proved(manual_clock) -> None:
 
 def test_the_same_seed_walks_the_same_way() -> None:
     instance = build(find("raft"), LARGE, ("no_uptodate_check",))
-    first, second = (walk(instance, seed=5, time_limit=600).coverage for _ in range(2))
+    first, second = (walk(instance, seed=5, time_limit=600).search.coverage for _ in range(2))
     assert first == second
 
 
@@ -80,5 +80,9 @@ class Switch(Spec):
 
 def test_witnesses_of_the_same_state_are_all_reached() -> None:
     result = walk(instantiate(Switch, {}), max_depth=7)
-    assert (result.verdict, result.witnesses) == (Verdict.HOLDS, {"lit": 2, "warm": 2})
-    assert (result.engine, result.events, result.reach) == ("simulate", 7, None)
+    assert (result.verdict, result.claims.witnesses) == (Verdict.HOLDS, {"lit": 2, "warm": 2})
+    assert (result.engine, result.random_runs.events, result.random_runs.reach) == (
+        "simulate",
+        7,
+        None,
+    )

@@ -195,7 +195,7 @@ def test_nothing_found_is_inconclusive() -> None:
 def test_a_witness_that_was_met_is_a_fact() -> None:
     result = found(Judged, "five")
     assert (result.verdict, result.properties) == (Verdict.HOLDS, {"five": PropertyVerdict.REACHED})
-    assert result.witnesses["five"] <= 6
+    assert result.claims.witnesses["five"] <= 6
 
 
 def test_the_constraint_ends_runs() -> None:
@@ -236,21 +236,21 @@ def test_the_same_seed_gives_the_same_runs() -> None:
 
     def seen(seed: int) -> object:
         result = search(instance, budget=RandomSearchLimits(runs=50, seed=seed))
-        return result.reach, result.coverage, result.witnesses
+        return result.random_runs.reach, result.search.coverage, result.claims.witnesses
 
     assert seen(1) == seen(1)
     assert seen(1) != seen(2)
 
 
 def test_poor_reach_is_a_warning() -> None:
-    reach = found(Steps).reach
+    reach = found(Steps).random_runs.reach
     assert reach is not None
     assert (reach.runs, reach.states, reach.warnings) == (200, 10, ())
     raft = find("raft")
     instance, properties = instance_of(raft, raft.instances[0])
     early = search(
         instance, properties=properties, budget=RandomSearchLimits(runs=20, length=3)
-    ).reach
+    ).random_runs.reach
     assert early is not None
     assert any("branches never taken" in warning for warning in early.warnings)
     assert early.missed

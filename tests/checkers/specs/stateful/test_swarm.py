@@ -121,7 +121,7 @@ def test_finding_nothing_is_inconclusive_and_repeatable(engine) -> None:
     first, again, other = (engine(Steps, runs=50, seed=seed) for seed in (1, 1, 2))
     assert first.verdict is Verdict.INCONCLUSIVE
     assert "nothing found in 50 runs" in first.reason
-    assert first.coverage == again.coverage != other.coverage
+    assert first.search.coverage == again.search.coverage != other.search.coverage
 
 
 @both
@@ -215,4 +215,4 @@ class Confined(Spec):
 
 
 def test_a_plain_run_of_a_class_ends_where_it_leaves_the_constraint():
-    assert plain(Confined, runs=5).coverage == {"add": 5}
+    assert plain(Confined, runs=5).search.coverage == {"add": 5}

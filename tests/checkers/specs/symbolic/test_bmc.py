@@ -131,7 +131,7 @@ def test_a_limit_of_depth_is_inconclusive() -> None:
     assert (found.verdict, found.depth) == (Verdict.INCONCLUSIVE, 3)
     assert found.reason == ("the limit of depth 3 was reached: no counterexample of up to 2 steps")
     assert found.properties["AC1"] is PropertyVerdict.INCONCLUSIVE
-    assert {query.answer for query in found.queries} == {"sat", "unsat"}
+    assert {query.answer for query in found.proof.queries} == {"sat", "unsat"}
 
 
 def test_a_limit_of_time_is_inconclusive(manual_clock) -> None:
@@ -154,7 +154,7 @@ def test_the_limit_counts_while_formulas_are_built(
     manual_clock.tick = 1e-3
     found = engine(large(), properties=["Agreement"], time_limit=0.5)
     assert found.reason.startswith("the limit of 0.5 seconds was reached")
-    assert (found.verdict, found.queries) == (Verdict.INCONCLUSIVE, ())
+    assert (found.verdict, found.proof.queries) == (Verdict.INCONCLUSIVE, ())
     assert found.seconds < 0.6
 
 

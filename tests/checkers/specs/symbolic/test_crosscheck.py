@@ -120,7 +120,7 @@ def test_a_step_that_may_leave_a_bound_is_shown(monkeypatch):
     monkeypatch.setattr(steps, "REACH_STATES", 2)
     found = induction.prove(instantiate(Even), properties=["small"])
     assert found.verdict is Verdict.INCONCLUSIVE
-    assert found.unproved[0].message.endswith("need not be reachable:\n  n = 9")
+    assert found.proof.counterexamples[0].message.endswith("need not be reachable:\n  n = 9")
 
 
 def test_a_failed_induction_keeps_its_step_when_the_time_runs_out(monkeypatch):
@@ -129,4 +129,4 @@ def test_a_failed_induction_keeps_its_step_when_the_time_runs_out(monkeypatch):
 
     monkeypatch.setattr(steps, "_seconds", late)
     found = induction.prove(instantiate(Even), properties=["not_five"])
-    assert [one.trace.states for one in found.unproved] == [((3,), (5,))]
+    assert [one.trace.states for one in found.proof.counterexamples] == [((3,), (5,))]

@@ -101,7 +101,7 @@ def tickets(*flaws: str) -> Instance:
 
 def failed(result: CheckResult) -> set[tuple[str, str]]:
     """The property of each conjunct that failed, with the action."""
-    return {(o.property, o.action) for o in result.obligations if o.answer != "proved"}
+    return {(o.property, o.action) for o in result.proof.obligations if o.answer != "proved"}
 
 
 def both(instance: Instance, properties: Sequence[str] | None = None) -> CheckResult:
@@ -113,9 +113,9 @@ def test_invariants_that_need_each_other() -> None:
     assert (found.verdict, failed(found)) == (Verdict.HOLDS, set())
     assert set(found.properties.values()) == {PropertyVerdict.HOLDS}
     # Three conjuncts, each at the start and for two actions.
-    assert len(found.obligations) == 9
-    assert {o.action for o in found.obligations} == {"", "sell", "serve"}
-    assert not found.unproved
+    assert len(found.proof.obligations) == 9
+    assert {o.action for o in found.proof.obligations} == {"", "sell", "serve"}
+    assert not found.proof.counterexamples
     assert "3 conjuncts, true at the start and kept by 2 actions" in found.covered
 
 
@@ -123,18 +123,18 @@ def test_without_the_auxiliary_invariant_the_action_is_named() -> None:
     found = both(tickets(), ["in_order"])
     assert (found.verdict, found.reason) == (Verdict.INCONCLUSIVE, "not inductive: in_order")
     assert failed(found) == {("in_order", "serve")}
-    (step,) = found.unproved
+    (step,) = found.proof.counterexamples
     assert step.trace is not None
     assert (len(step.trace), step.trace.meta.property_kind) == (2, "inductive")
     assert step.trace.labels[0].action == "serve"
     assert "self.served <= self.sold" in step.message
     assert "is not reachable" in step.message
-    line = next(o.place for o in found.obligations if o.action == "serve")
+    line = next(o.place for o in found.proof.obligations if o.action == "serve")
     assert line.startswith("symbolic/test_induction.py:") or "test_induction.py:" in line
 
 
 def test_the_step_is_out_of_a_state_as_near_to_the_start_as_can_be() -> None:
-    (step,) = both(tickets(), ["in_order"]).unproved
+    (step,) = both(tickets(), ["in_order"]).proof.counterexamples
     assert step.trace is not None
     sold, served, waits = step.trace.states[0]
     assert (sold, served) == (0, 0)
@@ -155,7 +155,7 @@ def test_each_conjunct_of_a_proof_may_be_needed() -> None:
     found = both(instance, [n for n in model.inductive if n != "transfer-is-ahead-of-nodes"])
     assert found.verdict is Verdict.INCONCLUSIVE
     assert {action for _, action in failed(found)} == {"accept"}
-    assert all("is not reachable" in step.message for step in found.unproved)
+    assert all("is not reachable" in step.message for step in found.proof.counterexamples)
 
 
 def test_a_step_out_of_a_reachable_state_is_a_violation() -> None:
@@ -173,7 +173,7 @@ def test_a_step_out_of_a_reachable_state_is_a_violation() -> None:
 
 def test_a_step_is_replayed_from_where_it_starts() -> None:
     instance = tickets()
-    (step,) = both(instance, ["in_order"]).unproved
+    (step,) = both(instance, ["in_order"]).proof.counterexamples
     assert step.trace is not None
     told = replay(step.trace, instance.reference(), ir=instance.ir, universe=instance.universe)
     assert told.outcome is Outcome.REPRODUCED
@@ -188,7 +188,7 @@ def test_more_steps_at_a_time() -> None:
         Verdict.INCONCLUSIVE,
         Verdict.HOLDS,
     ]
-    (two,) = prove(instance, k=2).unproved
+    (two,) = prove(instance, k=2).proof.counterexamples
     assert two.trace is not None
     assert [state[0] for state in two.trace.states] == [3, 4, 5]
 

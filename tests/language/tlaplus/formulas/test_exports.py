@@ -49,10 +49,10 @@ def test_the_smallest_instance_reads_back(name, tmp_path):
             count = explored(original, None).distinct_states
         result = search_under_cpython(instance, deadlock=settings.deadlock, symmetry=symmetry)
         assert result.distinct_states == count, result.reason
-        assert result.verdict is Verdict.HOLDS or result.open_for
+        assert result.verdict is Verdict.HOLDS or result.claims.undecided
     else:
         limits = PythonSearchLimits(states=FIRST_STATES)
-        levels = search_under_cpython(instance, properties=(), limits=limits).levels[:-2]
+        levels = search_under_cpython(instance, properties=(), limits=limits).search.levels[:-2]
         expected = explored(original, MOST_STATES)
         assert len(levels) > 1
-        assert levels == expected.levels[: len(levels)]
+        assert levels == expected.search.levels[: len(levels)]

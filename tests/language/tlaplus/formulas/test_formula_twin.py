@@ -63,7 +63,10 @@ def test_a_compiled_search_has_the_same_verdicts(read, seed):
     plain = search_under_cpython(instance, properties=list(sources))
     assert found.properties.keys() == sources.keys()
     assert {it.property for it in found.violations} == {it.property for it in plain.violations}
-    assert (found.fair_runs, set(found.unrefuted)) == (plain.fair_runs, set(plain.unrefuted))
+    assert (found.claims.fair_runs, set(found.claims.passed_by_tlc)) == (
+        plain.claims.fair_runs,
+        set(plain.claims.passed_by_tlc),
+    )
     for violation in found.violations:
         if violation.trace.is_lasso or "CONSTRAINT" not in statements:
             require_refuted(violation.trace, problem.formulas[sources[violation.property]], problem)

@@ -45,7 +45,9 @@ def assert_same_answers_compiled(answers, folder, monkeypatch):
     """No second opinion mends a wrong translation here, and nearly all specs have to compile."""
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     results = [assert_same_answer(*pair, folder, "explore", confirm="none") for pair in answers]
-    assert not any(r.second_opinion and r.second_opinion.difference for r in results)
+    assert not any(
+        r.compilation.second_opinion and r.compilation.second_opinion.difference for r in results
+    )
     assert [result.engine for result in results].count("explore") >= 0.8 * len(results)
 
 

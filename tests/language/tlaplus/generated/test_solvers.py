@@ -145,7 +145,7 @@ def test_induction_agrees_with_a_try_of_each_state(seed, tmp_path):
     elif result.verdict.value == "inconclusive":
         assert not (is_typed and each.is_inductive(stated))
     if result.reason.startswith("not inductive"):
-        before, after = each.states_in(result.unproved[0].message)
+        before, after = each.states_in(result.proof.counterexamples[0].message)
         assert each.has_claims(before)
         assert after in each.ends(before)
         assert not each.has_claims(after)

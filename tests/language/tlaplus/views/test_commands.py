@@ -101,7 +101,7 @@ def test_compiled_code_looks_for_a_premise(
     result = subject.translating(
         probed, [premise_name(claim)], effort, deadlock=False, symmetry=False
     )
-    assert (result.engine, bool(result.witnesses)) == ("explore", is_reached)
+    assert (result.engine, bool(result.claims.witnesses)) == ("explore", is_reached)
 
 
 def test_a_review_raises_the_growing_constants() -> None:

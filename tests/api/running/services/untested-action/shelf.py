@@ -1,5 +1,5 @@
+from quorate.harness import Control
 from quorate.language import Spec, invariant, parameter, request, within
-from quorate.traces import Control
 
 
 class Shelf(Spec):

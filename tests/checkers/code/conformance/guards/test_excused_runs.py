@@ -74,7 +74,7 @@ def test_the_states_before_a_crash_are_judged(count, project):
     adapter = attached(variant(Gauge, is_ahead_at=count, project=project), Control.SCHEDULED)
     result = conform(instantiate(Meter, {}), adapter, stages=["crashes"])
     assert result.agreement.value == "conforms"
-    assert result.tears
+    assert result.faults.crashes
     assert broken(result) == ([("not_ahead", "0.4")] if count else [])
 
 

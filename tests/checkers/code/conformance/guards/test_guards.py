@@ -426,7 +426,7 @@ def test_beyond_delivers_only_what_was_sent():
     adapter = attached(variant(Shop, refusing=()), trusted=trusted)
     result = conform(instance, adapter, stages=["transitions"], beyond=True)
     assert result.agreement.value == "conforms"
-    assert result.attempts
+    assert result.forbidden.attempts
 
 
 MODULE = r"""

@@ -46,7 +46,7 @@ def test_counts_are_those_of_tlc(
     result = explore(instance(rms, wide=wide), properties=["consistent"], workers=workers)
     assert counts(result) == expected
     assert result.verdict is Verdict.HOLDS
-    assert sum(result.coverage.values()) == expected[1] - 1
+    assert sum(result.search.coverage.values()) == expected[1] - 1
 
 
 @pytest.mark.parametrize("workers", [1, 3])
@@ -54,9 +54,9 @@ def test_states_are_counted_by_depth(workers: int) -> None:
     subject = instance()
     depths = Counter(reference_search(subject.evaluator()).states.values())
     expected = [depths[depth] for depth in sorted(depths)]
-    assert explore(subject, properties=[], workers=workers).levels == tuple(expected)
+    assert explore(subject, properties=[], workers=workers).search.levels == tuple(expected)
     short = explore(subject, properties=[], workers=workers, max_depth=4)
-    assert short.levels == tuple(expected[:4])
+    assert short.search.levels == tuple(expected[:4])
 
 
 def test_tables_that_grow_lose_nothing() -> None:
@@ -66,7 +66,7 @@ def test_tables_that_grow_lose_nothing() -> None:
         for workers in (1, 2, 5):
             result = explore(spec, properties=["never_reversed"], workers=workers)
             assert result.verdict is Verdict.HOLDS
-            figures.add((*counts(result), tuple(result.coverage.values())))
+            figures.add((*counts(result), tuple(result.search.coverage.values())))
     assert len(figures) == 1
     assert (counts(result)[0] or 0) > by_depth(250_000, 1_000_000)
 
@@ -99,8 +99,8 @@ def test_a_complete_run_decides_everything() -> None:
         "holds",
         "holds",
     ]
-    assert result.witnesses == {"all_commit": 11}
-    assert len(result.witness_traces["all_commit"]) == 11
+    assert result.claims.witnesses == {"all_commit": 11}
+    assert len(result.claims.witness_traces["all_commit"]) == 11
     assert any("nobody_commits" in note for note in result.not_checked)
 
 
@@ -144,8 +144,8 @@ def test_a_witness_over_a_step_ends_with_that_step(workers: int) -> None:
     more = "(property falls sometimes_step (lt after.x self.x))"
     result = explore(counter(more), workers=workers, witness_traces=True)
     assert result.properties["falls"] is PropertyVerdict.REACHED
-    assert dict(result.witnesses) == {"falls": 3}
-    trace = result.witness_traces["falls"]
+    assert dict(result.claims.witnesses) == {"falls": 3}
+    trace = result.claims.witness_traces["falls"]
     assert trace.states == ((0,), (1,), (0,))
     assert trace.meta.property_kind == "sometimes_step"
 
@@ -257,8 +257,8 @@ def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> No
     seen: list[SearchProgress] = []
     result = explore(instance(7), properties=[], progress=seen.append)
     assert any(0 < len(figures.levels) < result.depth for figures in seen)
-    assert all(figures.levels == result.levels[: figures.depth] for figures in seen)
-    assert 0 < seen[-1].engine_bytes <= result.engine_bytes
+    assert all(figures.levels == result.search.levels[: figures.depth] for figures in seen)
+    assert 0 < seen[-1].engine_bytes <= result.resources.engine_bytes
 
 
 def test_progress_is_reported_while_searching(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -290,7 +290,7 @@ def test_more_successors_than_expected_are_counted_once() -> None:
     for workers in (1, 2):
         result = explore(Instance.from_ir(parse_ir(text)), workers=workers)
         assert counts(result) == (5001, 1 + 1 + 5001 * 5001, 2)
-        assert result.coverage == {"small": 1, "jump": 5001 * 5001}
+        assert result.search.coverage == {"small": 1, "jump": 5001 * 5001}
 
 
 SWITCH = """

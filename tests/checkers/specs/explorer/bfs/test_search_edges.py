@@ -102,7 +102,7 @@ class Still(Spec):
 def test_a_spec_without_steps_has_its_initial_state(workers: int) -> None:
     result = explore(instantiate(Still), workers=workers)
     assert result.properties == {"dark": PropertyVerdict.HOLDS}
-    assert (result.distinct_states, result.generated_states, result.left_out) == (1, 1, {})
+    assert (result.distinct_states, result.generated_states, result.bounds.cut_steps) == (1, 1, {})
 
 
 class Fallen(Still):

@@ -90,7 +90,7 @@ def compare(instance: Instance, found: Found, result: CheckResult) -> None:
         found.generated,
         found.depth,
     )
-    assert dict(result.witnesses) == found.reached
+    assert dict(result.claims.witnesses) == found.reached
     for item in ir.properties:
         verdict = result.properties[item.name]
         if not found.generated:  # no initial state, not even one outside the constraint

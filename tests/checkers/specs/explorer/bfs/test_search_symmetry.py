@@ -38,7 +38,7 @@ def test_classes_of_two_phase_commit(rms: int, classes: int, workers: int, wide:
     result = explore(instance(rms, wide=wide), properties=names, symmetry=True, workers=workers)
     assert result.verdict is Verdict.HOLDS
     assert result.distinct_states == classes
-    assert result.witnesses == {"all_commit": 3 * rms + 2}
+    assert result.claims.witnesses == {"all_commit": 3 * rms + 2}
 
 
 def test_a_run_of_representatives_becomes_a_real_one() -> None:

@@ -43,8 +43,18 @@ from quorate.tests.generated.unbounded import unbounded_source
 def answers(result):
     """All of a result but the choice among runs of equal length."""
     lengths = sorted(len(one.trace.states) for one in result.violations if one.trace)
-    counts = result.distinct_states, result.generated_states, result.levels, result.coverage
-    advice = result.left_out, result.witnesses, result.proposed_bounds, result.omissions
+    counts = (
+        result.distinct_states,
+        result.generated_states,
+        result.search.levels,
+        result.search.coverage,
+    )
+    advice = (
+        result.bounds.cut_steps,
+        result.claims.witnesses,
+        result.bounds.proposed,
+        result.omissions,
+    )
     return result.verdict, result.properties, lengths, counts, advice
 
 

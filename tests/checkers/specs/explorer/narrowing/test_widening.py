@@ -72,7 +72,7 @@ def journal():
 
 
 def counts(result):
-    return result.verdict, result.distinct_states, result.generated_states, result.levels
+    return result.verdict, result.distinct_states, result.generated_states, result.search.levels
 
 
 @pytest.fixture
@@ -103,14 +103,14 @@ def test_ints_and_collections_widen_without_beginning_anew(symmetry, wide, searc
     squeeze(monkeypatch, most=512)
     result = explore(journal(), symmetry=symmetry, witness_traces=True, workers=2)
     assert counts(result) == counts(wide[symmetry])
-    assert result.proposed_bounds == wide[symmetry].proposed_bounds
-    assert result.state_bits < wide[symmetry].state_bits / 8
-    assert len(result.witness_traces["early"].states) == 4
+    assert result.bounds.proposed == wide[symmetry].bounds.proposed
+    assert result.resources.state_bits < wide[symmetry].resources.state_bits / 8
+    assert len(result.claims.witness_traces["early"].states) == 4
     assert searches[:2] == ["_start", "_start"]
     assert set(searches[2:]) == {"_adopt"}
 
     searches.clear()
-    assert explore(journal(), symmetry=symmetry).state_bits == result.state_bits
+    assert explore(journal(), symmetry=symmetry).resources.state_bits == result.resources.state_bits
     assert searches == ["_start"]
 
 
@@ -139,7 +139,7 @@ def test_a_checkpoint_outlives_a_recoding_without_memory(wide, searches, monkeyp
         patch.setattr(local.BfsLevelCompactor, "are_thin", lambda *_: False)
         short = explore(journal(), resume=folder, witness_traces=True)
     assert counts(explore(journal(), resume=folder)) == counts(wide[False])
-    assert (short.verdict, short.resumable) == (Verdict.INCONCLUSIVE, str(folder))
+    assert (short.verdict, short.search.checkpoint) == (Verdict.INCONCLUSIVE, str(folder))
     assert short.generated_states >= short.distinct_states >= before.distinct_states
 
 
@@ -250,7 +250,7 @@ class Roomy(Spec):
 def test_wide_declared_bounds_are_compiled():
     result = explore(instantiate(Roomy))
     assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 7)
-    assert result.state_bits < 128
+    assert result.resources.state_bits < 128
 
 
 class Late(Counter):
@@ -331,5 +331,5 @@ class Asking(Counter):
 def test_a_lack_of_room_in_a_renamed_state_is_no_lack_of_symmetry(searches):
     result = explore(instantiate(Asking, {"nodes": 2}), symmetry=True, shortest_runs=60)
     assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 33)
-    assert result.shortest_runs[-1].actions == ("fail", "ask", "answer")
-    assert result.state_bits < 64
+    assert result.search.shortest_runs[-1].actions == ("fail", "ask", "answer")
+    assert result.resources.state_bits < 64

@@ -44,7 +44,7 @@ SHORTEST = [("lap", 1), ("rest", 8), ("wait", 1), ("wait", 1), ("wait", 4)]
 def ends_of_runs(**options):
     """Check that the evaluator has each step of each run."""
     instance = instantiate(Relay, {"nodes": 3})
-    runs = explore(instance, shortest_runs=600, **options).shortest_runs
+    runs = explore(instance, shortest_runs=600, **options).search.shortest_runs
     evaluator = instance.evaluator()
     for states, actions in runs:
         assert states[0] in evaluator.initial_states()
@@ -80,4 +80,4 @@ def test_a_checkpoint_without_counts_of_branches_is_resumed(tmp_path, monkeypatc
     monkeypatch.setattr(checkpoint, "asdict", without_branches)
     explore(instance, partial_order=True, max_depth=3, checkpoint=tmp_path)
     resumed = explore(instance, partial_order=True, resume=tmp_path)
-    assert resumed.skipped_steps == whole.skipped_steps > 0
+    assert resumed.search.skipped_steps == whole.search.skipped_steps > 0

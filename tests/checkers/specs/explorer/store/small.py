@@ -57,7 +57,8 @@ def squeeze(monkeypatch, *, most=64, disk=True):
 
 def facts(result):
     """A result without what depends on the clock, the machine and the store."""
-    return dataclasses.replace(result, seconds=0.0, peak_memory_bytes=0, engine_bytes=0)
+    resources = dataclasses.replace(result.resources, engine_bytes=0)
+    return dataclasses.replace(result, seconds=0.0, peak_memory_bytes=0, resources=resources)
 
 
 def widened(ir):

@@ -52,9 +52,9 @@ def test_generated_specs_level_by_level(seed, tmp_path):
         plain = explore(subject, max_depth=depth, **options)
         resumed = explore(subject, resume=tmp_path, max_depth=depth, **options)
         assert (counts(resumed), resumed.violations) == (counts(plain), plain.violations)
-        assert (resumed.properties, resumed.witness_traces) == (
+        assert (resumed.properties, resumed.claims.witness_traces) == (
             plain.properties,
-            plain.witness_traces,
+            plain.claims.witness_traces,
         )
 
 
@@ -75,7 +75,7 @@ def test_a_signal_saves_the_closed_levels(number, monkeypatch, tmp_path):
         assert signal.getsignal(number) is signal.default_int_handler
     finally:
         signal.signal(number, before)
-    assert (stopped.reason, stopped.resumable) == (INTERRUPTED, str(tmp_path))
+    assert (stopped.reason, stopped.search.checkpoint) == (INTERRUPTED, str(tmp_path))
     assert json.loads((tmp_path / "checkpoint.json").read_text())["levels"] == 7
     assert facts(explore(instance(5), resume=tmp_path)) == facts(plain)
 

@@ -99,7 +99,7 @@ def test_parts_go_on_after_a_look_at_the_widths_and_after_a_widening(worth, monk
     monkeypatch.setattr(width_choice, "_ROUNDS", 0)
     parted = explore(journal(), cluster="local", actors=2, once=True)
     assert counts(parted) == counts(plain)
-    assert (parted.state_bits < plain.state_bits) == bool(worth)
+    assert (parted.resources.state_bits < plain.resources.state_bits) == bool(worth)
 
 
 @pytest.mark.parametrize("call", range(0, 110, by_depth(11, 1)))
@@ -108,7 +108,7 @@ def test_a_part_may_be_lost_at_any_call(call, monkeypatch, caplog):
     monkeypatch.setattr(Hosts, "lost", {call})
     divided = explore(instance(wide=True), witness_traces=True, cluster="local", actors=2)
     assert facts(divided) == facts(plain)
-    assert divided.exchanged_bytes or "lost" in caplog.text
+    assert divided.resources.exchanged_bytes or "lost" in caplog.text
 
 
 def test_parts_that_keep_dying_end_the_search(monkeypatch):

@@ -91,17 +91,17 @@ def test_a_tenth_of_the_memory_is_kept(wide):
         instance(8, wide=wide), properties=["consistent"], max_memory=3 << 19, workers=1
     )
     assert (little.verdict, little.distinct_states) == (Verdict.HOLDS, two_phase(8))
-    assert little.disk_bytes > little.distinct_states
-    assert little.engine_bytes < 1.1 * (3 << 19)
+    assert little.resources.disk_bytes > little.distinct_states
+    assert little.resources.engine_bytes < 1.1 * (3 << 19)
 
 
 def test_a_large_search_is_packed_and_takes_all_cores(monkeypatch):
     monkeypatch.setattr(memory, "usable_cores", lambda: 3)
-    assert explore(instance(3), properties=[]).workers == 1
+    assert explore(instance(3), properties=[]).resources.workers == 1
     monkeypatch.setattr(local, "ALONE", 0.0)
     result = explore(instance(8), properties=[])
-    assert (result.workers, result.distinct_states) == (3, two_phase(8))
-    assert result.engine_bytes < 10 * result.distinct_states
+    assert (result.resources.workers, result.distinct_states) == (3, two_phase(8))
+    assert result.resources.engine_bytes < 10 * result.distinct_states
 
 
 @pytest.mark.parametrize("workers", [1, 3])
@@ -109,7 +109,7 @@ def test_a_large_search_is_packed_and_takes_all_cores(monkeypatch):
 def test_a_limit_of_states_is_exact(most, workers, monkeypatch):
     squeeze(monkeypatch, most=16)
     result = explore(instance(), properties=[], max_states=most, workers=workers)
-    assert (result.distinct_states, sum(result.levels)) == (most, most)
+    assert (result.distinct_states, sum(result.search.levels)) == (most, most)
     assert result.verdict is (Verdict.HOLDS if most == 288 else Verdict.INCONCLUSIVE)
 
 
@@ -164,7 +164,7 @@ def test_a_search_that_keeps_growing_does_not_fill_the_disk(monkeypatch):
     monkeypatch.setattr(growth, "_ENDLESS", 1)
     result = explore(instantiate(Endless), max_memory=4 << 20)
     assert result.reason.startswith("values still grow")
-    assert result.growing == ("x", "y")
+    assert result.bounds.growing == ("x", "y")
     meant = explore(instantiate(Endless), max_memory=4 << 20, max_states=result.distinct_states + 5)
     assert meant.distinct_states == result.distinct_states + 5
 
@@ -209,7 +209,7 @@ def test_many_cores_do_not_use_up_a_small_budget(monkeypatch):
     monkeypatch.setattr(memory, "usable_cores", lambda: 64)
     monkeypatch.setattr(local, "ALONE", 0.0)
     result = explore(instance(7), properties=[], max_memory=16 << 20)
-    assert (result.workers, result.distinct_states) == (2, two_phase(7))
+    assert (result.resources.workers, result.distinct_states) == (2, two_phase(7))
 
 
 @pytest.mark.parametrize("workers", [1, 2])
@@ -371,5 +371,5 @@ def test_a_search_that_was_broad_while_flat_is_packed_afterwards(saves, monkeypa
     saved = tmp_path if saves else None
     result = explore(instance(5, wide=True), properties=[], workers=1, checkpoint=saved)
     [depth] = depths
-    assert reorganizing.BROAD * result.levels[depth - 1] < sum(result.levels[:depth])
+    assert reorganizing.BROAD * result.search.levels[depth - 1] < sum(result.search.levels[:depth])
     assert result.distinct_states == two_phase(5)

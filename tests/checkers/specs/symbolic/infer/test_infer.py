@@ -81,11 +81,11 @@ def test_election_safety_of_raft_is_proved_without_help() -> None:
 def test_where_the_template_is_too_small_the_closest_and_a_step_are_shown() -> None:
     found = inferred("two-phase-commit", "AC1", ClauseTemplate(variables=1, literals=1))
     assert found.result.verdict is Verdict.INCONCLUSIVE
-    (left,) = found.result.unproved
+    (left,) = found.result.proof.counterexamples
     assert (left.property, left.kind) == ("AC1", "inductive")
     assert left.trace is not None
     assert len(left.trace) == 2
-    failed = {one.property for one in found.result.obligations if one.answer != "proved"}
+    failed = {one.property for one in found.result.proof.obligations if one.answer != "proved"}
     assert failed == {"AC1"}  # what is shown as closest is kept itself
 
 

@@ -134,7 +134,7 @@ def test_the_step_that_is_left_is_shown(tmp_path: Path) -> None:
     path = TICKETS.written(tmp_path)
     report = api.infer(path, variables=0, literals=1, trace_dir=tmp_path).evidence
     assert report.result.verdict is Verdict.INCONCLUSIVE
-    assert [step.property for step in report.result.unproved] == ["Safe"]
+    assert [step.property for step in report.result.proof.counterexamples] == ["Safe"]
     assert any("--variables" in advice for advice in report.result.would_help)
 
 

@@ -55,7 +55,7 @@ def reproduced(name: str, trace: Trace) -> bool:
 def test_a_missing_invariant_is_shown_by_a_step_of_the_smallest_instance() -> None:
     result = proved("two-phase-commit", ["AC1"])
     assert (result.verdict, result.violations) == (Verdict.INCONCLUSIVE, ())
-    (step,) = result.unproved
+    (step,) = result.proof.counterexamples
     assert step.trace is not None
     assert (step.kind, len(step.trace)) == ("inductive", 2)
     assert step.trace.meta.parameters == {"rms": 1}
@@ -103,7 +103,7 @@ def test_what_only_the_logic_allows_is_not_blamed_on_the_spec() -> None:
 
     result = prove(resized({}), resized, properties=["few"])
     assert (result.verdict, result.reason) == (Verdict.INCONCLUSIVE, "pick does not keep few")
-    (state,) = result.unproved
+    (state,) = result.proof.counterexamples
     assert (result.violations, state.trace) == ((), None)
     assert re.search(r"picked = \{node\d, node\d\}\n  then pick\(node=node\d\)$", state.message)
     assert any("the guard is left out" in line for line in result.assumptions)

@@ -67,7 +67,7 @@ def proved(name: str, guests: int = 3) -> CheckResult:
 def test_a_proof_names_the_other_sizes_that_were_explored() -> None:
     result = proved("known")
     assert result.verdict is Verdict.HOLDS
-    found = {one.parameters["guests"]: one.distinct_states for one in result.other_sizes}
+    found = {one.parameters["guests"]: one.distinct_states for one in result.proof.other_sizes}
     assert found == {2: 4, 4: 16, 5: 32}
     (line,) = (line for line in result.assumptions if "other sizes" in line)
     assert line.endswith("guests=2; guests=4; guests=5")
@@ -76,7 +76,7 @@ def test_a_proof_names_the_other_sizes_that_were_explored() -> None:
 def test_a_search_that_was_cut_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(crosscheck, "STATES", 10)
     result = proved("known")
-    assert [bool(one.cut) for one in result.other_sizes] == [False, True, True]
+    assert [bool(one.cut) for one in result.proof.other_sizes] == [False, True, True]
     assert any("guests=4, and there are more: the limit" in line for line in result.assumptions)
 
 

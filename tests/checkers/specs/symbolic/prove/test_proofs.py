@@ -83,15 +83,15 @@ def proved(
 
 
 def broken(result: CheckResult) -> set[str]:
-    return {one.action for one in result.obligations if one.answer != "proved"}
+    return {one.action for one in result.proof.obligations if one.answer != "proved"}
 
 
 @pytest.mark.parametrize("name", sample(PROVED, 2))
 def test_what_is_called_inductive_is_proved_for_any_size(name: str) -> None:
     result = proved(named(name))
     assert result.verdict is Verdict.HOLDS, result.reason
-    assert {one.answer for one in result.obligations} == {"proved"}
-    assert all(length > 0 for length in result.witnesses.values())
+    assert {one.answer for one in result.proof.obligations} == {"proved"}
+    assert all(length > 0 for length in result.claims.witnesses.values())
 
 
 @pytest.mark.parametrize(("name", "flaw", "step"), by_depth([FLAWS[0], FLAWS[3]], FLAWS))
@@ -124,7 +124,9 @@ def test_a_flaw_of_paxos_breaks_the_proof_at_its_action(
     assert result.verdict is Verdict.VIOLATED
     (trace, *_) = (one.trace for one in result.violations)
     assert (trace.meta.parameters == entry.parameters) is (entry.expected == "violated")
-    failed = {(one.action, one.property) for one in result.obligations if one.answer == "failed"}
+    failed = {
+        (one.action, one.property) for one in result.proof.obligations if one.answer == "failed"
+    }
     assert (step, conjunct) in failed
     assert {action for action, _ in failed} == {step}
 

@@ -228,7 +228,7 @@ def test_two_phase_commit_ends_for_any_number(name: str) -> None:
     model = from_manifest(manifests()["two-phase-commit-ranked"])
     at_hand = build(model, {"rms": 2}, ())
     result = prove(at_hand, lambda s: build(model, s, ()), properties=(*model.inductive, name))
-    assert (result.verdict, result.any_value) == (Verdict.HOLDS, ("rms",))
+    assert (result.verdict, result.proof.any_value) == (Verdict.HOLDS, ("rms",))
     assert result.properties[name] is PropertyVerdict.HOLDS
 
 

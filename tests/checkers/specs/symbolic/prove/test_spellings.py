@@ -193,7 +193,7 @@ def test_an_exception_in_another_size_is_the_verdict():
 def test_a_failed_assertion_that_no_run_reaches_shows_its_state(monkeypatch):
     monkeypatch.setattr(engine.SmallCounterexampleFinder, "find", lambda *_: None)
     step = "assert not (self.mark.get(u) == -3 and self.who == u and u in self.inbox[u])"
-    (found,) = proved([step], "return self.n == 0").unproved
+    (found,) = proved([step], "return self.n == 0").proof.counterexamples
     lines = {line.strip() for line in found.message.splitlines()}
     assert {"mark = {node1: -3}", "inbox = {node1: {node1}}", "who = node1", "n = 0"} < lines
     assert found.message.endswith("then step0(u=node1)")

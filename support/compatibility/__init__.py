@@ -1,1 +1,0 @@
-"""Keeps old module paths, names and arguments working."""
