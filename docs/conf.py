@@ -11,6 +11,7 @@ root_doc = "docs/index"
 include_patterns = [
     "README.md",
     "ARCHITECTURE.md",
+    "CHANGELOG.md",
     "CONTRIBUTING.md",
     "benchmarks/*.md",
     "docs/**",

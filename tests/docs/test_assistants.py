@@ -147,6 +147,7 @@ def test_the_skill_takes_no_other_option(words: str, quorate: Quorate) -> None:
         ("docs/reference/tla.md", "reference/tla.md"),
         ("../ci.md#settings", "ci.md"),
         ("README", "../README.md"),
+        ("../CHANGELOG.md", "../CHANGELOG.md"),
         ("../models/raft/README.md", "../models/raft/README.md"),
         ("examples/tickets", "../examples/tickets/README.md"),
     ],
