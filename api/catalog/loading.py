@@ -116,7 +116,7 @@ def _load(place: str) -> ModuleType:
 
 @functools.cache
 def _stored_names() -> Mapping[str, Any]:
-    return toml.read(Path(__file__).with_name("stored_names.toml")).value
+    return dict(toml.read(Path(__file__).with_name("stored_names.toml")).value)
 
 
 def _present_module(place: str) -> str:
