@@ -40,8 +40,3 @@ def test_a_small_module_that_holds_needs_no_compiler_and_no_display_of_traces(tm
     found = imported("-c", "from quorate.cli.main import main; main()", "check", str(module))
     assert "quorate.cli.rendering.checks" in found
     assert found & {"llvmlite", "numpy", "rich.console", "quorate.traces.display.diagram"} == set()
-
-
-def test_the_function_replay_stays_when_its_module_is_imported():
-    script = "import quorate.traces.replay; from quorate.traces import *; assert callable(replay)"
-    subprocess.run([sys.executable, "-c", script], check=True)

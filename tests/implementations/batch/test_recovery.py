@@ -4,6 +4,7 @@ import pickle
 
 import pytest
 
+from quorate.api.catalog import registry
 from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.adapter import StepRefused
 from quorate.harness.simulation import SETTLES, simulate
@@ -200,9 +201,9 @@ def test_impossible_starts():
 
 
 def simulated(seeds, flaws=(), **parameters):
-    instance = instantiate(
-        RestartingBatch, {"workers": 8, "partitions": 3, **parameters}, flaws=flaws
-    )
+    claims = registry.find("batch-restart").outside
+    sizes = {"workers": 8, "partitions": 3, **parameters}
+    instance = instantiate(RestartingBatch, sizes, flaws, claims)
     judge = InvariantMonitor(instance.ir, instance.universe)
     for seed in seeds:
         yield simulate(instance, adapter, seed=seed, events=200, watch=judge, settle=True)

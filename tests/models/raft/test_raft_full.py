@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from quorate.invariants.raft_options import executed_once
 from quorate.language import Node
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.full import RaftFull
@@ -81,7 +82,7 @@ def test_what_a_snapshot_covers_is_not_executed_again(forgets: bool) -> None:
     spec.receive_install_snapshot_reply(answer(spec))
     replicate(spec, a, c)
     assert spec.executed[a][value] == (2 if forgets else 1)
-    assert spec.executed_once() is not forgets
+    assert executed_once(spec) is not forgets
     assert spec.repetition_behind_snapshot() is not forgets
 
 

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from quorate.invariants.raft_options import executed_once
 from quorate.language import Node
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.sessions import RaftSessions
@@ -56,4 +57,4 @@ def test_the_flaw_executes_again() -> None:
     spec.client_request(server, value)
     spec.client_request(server, value)
     assert spec.executed[server][value] == 2
-    assert not spec.executed_once()
+    assert not executed_once(spec)
