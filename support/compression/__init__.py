@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import gzip
 import io
+import shutil
 import zlib
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Generator, Iterator
+from contextlib import closing, contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, BinaryIO, cast
 
 from . import spark
@@ -16,11 +19,11 @@ if TYPE_CHECKING:
 
 __all__ = ["unpacked"]
 
-_Unpacker = Callable[[io.BufferedReader], Iterator[bytes]]
+_Unpacker = Callable[[io.BufferedReader], Generator[bytes]]
 """Yields the content in blocks. Raises EOFError if the data is cut short, ValueError if damaged."""
 
 
-def _gzip(file: io.BufferedReader) -> Iterator[bytes]:
+def _gzip(file: io.BufferedReader) -> Generator[bytes]:
     try:
         with gzip.open(file) as content:
             yield from iter(content.read1, b"")
@@ -28,28 +31,24 @@ def _gzip(file: io.BufferedReader) -> Iterator[bytes]:
         raise ValueError(error) from None
 
 
-def _zstd(file: io.BufferedReader) -> Iterator[bytes]:
-    """Unpack frame by frame, since `zstandard.open` takes a file that is cut short for a whole one.
+def _zstd(file: io.BufferedReader) -> Generator[bytes]:
+    """Unpack to a temporary file: cramjam streams only between files that it has opened itself."""
+    import cramjam
 
-    Spark ends a frame at each flush. Small reads bound what one call can unpack.
-    """
-    import zstandard
-
-    decompressor = zstandard.ZstdDecompressor()
-    frame = None
-    try:
-        while data := file.read(4096):
-            while data:
-                frame = frame or decompressor.decompressobj()
-                yield frame.decompress(data)
-                data = b""
-                if frame.eof:
-                    data = frame.unused_data
-                    frame = None
-    except zstandard.ZstdError as error:
-        raise ValueError(error) from None
-    if frame is not None:
-        raise EOFError
+    with TemporaryDirectory() as folder:
+        packed = Path(folder, "packed")
+        content = Path(folder, "content")
+        with packed.open("wb") as copy:
+            shutil.copyfileobj(file, copy)
+        fault: Exception | None = None
+        try:
+            cramjam.zstd.decompress_into(cramjam.File(str(packed)), cramjam.File(str(content)))
+        except cramjam.DecompressionError as error:
+            fault = EOFError() if str(error) == "incomplete frame" else ValueError(error)
+        with content.open("rb") as blocks:
+            yield from iter(blocks.read1, b"")
+    if fault:
+        raise fault
 
 
 _FORMATS: dict[bytes, tuple[str, _Unpacker | None]] = {
@@ -82,7 +81,8 @@ def unpacked(file: BinaryIO, *, may_be_cut: bool = False) -> Iterator[tuple[Bina
         name, unpack = _FORMATS[mark]
         if unpack is None:
             raise OSError(f"compressed with {name}, which is not read: unpack it first")
-        yield io.BufferedReader(_BlockStream(unpack(buffered), may_be_cut)), name
+        with closing(unpack(buffered)) as blocks:
+            yield io.BufferedReader(_BlockStream(blocks, may_be_cut)), name
     finally:
         buffered.detach()
 

@@ -6,9 +6,9 @@ import struct
 import tracemalloc
 
 import pytest
-import zstandard
 
 from quorate.support.compression import unpacked
+from quorate.tests.support.compressing import zstd_frame
 
 ASCII = bytes(range(32, 127))
 TEXT = ASCII + b"ab" * 150 + b"hello, hello; " + ASCII + b"hello."
@@ -68,7 +68,7 @@ def test_a_copy_or_a_size_beyond_the_block_is_damage(data):
         read(data)
 
 
-@pytest.mark.parametrize("pack", [gzip.compress, zstandard.compress], ids=["gzip", "zstd"])
+@pytest.mark.parametrize("pack", [gzip.compress, zstd_frame], ids=["gzip", "zstd"])
 def test_a_large_file_is_not_held_in_memory(pack):
     file = io.BytesIO(pack(bytes(1 << 18)) * 64)
     tracemalloc.start()

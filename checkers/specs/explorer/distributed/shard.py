@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from itertools import accumulate
 from typing import Any, NamedTuple
 
-import zstandard
+from cramjam import zstd
 
 from quorate.support.limits import Deadline
 
@@ -131,7 +131,6 @@ class StateShard(LocalStateStore):
         words = self._pool.functions.words
         parcels: list[Parcel] = [[] for _ in range(self._parts)]
         visible = words - self._pool.functions.hidden_words
-        compress = zstandard.ZstdCompressor(1).compress
         step = _PIECE // (8 * words) + 1
         for first in range(0, keys.size, step):
             count = min(step, keys.size - first)
@@ -146,7 +145,7 @@ class StateShard(LocalStateStore):
             for parcel, start, end in zip(parcels, starts, starts[1:], strict=False):
                 if end > start:
                     piece = memoryview(divided)[8 * words * start : 8 * words * end]
-                    parcel.append((end - start, compress(piece)))
+                    parcel.append((end - start, bytes(zstd.compress(piece, 1))))
         return parcels
 
     def absorb(self, *parcels: Parcel) -> ShardReport:
@@ -186,7 +185,7 @@ class StateShard(LocalStateStore):
         def encode(worker: SearchWorker) -> list[tuple[KeyArray, bytes]]:
             own = pieces[worker.number :: workers]
             for done, (keys, data) in enumerate(own):
-                states = zstandard.decompress(data) + bytes(8 * c.LINE)
+                states = bytes(zstd.decompress(data)) + bytes(8 * c.LINE)
                 if tree is None:
                     ctypes.memmove(keys.address, states, 8 * keys.size)
                 elif tree.encode(worker, address_of(states), keys) < keys.size:

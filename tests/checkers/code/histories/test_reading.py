@@ -6,7 +6,6 @@ from pathlib import Path
 from random import Random
 
 import pytest
-import zstandard
 
 from quorate.checkers.code.histories import check_history, edn
 from quorate.checkers.code.histories.check import judge_history
@@ -16,6 +15,7 @@ from quorate.checkers.code.histories.values import frozen
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.histories.generated import history, mutated
 from quorate.tests.depth import by_depth
+from quorate.tests.support.compressing import zstd_frame
 
 PUBLIC = Path(__file__).parents[5] / "shared" / "public" / "histories"
 EVENTS = mutated(Random(3), history(Random(1), "cas-register", 30, 3, lost=0.1))
@@ -85,7 +85,7 @@ def test_every_form_reads_alike_however_it_was_saved(form, tmp_path):
         text.encode("utf-8-sig"),
         text.encode("utf-16"),
         gzip.compress(text.encode()),
-        zstandard.compress(text.encode()),
+        zstd_frame(text.encode()),
     ):
         assert facts(judged(tmp_path, content)) == clean
 

@@ -4,10 +4,10 @@ import gzip
 import struct
 
 import pytest
-import zstandard
 
 from quorate.checkers.code.validation import log_lines
 from quorate.support.errors import UsageError
+from quorate.tests.support.compressing import zstd_frame
 
 LINES = [f'{{"event": "é{number}"}}\n' for number in range(40)]
 TEXT = "".join(LINES).encode()
@@ -28,9 +28,7 @@ def snappy_block(data):
     return b"\x82SNAPPY\0" + struct.pack(">III", 1, 1, len(packed)) + packed
 
 
-CODECS = pytest.mark.parametrize(
-    "pack", [zstandard.compress, gzip.compress, lz4_block, snappy_block]
-)
+CODECS = pytest.mark.parametrize("pack", [zstd_frame, gzip.compress, lz4_block, snappy_block])
 
 
 def read(path):
@@ -71,7 +69,7 @@ def test_a_rolling_log_is_read_in_order_and_only_whole(tmp_path):
     (folder := tmp_path / "eventlog_v2_app").mkdir()
     (folder / "appstatus_app").touch()
     for number, line in enumerate(LINES[:11], 1):
-        (folder / f"events_{number}_app.zstd").write_bytes(zstandard.compress(line.encode()))
+        (folder / f"events_{number}_app.zstd").write_bytes(zstd_frame(line.encode()))
     assert read(folder) == LINES[:11]
     with pytest.raises(UsageError, match="name the folder"):
         read(folder / "events_2_app.zstd")
@@ -85,8 +83,8 @@ def test_a_rolling_log_is_read_in_order_and_only_whole(tmp_path):
 
 def test_only_the_last_part_of_a_log_in_progress_may_be_cut_short(tmp_path):
     (tmp_path / "appstatus_app.inprogress").touch()
-    whole = zstandard.compress(TEXT)
-    cut = zstandard.compress(TEXT)[:18]
+    whole = zstd_frame(TEXT)
+    cut = zstd_frame(TEXT)[:18]
     (tmp_path / "events_1_app").write_bytes(whole)
     (tmp_path / "events_2_app").write_bytes(cut)
     assert read(tmp_path) == LINES
