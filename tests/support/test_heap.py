@@ -8,8 +8,7 @@ import pytest
 
 IMPORTS = """
 import gc, time
-from quorate.support import heap
-from quorate.support.heap import referrers, set_aside
+from quorate.support.heap import freezing, referrers, searching, set_aside
 """
 
 
@@ -25,7 +24,7 @@ def in_a_new_process(script):
 def test_referrers_are_those_of_a_plain_search(few):
     in_a_new_process(f"""
         import random
-        heap._FEW = {few}
+        searching._FEW = {few}
         chance = random.Random(1)
         tokens = [[] for _ in range(5)]
         boxes = [[] for _ in range(20)]
@@ -42,10 +41,11 @@ def test_referrers_are_those_of_a_plain_search(few):
                 boxes.append([chance.choice(tokens)])
             else:
                 chance.choice(boxes).append(chance.choice(tokens))
-            if heap._mark:
+            if freezing.is_set_aside():
                 wanted = chance.sample(tokens, 2)
                 plain = [b for b in boxes if any(x is y for x in b for y in wanted)]
-                assert set(map(id, referrers(wanted))) == set(map(id, [*plain, tokens, wanted]))
+                found = {{id(one) for one in referrers(wanted) if type(one) is list}}
+                assert found == set(map(id, [*plain, tokens, wanted]))
         """)
 
 
@@ -93,7 +93,7 @@ def test_a_second_interception_reads_no_large_heap_and_misses_nothing():
 
         Peer.__module__ = "asyncio.locks"
         peers = {Peer() for _ in range(20)}
-        data = [[] for _ in range(2 * heap._LARGE)]
+        data = [[] for _ in range(2 * freezing._LARGE)]
         old = [time.time, datetime.now, threading.Lock()]
 
         def is_replaced(*holders):
@@ -104,7 +104,7 @@ def test_a_second_interception_reads_no_large_heap_and_misses_nothing():
                 return not {id(value) for holder in holders for value in holder} & {*before}
 
         assert is_replaced(old)
-        assert len(gc.get_objects()) < heap._LARGE
+        assert len(gc.get_objects()) < freezing._LARGE
         unfreeze = gc.unfreeze
         gc.unfreeze = None
         assert is_replaced(old)
@@ -128,7 +128,7 @@ def test_a_full_collection_frees_what_only_we_have_frozen(is_frozen_by_the_progr
             pass
 
         cycle = Cycle()
-        cycle.data = [cycle, *([] for _ in range(2 * heap._LARGE))]
+        cycle.data = [cycle, *([] for _ in range(2 * freezing._LARGE))]
         reference = weakref.ref(cycle)
         if {is_frozen_by_the_program}:
             gc.freeze()

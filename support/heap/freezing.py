@@ -1,0 +1,101 @@
+"""Freezes a large heap, except for chosen objects."""
+
+from __future__ import annotations
+
+import ctypes
+import gc
+from collections import deque
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from itertools import compress
+from typing import Any
+
+_LARGE = 100_000  # unfrozen objects
+_FROZEN_AT_START = 1_000  # Python 3.12 begins with some hundred.
+_OLDEST = 2
+
+_track = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)(("PyObject_GC_Track", ctypes.pythonapi))
+_untrack = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)(("PyObject_GC_UnTrack", ctypes.pythonapi))
+
+_mark: list[object] = []  # `set_aside` leaves it unfrozen, which no `gc.freeze` of others does
+_is_frozen_by_others = False
+
+
+def is_slow_to_search() -> bool:
+    """True if many objects are unfrozen, or if others have frozen some that we have not seen."""
+    return _has_unseen_objects() or len(gc.get_objects()) > _LARGE
+
+
+def is_set_aside() -> bool:
+    """True if `set_aside` has frozen the heap, and no full collection has undone that."""
+    return bool(_mark)
+
+
+@contextmanager
+def set_aside(kept: Collection[type]) -> Iterator[None]:
+    """Freeze the heap when this context ends, except for the objects of the types `kept`.
+
+    Within it, the collector lists each object that no earlier such context has listed.
+    """
+    global _is_frozen_by_others
+    if _has_unseen_objects():
+        _is_frozen_by_others = True
+        gc.unfreeze()
+    yield
+    _mark[:] = [object()]
+    _freeze_all_but([_mark, *of_types(gc.get_objects(), kept)])
+
+
+@contextmanager
+def thawed() -> Iterator[list[Any]]:
+    """Unfreeze the heap for a while. Objects that are added to the list stay unfrozen."""
+    unfrozen = gc.get_objects()
+    gc.unfreeze()
+    try:
+        yield unfrozen
+    finally:
+        _freeze_all_but(unfrozen)
+
+
+def thaw_for_full_collections(*, on: bool) -> None:
+    """Let the next full collection end our freeze, so that the program's garbage is still freed.
+
+    That collection costs more than the search after it. A program's own freeze stays.
+    """
+    with suppress(ValueError):
+        gc.callbacks.remove(_thaw)
+    if on and _mark and not _is_frozen_by_others:
+        gc.callbacks.append(_thaw)
+
+
+def of_types(objects: Sequence[Any], kinds: Iterable[type]) -> Iterator[Any]:
+    """The objects that have exactly one of these types. No method of theirs is called."""
+    wanted = set(map(id, kinds))
+    return compress(objects, map(wanted.__contains__, map(id, map(type, objects))))
+
+
+def _has_unseen_objects() -> bool:
+    is_marked = _mark and gc.get_referrers(*_mark)
+    return not is_marked and gc.get_freeze_count() > _FROZEN_AT_START
+
+
+def _freeze_all_but(objects: list[Any]) -> None:
+    """An object that is tracked anew is no longer frozen.
+
+    No Python code may run between the two calls, not even a finalizer: it could track the object.
+    """
+    addresses = [id(one) for one in objects if gc.is_tracked(one)]
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        gc.freeze()
+        deque(zip(map(_untrack, addresses), map(_track, addresses), strict=True), maxlen=0)
+    finally:
+        if was_enabled:
+            gc.enable()
+
+
+def _thaw(_: str, collection: dict[str, int]) -> None:
+    if collection["generation"] == _OLDEST and _mark and gc.get_referrers(*_mark):
+        _mark.clear()
+        gc.unfreeze()
