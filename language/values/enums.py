@@ -23,7 +23,7 @@ def name_of(value: Any) -> str:
 @lru_cache(maxsize=256)
 def members_of(cls: type[Enum]) -> dict[str, Any]:
     """The values by name, in canonical order. The position of a combination is its bit mask."""
-    if not issubclass(cls, Flag):
+    if not issubclass(cls, Flag) or not cls.__members__:  # `Flag` itself has not even a zero
         return {one.name: one for one in cls}
     numbers = [0]
     for bit in sorted(one.value for one in cls):
