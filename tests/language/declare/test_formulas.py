@@ -127,6 +127,7 @@ def test_safety_is_refuted_by_a_finite_run(check, engine):
         ("None", "`return` is missing"),
     ],
 )
+@pytest.mark.filterwarnings("ignore:Bitwise inversion")  # Python 3.12 warns of `~True`.
 def test_a_mistake_is_refused_with_its_line(check, formula, message):
     with pytest.raises(SpecErrors) as refusal:
         check(formula)

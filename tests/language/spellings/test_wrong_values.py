@@ -301,7 +301,7 @@ def test_a_deep_tree_of_lists_is_read():
     [
         ("ends", [5], "its type is another"),
         ("is_leaf", nested(lambda tree: [tree], 5, 22), "too many readings"),
-        ("ends", nested(lambda chain: [chain], None, 400), "nested too deeply"),
+        ("ends", nested(lambda chain: [chain], None, 900), "nested too deeply"),
     ],
     ids=["endless", "exponential", "deep"],
 )
