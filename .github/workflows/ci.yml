@@ -15,17 +15,13 @@ concurrency:
 
 jobs:
   linux:
-    name: ${{ matrix.name }}
-    # The image has Chromium, Node.js, and conda, which fetches the newest Python.
+    # The image has Chromium, Node.js and Go.
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 20
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { name: shard-1, goals: pytest OPTIONS=--shard=1/2 }
-          - { name: shard-2, goals: pytest OPTIONS=--shard=2/2 }
-          - { name: types-and-newest, goals: lint types test-newest }
+        python: ["3.11", "3.15"]
     env:
       # A test that would be skipped for want of one of these fails.
       QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js
@@ -35,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
+          python-version: ${{ matrix.python }}
           cache: pip
           cache-dependency-path: constraints.txt
 
@@ -45,15 +41,15 @@ jobs:
           path: |
             .pytest_cache/quorate
             .mypy_cache
-          key: compiled-${{ matrix.name }}-${{ hashFiles('constraints.txt') }}-${{ github.sha }}
-          restore-keys: compiled-${{ matrix.name }}-${{ hashFiles('constraints.txt') }}-
+          key: compiled-${{ matrix.python }}-${{ hashFiles('constraints.txt') }}-${{ github.sha }}
+          restore-keys: compiled-${{ matrix.python }}-${{ hashFiles('constraints.txt') }}-
 
       # .ci/run installs packages only as root, and the runner's user is not root.
       - run: |
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends make postgresql redis-server
 
-      - run: .ci/run ${{ matrix.goals }}
+      - run: .ci/run PYTHON=python
 
   macos:
     runs-on: macos-15 # on ARM, since llvmlite has no wheel for Intel
@@ -67,7 +63,7 @@ jobs:
           python-version: "3.13"
           cache: pip
           cache-dependency-path: constraints.txt
-      - run: make test-quick PYTHON=python
+      - run: make test PYTHON=python OPTIONS="tests/language tests/checkers/specs tests/models"
       - run: PATH="$PWD/.venv/bin:$PATH" sh .ci/spec-commands
         if: ${{ !cancelled() }}
 

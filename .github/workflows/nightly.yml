@@ -1,5 +1,5 @@
-# The deep suite, every night. "Re-run failed jobs" goes on where a shard stopped.
-name: deep
+# The tiers that take too long for a pull request.
+name: nightly
 
 on:
   schedule:
@@ -9,18 +9,20 @@ on:
 permissions:
   contents: read
 
-env:
-  # A test that would be skipped for want of one of these fails.
-  QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js,etcd,ZooKeeper,Ray,QUORATE_TLC
-
 jobs:
-  shard:
+  tests:
+    name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 350
+    timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+        include:
+          - { name: all, target: test-all }
+          - { name: share, target: test-nightly }
+    env:
+      # A test that would be skipped for want of one of these fails.
+      QUORATE_TESTS_NEED: PostgreSQL,Redis,Chromium,Node.js,etcd,ZooKeeper,Ray,QUORATE_TLC
     steps:
       - uses: actions/checkout@v7
         with:
@@ -30,46 +32,41 @@ jobs:
           python-version: "3.11"
           cache: pip
           cache-dependency-path: constraints.txt
-      - uses: actions/cache/restore@v5
-        id: compiled
-        with:
-          path: .pytest_cache/quorate
-          key: deep-compiled-${{ matrix.shard }}-${{ github.sha }}
-          restore-keys: deep-compiled-${{ matrix.shard }}-
-      - uses: actions/cache/restore@v5
-        with:
-          path: out/deep
-          key: deep-journal-${{ github.run_id }}-${{ matrix.shard }}-${{ github.run_attempt }}
-          restore-keys: deep-journal-${{ github.run_id }}-${{ matrix.shard }}-
 
-      # `make test-deep` installs packages only as root, and the runner's user is not root.
+      # `make test-programs` installs packages only as root, and the runner's user is not root.
       - run: |
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends make patch postgresql redis-server \
             default-jdk-headless golang-go golang-etcd-server-dev golang-github-hashicorp-raft-dev \
             cargo rustfmt etcd-server zookeeper
+      - run: make test-programs PYTHON=python
 
       # The tests start Ray in a network namespace, which Ubuntu denies to other users than root.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
 
-      # The TLC that `make test-deep` installs is too old for many comparisons.
+      # The TLC that `make test-programs` installs is too old for many comparisons.
       - run: |
           sh .ci/fetch-tlc "$RUNNER_TEMP/tla2tools.jar"
           echo "QUORATE_TLC=$RUNNER_TEMP/tla2tools.jar" >> "$GITHUB_ENV"
 
-      - run: make test-deep OPTIONS="--shard ${{ matrix.shard }}/${{ strategy.job-total }} --minutes 240"
+      - run: make ${{ matrix.target }}
 
-      # The plain action would save only after a success. A shard that times out is cancelled.
-      - if: always() && steps.compiled.outputs.cache-hit != 'true'
-        uses: actions/cache/save@v5
+  # The lowest versions that pyproject.toml allows use what their own dependencies have deprecated.
+  lowest:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
         with:
-          path: .pytest_cache/quorate
-          key: ${{ steps.compiled.outputs.cache-primary-key }}
-      - if: failure() || cancelled()
-        uses: actions/cache/save@v5
+          persist-credentials: false
+      - uses: actions/setup-python@v7
         with:
-          path: out/deep
-          key: deep-journal-${{ github.run_id }}-${{ matrix.shard }}-${{ github.run_attempt }}
+          python-version: "3.11"
+          cache: pip
+          cache-dependency-path: constraints.txt
+      - run: python -m pip install --constraint constraints.txt uv
+      - run: uv venv --seed && uv pip install --resolution lowest-direct --editable '.[dev]'
+      - run: .venv/bin/pytest -q -n auto --dist loadfile -W ignore::DeprecationWarning
 
   # The built-in protocols, judged as a user's project is.
   protocols:
