@@ -21,7 +21,7 @@ def share_of(case_id, count):
 
 
 def pytest_addoption(parser):
-    parser.addoption("--share", type=_share, metavar="K/N", help="only one of N shares of the cases")
+    parser.addoption("--share", type=_share, metavar="K/N", help="one of N shares of the cases")
 
 
 def pytest_collection_modifyitems(config, items):

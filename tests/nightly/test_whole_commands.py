@@ -55,6 +55,6 @@ def test_no_verdict_on_generated_code_depends_on_a_name(first):
 
 
 @pytest.mark.parametrize("part", range(1, PARTS + 1))
-def test_the_built_in_protocols_pass_ci(part, tmp_path):
-    options = "--no-cache", f"--part={part}/{PARTS}", f"--trace-dir={tmp_path}"
+def test_the_built_in_protocols_pass_ci(part):
+    options = "--no-cache", "--workers=1", f"--part={part}/{PARTS}"
     assert status_of("quorate.cli.main", "ci", *options) == 0

@@ -1,6 +1,6 @@
 """The pages in a headless browser: the stepper steps, links work, nothing is complained about.
 
-`make browser` installs Chromium; without it these tests are skipped.
+`make test-programs` installs Chromium; without it these tests are skipped.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from quorate.tests.reports.chromium import CHROMIUM, launched
 from quorate.tests.reports.pages import commit, contents, lock, pictured
 from quorate.traces import Trace, TraceMeta
 
-pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: `make browser` installs it")
+pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: see `make test-programs`")
 
 PATIENCE = 60_000  # milliseconds
 STATE = ".state h5:visible"

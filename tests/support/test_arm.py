@@ -1,7 +1,7 @@
 """Machine code for ARM gives the same results.
 
 Emulation does not test the order of memory accesses.
-`make test-deep` sets QUORATE_ARM to the Python that `.ci/make-arm` has made.
+`make test-nightly` sets QUORATE_ARM to the Python that `make test-programs` has made.
 """
 
 import json
@@ -17,7 +17,7 @@ from quorate.tests.checkers.code.histories.generated import history, mutated
 ARM = os.environ.get("QUORATE_ARM", "")
 MAIN = "from quorate.cli.main import main; main()"
 
-pytestmark = pytest.mark.skipif(not os.path.exists(ARM), reason="`make test-deep` sets QUORATE_ARM")
+pytestmark = pytest.mark.skipif(not os.path.exists(ARM), reason="QUORATE_ARM names no Python")
 
 
 @pytest.fixture

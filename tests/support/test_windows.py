@@ -1,6 +1,6 @@
 """The commands for specs give the same results with a Python for Windows, under Wine.
 
-`make test-deep` sets QUORATE_WINDOWS to the Python that `.ci/make-windows` has made.
+`make test-nightly` sets QUORATE_WINDOWS to the Python that `make test-programs` has made.
 """
 
 import http.client
@@ -22,7 +22,7 @@ STREAMS = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": sub
 STREAMS |= {"encoding": "utf-8", "errors": "replace"}
 
 pytestmark = pytest.mark.skipif(
-    not WINDOWS.exists(), reason="it needs Wine: `make test-deep` sets QUORATE_WINDOWS"
+    not WINDOWS.exists(), reason="it needs Wine: QUORATE_WINDOWS names no Python"
 )
 
 COUNT = r"""---- MODULE Count ----

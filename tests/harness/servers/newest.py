@@ -1,4 +1,4 @@
-"""The newest PostgreSQL and Redis, for the deep tests. `make newest-servers` installs them.
+"""The newest PostgreSQL and Redis, for the deep tests. `make test-programs` installs them.
 
 A test takes `@pytest.mark.parametrize("release", RELEASES)` and calls `postgres_of(release)` or
 `redis_of(release)`. To get databases that are reset, it passes that URL on as `server=`.
@@ -44,7 +44,7 @@ def newest_programs(name):
     """The folder to put first on a command's PATH, for `postgres` or `redis`. Skips without it."""
     programs = Path(os.environ.get(VARIABLE, "none"), name, "bin").resolve()
     if not programs.is_dir():
-        pytest.skip(f"{VARIABLE} names no newest servers; `make test-deep` gets them with conda")
+        pytest.skip(f"{VARIABLE} names no newest servers; `make test-programs` gets them")
     return programs
 
 

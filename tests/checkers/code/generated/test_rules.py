@@ -1,6 +1,6 @@
 """`ci`, `conform` and `replay --fixed` keep the rules of `rules.py` on generated code.
 
-The deep suite runs further seeds in blocks: see `tests/tiers/deep.py`.
+The nightly tests run further seeds in blocks: see `tests/nightly/`.
 To look into a case: `python -m quorate.tests.checkers.code.generated SEED --write FOLDER`.
 """
 

@@ -73,7 +73,7 @@ def test_the_exception_of_an_awaited_job_is_retrieved():
 @shallow_cases("among all objects")
 @pytest.mark.parametrize("few", [0, 10**6], ids=["among all objects", "among referrers"])
 def test_locks_that_were_made_on_import_wait_in_virtual_time(few, monkeypatch):
-    monkeypatch.setattr("quorate.support.heap._FEW", few)
+    monkeypatch.setattr("quorate.support.heap.searching._FEW", few)
     assert search(threaded.locks_of_import, 8)
 
 
