@@ -75,8 +75,12 @@ def of_types(objects: Sequence[Any], kinds: Iterable[type]) -> Iterator[Any]:
 
 
 def _has_unseen_objects() -> bool:
-    is_marked = _mark and gc.get_referrers(*_mark)
-    return not is_marked and gc.get_freeze_count() > _FROZEN_AT_START
+    return not _is_mark_unfrozen() and gc.get_freeze_count() > _FROZEN_AT_START
+
+
+def _is_mark_unfrozen() -> bool:
+    """Newer Pythons also list the tuple of the arguments as a referrer."""
+    return bool(_mark) and any(holder is _mark for holder in gc.get_referrers(*_mark))
 
 
 def _freeze_all_but(objects: list[Any]) -> None:
@@ -96,6 +100,6 @@ def _freeze_all_but(objects: list[Any]) -> None:
 
 
 def _thaw(_: str, collection: dict[str, int]) -> None:
-    if collection["generation"] == _OLDEST and _mark and gc.get_referrers(*_mark):
+    if collection["generation"] == _OLDEST and _is_mark_unfrozen():
         _mark.clear()
         gc.unfreeze()
