@@ -86,7 +86,8 @@ def test_a_behaviour_is_looked_for_among_the_first_states(check, monkeypatch, go
 
 def test_the_command_of_tlc_does_not_refer_to_tlc(check, quorate):
     check("P == Bit -+-> Bit", "Spec PROPERTY P")
-    assert "ask TLC" not in quorate("tlc", "M.tla").out
+    (remedy,) = [line for line in quorate("tlc", "M.tla").out.splitlines() if "Remedy:" in line]
+    assert "TLC" not in remedy
 
 
 def test_the_caret_follows_an_error_in_the_initial_predicate(check):
