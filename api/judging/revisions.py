@@ -48,8 +48,6 @@ class GitRevision:
             _git(self.root, ["read-tree", "--no-sparse-checkout", self.commit], **index)
             _git(self.root, ["checkout-index", "--all", f"--prefix={copy.root}/"], **index)
             if self.root == ROOT:  # Today's engines judge the models of that day.
-                for file in ROOT.glob("moved.*"):
-                    shutil.copy2(file, copy.root)
                 for folder in PACKAGES:
                     if folder in TOOL_PACKAGES or not (copy.root / folder).exists():
                         shutil.rmtree(copy.root / folder, ignore_errors=True)
