@@ -1,7 +1,7 @@
 """Spares a command most of the work of compiling the methods of Quorate's own dataclasses.
 
 `dataclasses` writes each method as text and compiles it, in every process. For the hundreds of
-classes that a check imports, that is a third of its start. Most methods are never called, so they
+classes that a check imports, that is an eighth of its start. Most methods are never called, so they
 are compiled at their first call where Python makes them one by one (before 3.13). The others are
 kept in the cache. The text is the key, so nothing that is kept can be out of date.
 """

@@ -6,7 +6,7 @@ differ from run to run are not compared, and a command that does not end with st
 
 Other marks above a block: `append: NAME` adds to a file, and `from: NAME` quotes one.
 `change: NAME` applies a diff, and `mistake: NAME` does so until the end of the next commands.
-Commands that are marked `slow` run only in the deep suite, with ample time for a busy machine.
+Commands that are marked `slow` run only with `--deep`, with ample time for a busy machine.
 """
 
 from __future__ import annotations

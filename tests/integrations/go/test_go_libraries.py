@@ -1,6 +1,6 @@
 """The Raft libraries of etcd and HashiCorp, as free nodes and in plain scenarios.
 
-HashiCorp's is only in the deep suite, since its build tag recompiles the standard library.
+HashiCorp's runs only with `--deep`, since its build tag recompiles the standard library.
 """
 
 import json

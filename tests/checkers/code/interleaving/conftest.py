@@ -17,7 +17,7 @@ def intercepted_once():
 
 @pytest.fixture
 def first_failure_is_enough(monkeypatch):
-    """A failure is shrunk, but only the deep suite tries further seeds for a smaller one."""
+    """A failure is shrunk, but only a deep run tries further seeds for a smaller one."""
     for name, value in by_depth({"_OTHERS": 0}, {}).items():
         monkeypatch.setattr(search, name, value)
 
