@@ -12,6 +12,7 @@ from quorate.api.catalog.expectations import unmet_expectations
 from quorate.api.catalog.manifest import InstanceEntry, Manifest
 from quorate.api.catalog.model import Model
 from quorate.api.catalog.settings import resolve_settings, typed_parameters
+from quorate.api.running import check
 from quorate.api.running.engines import CheckLimits
 from quorate.checkers.result import (
     CheckResult,
@@ -21,7 +22,7 @@ from quorate.checkers.result import (
     Violation,
 )
 from quorate.checkers.specs.explorer import jit_tiers
-from quorate.cli.commands import check, listing
+from quorate.cli.commands import listing
 from quorate.cli.terminal.detail import Verbosity, detailed
 from quorate.support.results import Status
 from quorate.tests.depth import by_depth, sample
