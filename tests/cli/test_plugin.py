@@ -109,7 +109,8 @@ def test_code_does_what_its_spec_does(project: pytest.Pytester) -> None:
         SPEC = "specs/lock.py:Lock"
 
         def test_right(check_code):
-            assert check_code(SPEC, against="real", parameters={"clients": 2}).driven == 4
+            result = check_code(SPEC, against="real", parameters={"clients": 2})
+            assert result.transitions.driven == 4
 
         def test_wrong(check_code):
             check_code(SPEC, against="specs/wrong.py:Adapter", instance="three")

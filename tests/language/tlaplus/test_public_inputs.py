@@ -200,6 +200,6 @@ def test_stuttering_steps_do_not_count(tmp_path):
 
 
 def test_a_missing_recent_tlc_fails_the_nightly_run():
-    workflow = Path(inputs.__file__).parents[2] / ".github/workflows/deep.yml"
+    workflow = Path(inputs.__file__).parents[2] / ".github/workflows/nightly.yml"
     needed = workflow.read_text().partition("QUORATE_TESTS_NEED: ")[2].split()[0].split(",")
     assert set(needed) & set(HOW_RECENT.split())

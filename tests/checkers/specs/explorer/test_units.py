@@ -56,8 +56,9 @@ def assert_like_a_whole_module(spec):
     options = {"max_depth": 6, "workers": 1}
     in_units = explore(instance, **options)
     whole = explore(instance, once=True, **options)
-    for name in "verdict", "distinct_states", "generated_states", "coverage", "violations":
+    for name in "verdict", "distinct_states", "generated_states", "violations":
         assert getattr(in_units, name) == getattr(whole, name)
+    assert in_units.search.coverage == whole.search.coverage
 
 
 @pytest.mark.parametrize("seed", sample(range(100), 2))
