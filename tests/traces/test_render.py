@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from rich.console import Console
+from rich.text import Text as RichText
 
 from quorate.language.ir.nodes import Kind
 from quorate.language.ir.types import NodeSort
@@ -18,6 +19,7 @@ from quorate.language.values.core import Node, Text
 from quorate.language.values.labels import Label
 from quorate.tests.traces.support import UNIVERSE, VOTE, disagreement, render_text, run
 from quorate.traces import Trace, TraceMeta, itf
+from quorate.traces.display.lines import in_encoding
 from quorate.traces.display.mermaid import escape, mermaid
 from quorate.traces.display.render import console_for, render
 from quorate.traces.formatting import GenericRecord
@@ -112,6 +114,10 @@ def test_a_terminal_without_unicode_gets_ascii() -> None:
     text = raw.getvalue().decode("ascii")
     assert "WORKING -> PREPARED" in text
     assert "<-------|" in text
+
+
+def test_characters_that_a_terminal_lacks_stay_different() -> None:
+    assert in_encoding(RichText('"é" → "è"'), "ascii").plain == r'"\xe9" -> "\xe8"'
 
 
 # -- events ----------------------------------------------------------------------------------------

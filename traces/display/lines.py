@@ -39,7 +39,7 @@ def in_encoding(line: Text, encoding: str) -> Text:
     """The line, or else its ASCII form. Arrows grow there, so styles are given up."""
     if encoding.lower().startswith("utf"):
         return line
-    return Text(line.plain.translate(_ASCII).encode("ascii", "replace").decode("ascii"))
+    return Text(line.plain.translate(_ASCII).encode("ascii", "backslashreplace").decode("ascii"))
 
 
 def write_plainly(lines: Iterable[Text], file: IO[str]) -> None:
