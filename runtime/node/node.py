@@ -31,7 +31,7 @@ from .request import ForwardRequest, HttpError, HttpRequest
 # These stand in place of a core, whose name has no slash.
 _FORWARDED = "/request"
 _ANSWERED = "/answer"
-_REMOVED = "_removed"  # Earlier releases pass such a name over.
+_REMOVED = "_removed"
 _REQUEST = msgspec.msgpack.Decoder(tuple[int, str, str, bytes])
 _ANSWER = msgspec.msgpack.Decoder(tuple[int, Annotated[int, msgspec.Meta(ge=200, le=599)], bytes])
 _LATEST = 1 << 62  # A wrong time of a peer must leave room for this node's own.
