@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import _io
 import gc
 import sys
 from collections import Counter
 from collections.abc import Collection
 from contextlib import nullcontext
 from traceback import walk_stack
-from types import BuiltinFunctionType, ModuleType
+from types import BuiltinFunctionType
 from typing import Any
 
 from .freezing import is_set_aside, of_types, thawed
@@ -68,12 +69,13 @@ def _unexplained(objects: list[Any], holders: list[Any]) -> dict[int, int]:
 
 
 def _note_native_references(objects: list[Any], unexplained: dict[int, int]) -> None:
-    """Note the references that a search of the whole heap has not found.
+    """Note the references to `open` that a search of the whole heap has not found.
 
-    That is only safe if the object lives for good, and no local variable has one of them.
+    Many extensions keep it for good. No other object is trusted: a call that is under way, such as
+    a thread's `time.sleep`, has a reference that looks the same, and could hide a later holder.
     """
     functions = of_types(objects, [BuiltinFunctionType])
-    keys = {id(one) for one in functions if type(one.__self__) is ModuleType} & unexplained.keys()
+    keys = {id(one) for one in functions if one.__self__ is _io} & unexplained.keys()
     for innermost in sys._current_frames().values() if keys else ():
         for frame, _ in walk_stack(innermost):
             keys.difference_update(map(id, frame.f_locals.values()))

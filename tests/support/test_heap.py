@@ -56,29 +56,39 @@ def test_a_function_that_moves_from_a_local_variable_to_a_frozen_object_is_found
             pass
 
         def search_beside_a_local():
-            clock = time.process_time
-            referrers([clock])
+            opener = open
+            referrers([opener])
 
         search_beside_a_local()
-        box.append(time.process_time)
+        box.append(open)
+        assert any(holder is box for holder in referrers([open]))
+        """)
+
+
+def test_a_function_that_moves_from_a_call_under_way_to_a_frozen_object_is_found():
+    in_a_new_process("""
+        box = {"list": []}
+        with set_aside(kept=()):
+            pass
+        box.update(clock=time.process_time, count=len(referrers([time.process_time])))
         assert any(holder is box for holder in referrers([time.process_time]))
         """)
 
 
-def test_a_reference_of_native_code_costs_one_search():
+def test_a_reference_of_native_code_to_open_costs_one_search():
     in_a_new_process("""
         import ctypes
-        ctypes.pythonapi.Py_IncRef(ctypes.py_object(time.process_time))
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(open))
         box = []
         with set_aside(kept=()):
             pass
-        referrers([time.process_time])
+        referrers([open])
         unfreeze = gc.unfreeze
         gc.unfreeze = None
-        referrers([time.process_time])
+        referrers([open])
         gc.unfreeze = unfreeze
-        box.append(time.process_time)
-        assert any(holder is box for holder in referrers([time.process_time]))
+        box.append(open)
+        assert any(holder is box for holder in referrers([open]))
         """)
 
 
