@@ -136,8 +136,8 @@ def _install() -> None:
     heap.thaw_for_full_collections(on=False)  # A run would take the callback for its own code.
     _undo.callback(heap.thaw_for_full_collections, on=True)
     if heap.is_slow_to_search():
-        with heap.set_aside(kept=_SOUGHT):
-            keep_hashes()
+        with heap.set_aside(kept=_SOUGHT) as frozen:
+            keep_hashes(frozen)
     _undo.callback(random.setstate, random.getstate())  # each run seeds it
     real_socket = escaping("it uses a real socket")
     methods: list[tuple[Any, str, Callable[..., Any]]] = [

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import weakref
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial, partialmethod
 from inspect import getattr_static
 from logging import Logger
@@ -46,9 +46,9 @@ def hash_by_number(assign: Callable[[type, str, Any], None] = setattr) -> None:
     _number(classes, _instances(classes), assign)
 
 
-def keep_hashes() -> None:
-    """Note the hashes of the objects that `hash_by_number` will not find once they are frozen."""
-    _keep_addresses(_instances(_plain_classes()))
+def keep_hashes(frozen: Sequence[object]) -> None:
+    """Note the hashes of objects that `hash_by_number` will not find, since they are frozen."""
+    _keep_addresses(heap.of_types(frozen, _plain_classes()))
 
 
 def number_module(module: ModuleType) -> None:

@@ -5,13 +5,16 @@ from __future__ import annotations
 import ctypes
 import gc
 from collections import deque
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from functools import partial
 from itertools import compress
-from typing import Any
+from operator import methodcaller
+from typing import Any, cast
 
 _LARGE = 100_000  # unfrozen objects
 _FROZEN_AT_START = 1_000  # Python 3.12 begins with some hundred.
+_YOUNGEST = 0
 _OLDEST = 2
 
 _track = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)(("PyObject_GC_Track", ctypes.pythonapi))
@@ -32,29 +35,39 @@ def is_set_aside() -> bool:
 
 
 @contextmanager
-def set_aside(kept: Collection[type]) -> Iterator[None]:
-    """Freeze the heap when this context ends, except for the objects of the types `kept`.
+def set_aside(kept: Collection[type]) -> Iterator[list[Any]]:
+    """Freeze the heap, except for the objects of the types `kept`.
 
-    Within it, the collector lists each object that no earlier such context has listed.
+    The context is given each frozen object that no earlier such context has been given.
     """
     global _is_frozen_by_others
     if _has_unseen_objects():
         _is_frozen_by_others = True
         gc.unfreeze()
-    yield
-    _mark[:] = [object()]
-    _freeze_all_but([_mark, *of_types(gc.get_objects(), kept)])
+    with _without_collections():
+        objects = _list_and_freeze()
+        try:
+            yield objects
+            _mark[:] = [object()]
+            _unfreeze([_mark, *of_types(objects, kept)])
+        except BaseException:
+            _mark.clear()
+            gc.unfreeze()
+            raise
+        finally:
+            objects.clear()
 
 
 @contextmanager
 def thawed() -> Iterator[list[Any]]:
-    """Unfreeze the heap for a while. Objects that are added to the list stay unfrozen."""
-    unfrozen = gc.get_objects()
-    gc.unfreeze()
-    try:
-        yield unfrozen
-    finally:
-        _freeze_all_but(unfrozen)
+    """Unfreeze the heap for a while. New objects, and those added to the list, stay unfrozen."""
+    with _without_collections():
+        unfrozen = _list_and_freeze()
+        try:
+            gc.unfreeze()  # All is in the oldest generation now.
+            yield unfrozen
+        finally:
+            _unfreeze(unfrozen + _list_and_freeze(_YOUNGEST))
 
 
 def thaw_for_full_collections(*, on: bool) -> None:
@@ -83,20 +96,31 @@ def _is_mark_unfrozen() -> bool:
     return bool(_mark) and any(holder is _mark for holder in gc.get_referrers(*_mark))
 
 
-def _freeze_all_but(objects: list[Any]) -> None:
+@contextmanager
+def _without_collections() -> Iterator[None]:
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
+
+
+def _list_and_freeze(generation: int | None = None) -> list[Any]:
+    """No Python code runs between the two calls, so no other thread makes an unlisted object."""
+    steps: list[Callable[[], Any]] = [partial(gc.get_objects, generation), gc.freeze]
+    objects, _ = map(methodcaller("__call__"), steps)
+    return cast(list[Any], objects)
+
+
+def _unfreeze(objects: list[Any]) -> None:
     """An object that is tracked anew is no longer frozen.
 
     No Python code may run between the two calls, not even a finalizer: it could track the object.
     """
     addresses = [id(one) for one in objects if gc.is_tracked(one)]
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        gc.freeze()
-        deque(zip(map(_untrack, addresses), map(_track, addresses), strict=True), maxlen=0)
-    finally:
-        if was_enabled:
-            gc.enable()
+    deque(zip(map(_untrack, addresses), map(_track, addresses), strict=True), maxlen=0)
 
 
 def _thaw(_: str, collection: dict[str, int]) -> None:

@@ -92,6 +92,22 @@ def test_a_reference_of_native_code_to_open_costs_one_search():
         """)
 
 
+def test_what_another_thread_makes_during_a_search_is_not_frozen_unseen():
+    in_a_new_process("""
+        def is_unfrozen(one):
+            return any(one is other for other in gc.get_objects())
+
+        with set_aside(kept=()):
+            first = []
+        with freezing.thawed():
+            second = []
+        assert is_unfrozen(first) and is_unfrozen(second) and not is_unfrozen(vars(gc))
+        with set_aside(kept=()) as frozen:
+            assert {id(first), id(second)} <= set(map(id, frozen))
+        assert not is_unfrozen(first)
+        """)
+
+
 def test_a_second_interception_reads_no_large_heap_and_misses_nothing():
     in_a_new_process("""
         import threading, types
