@@ -54,6 +54,7 @@ def _zstd(file: io.BufferedReader) -> Generator[bytes]:
 _FORMATS: dict[bytes, tuple[str, _Unpacker | None]] = {
     b"\x1f\x8b": ("gzip", _gzip),
     b"\x28\xb5\x2f\xfd": ("zstd", _zstd),
+    b"\x50\x2a\x4d\x18": ("zstd", _zstd),  # pzstd begins with a frame that is to be skipped.
     spark.LZ4_MARK: ("lz4", spark.lz4_blocks),
     spark.SNAPPY_MARK: ("snappy", spark.snappy_blocks),
     b"ZV\x00": ("LZF", None),

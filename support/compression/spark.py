@@ -17,9 +17,13 @@ _SNAPPY_HEADER_SIZE = 16
 
 
 def lz4_blocks(file: io.BufferedReader) -> Generator[bytes]:
-    """The content of a stream of lz4-java. Raises EOFError, ValueError."""
+    """The content of a stream of lz4-java, which ends with an empty block.
+
+    Raises EOFError, ValueError.
+    """
     from cramjam import lz4
 
+    size = 0
     while file.peek(1):
         mark, method, packed, size, _ = _LZ4_HEADER.unpack(_exactly(file, _LZ4_HEADER.size))
         if mark != LZ4_MARK or size > _LARGEST_BLOCK:
@@ -32,6 +36,8 @@ def lz4_blocks(file: io.BufferedReader) -> Generator[bytes]:
         if len(data) != size:
             raise ValueError("a block does not have its stated size")
         yield data
+    if size:
+        raise EOFError
 
 
 def snappy_blocks(file: io.BufferedReader) -> Generator[bytes]:

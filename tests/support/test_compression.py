@@ -45,6 +45,18 @@ def test_literals_and_copies_are_unpacked():
     assert read(snappy(SNAPPY) + snappy(b"\5\4ab\x0b\2\0\0\0")) == TEXT + b"ababa"
 
 
+def test_lz4_that_is_cut_between_two_blocks_is_cut_short():
+    with pytest.raises(OSError, match="cut short"):
+        read(lz4(LZ4))
+    with unpacked(io.BytesIO(lz4(LZ4)), may_be_cut=True) as (content, _):
+        assert content.read() == TEXT
+
+
+def test_the_frames_of_pzstd_are_read():
+    frame = zstd_frame(TEXT)
+    assert read((struct.pack("<III", 0x184D2A50, 4, len(frame)) + frame) * 2) == TEXT * 2
+
+
 @pytest.mark.parametrize(("frame", "block"), [(lz4, LZ4), (snappy, SNAPPY)], ids=["lz4", "snappy"])
 def test_a_block_that_lacks_its_end_is_damaged(frame, block):
     for size in range(len(block)):

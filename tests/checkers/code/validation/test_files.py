@@ -15,10 +15,11 @@ HALVES = TEXT[:301], TEXT[301:]
 
 
 def lz4_block(data):
-    """A block with a single literal."""
+    """A block with a single literal, and the empty one that ends a stream."""
     full, rest = divmod(len(data) - 15, 255)
     packed = b"\xf0" + b"\xff" * full + bytes([rest]) + data
-    return b"LZ4Block" + struct.pack("<BIII", 0x25, len(packed), len(data), 0) + packed
+    end = b"LZ4Block" + struct.pack("<BIII", 0x15, 0, 0, 0)
+    return b"LZ4Block" + struct.pack("<BIII", 0x25, len(packed), len(data), 0) + packed + end
 
 
 def snappy_block(data):
