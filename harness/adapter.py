@@ -22,6 +22,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any, Protocol, runtime_checkable
 
+from typing_extensions import get_protocol_members, is_protocol
+
 from quorate.language.ir.nodes import Kind, SpecIR
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
@@ -80,8 +82,18 @@ class Session(Protocol):
         """Release the session's resources. Called once, even after a failure."""
 
 
+class _DuckTyped(type(Protocol)):  # type: ignore[misc]
+    """From Python 3.12, `isinstance` alone misses what a wrapper hands on with `__getattr__`."""
+
+    def __instancecheck__(cls, instance: object) -> bool:
+        if super().__instancecheck__(instance):
+            return True
+        may_delegate = hasattr(type(instance), "__getattr__") and is_protocol(cls)
+        return may_delegate and all(hasattr(instance, one) for one in get_protocol_members(cls))
+
+
 @runtime_checkable
-class TakesInitialState(Protocol):
+class TakesInitialState(Protocol, metaclass=_DuckTyped):
     """A session that needs the spec's first state, for example to learn its nodes."""
 
     def begin(self, initial: Named) -> None:
@@ -89,7 +101,7 @@ class TakesInitialState(Protocol):
 
 
 @runtime_checkable
-class ReportsEffects(Protocol):
+class ReportsEffects(Protocol, metaclass=_DuckTyped):
     """A session that notices side effects which are not in the state, such as a sent email."""
 
     def effects(self) -> Iterable[str]:
@@ -97,7 +109,7 @@ class ReportsEffects(Protocol):
 
 
 @runtime_checkable
-class ListsEffects(Protocol):
+class ListsEffects(Protocol, metaclass=_DuckTyped):
     """A session that sees every side effect of its code, such as each message and each write."""
 
     def looked_at(self) -> Mapping[str, bool]:
@@ -126,7 +138,7 @@ class TornStep:
 
 
 @runtime_checkable
-class ReportsTornSteps(Protocol):
+class ReportsTornSteps(Protocol, metaclass=_DuckTyped):
     """A session that knows the order in which its code writes and sends."""
 
     def tears(self, crashes: Collection[Label]) -> Iterable[TornStep]:
@@ -146,7 +158,7 @@ class RunningTimer:
 
 
 @runtime_checkable
-class HasTimers(Protocol):
+class HasTimers(Protocol, metaclass=_DuckTyped):
     """A session that can list its code's timers.
 
     Quorate asks for them when it replays a counterexample that loops for ever, because a timer
@@ -158,7 +170,7 @@ class HasTimers(Protocol):
 
 
 @runtime_checkable
-class ReportsQuiescence(Protocol):
+class ReportsQuiescence(Protocol, metaclass=_DuckTyped):
     """A session with background activity, such as processes, threads or a network.
 
     After each step, and once at the start, Quorate calls `quiet` until it returns True. Only then
@@ -170,7 +182,7 @@ class ReportsQuiescence(Protocol):
 
 
 @runtime_checkable
-class ForkableSession(Protocol):
+class ForkableSession(Protocol, metaclass=_DuckTyped):
     """A session that can be copied, so that many steps can be tried from one state.
 
     Without `fork`, Quorate reaches that state again by starting a new session and repeating steps.
@@ -181,7 +193,7 @@ class ForkableSession(Protocol):
 
 
 @runtime_checkable
-class SelectsKey(Protocol):
+class SelectsKey(Protocol, metaclass=_DuckTyped):
     """A session of a `KeyedAdapter`, which can turn to another key of the same running code."""
 
     def select_key(self, key: int) -> None:
@@ -192,7 +204,7 @@ class SelectsKey(Protocol):
 
 
 @runtime_checkable
-class JudgesProperty(Protocol):
+class JudgesProperty(Protocol, metaclass=_DuckTyped):
     """A session that can check a claim on the implementation itself."""
 
     def violates(self, name: str) -> bool | None:
@@ -215,7 +227,7 @@ class Adapter(Protocol):
 
 
 @runtime_checkable
-class TrustingAdapter(Protocol):
+class TrustingAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter of code that relies on its callers to follow some rules."""
 
     @property
@@ -231,7 +243,7 @@ class TrustingAdapter(Protocol):
 
 
 @runtime_checkable
-class PlayingAdapter(Protocol):
+class PlayingAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter that takes some steps by itself, in the role of a client or of the clock."""
 
     @property
@@ -244,7 +256,7 @@ class PlayingAdapter(Protocol):
 
 
 @runtime_checkable
-class AutomaticAdapter(Protocol):
+class AutomaticAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter of code that takes some steps by itself. Needs `Control.SCHEDULED`."""
 
     @property
@@ -257,7 +269,7 @@ class AutomaticAdapter(Protocol):
 
 
 @runtime_checkable
-class NamesNetwork(Protocol):
+class NamesNetwork(Protocol, metaclass=_DuckTyped):
     """An adapter that says where the spec keeps its messages, so that Quorate need not guess."""
 
     @property
@@ -270,7 +282,7 @@ class NamesNetwork(Protocol):
 
 
 @runtime_checkable
-class KeyedAdapter(Protocol):
+class KeyedAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter of code with many independent keys, such as files, where the spec follows one."""
 
     @property
@@ -283,7 +295,7 @@ class KeyedAdapter(Protocol):
 
 
 @runtime_checkable
-class ConcurrentAdapter(Protocol):
+class ConcurrentAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter of a server that handles several requests at once. Needs `Control.SCHEDULED`."""
 
     @property
@@ -292,7 +304,7 @@ class ConcurrentAdapter(Protocol):
 
 
 @runtime_checkable
-class ThreadedAdapter(Protocol):
+class ThreadedAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter of code that works with threads and locks. Needs `Control.SCHEDULED`."""
 
     @property
@@ -306,7 +318,7 @@ def is_threaded(adapter: object) -> bool:
 
 
 @runtime_checkable
-class CancellableAdapter(Protocol):
+class CancellableAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter of code whose clients may hang up during a request. Needs `Control.SCHEDULED`."""
 
     @property
@@ -315,7 +327,7 @@ class CancellableAdapter(Protocol):
 
 
 @runtime_checkable
-class PowerLossAdapter(Protocol):
+class PowerLossAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter that says what a crash does to files. Needs `Control.SCHEDULED`."""
 
     @property
@@ -329,7 +341,7 @@ def loses_power(adapter: object) -> bool:
 
 
 @runtime_checkable
-class ZerosAdapter(Protocol):
+class ZerosAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter whose files can end in zeros after a power loss. Needs `Control.SCHEDULED`."""
 
     @property
@@ -338,7 +350,7 @@ class ZerosAdapter(Protocol):
 
 
 @runtime_checkable
-class LostAnswerAdapter(Protocol):
+class LostAnswerAdapter(Protocol, metaclass=_DuckTyped):
     """An adapter that says if a server's answers can be lost. Needs `Control.SCHEDULED`."""
 
     @property
@@ -352,7 +364,7 @@ def loses_answers(adapter: object) -> bool:
 
 
 @runtime_checkable
-class DeclaresVariables(Protocol):
+class DeclaresVariables(Protocol, metaclass=_DuckTyped):
     """An adapter that names the variables it needs, so that Quorate can refuse a wrong spec."""
 
     @property
