@@ -44,6 +44,8 @@ def set_aside(kept: Collection[type]) -> Iterator[list[Any]]:
     if _has_unseen_objects():
         _is_frozen_by_others = True
         gc.unfreeze()
+    elif gc.get_freeze_count() <= _FROZEN_AT_START:
+        _is_frozen_by_others = False
     with _without_collections():
         objects = _list_and_freeze()
         try:

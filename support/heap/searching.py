@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection
 from contextlib import nullcontext
 from traceback import walk_stack
-from types import BuiltinFunctionType
+from types import BuiltinFunctionType, FrameType
 from typing import Any
 
 from .freezing import is_set_aside, of_types, thawed
@@ -78,6 +78,12 @@ def _note_native_references(objects: list[Any], unexplained: dict[int, int]) -> 
     keys = {id(one) for one in functions if one.__self__ is _io} & unexplained.keys()
     for innermost in sys._current_frames().values() if keys else ():
         for frame, _ in walk_stack(innermost):
-            keys.difference_update(map(id, frame.f_locals.values()))
+            keys.difference_update(map(id, _named_by(frame)))
     for key in keys:
         _held_natively[key] = _held_natively.get(key, 0) + unexplained[key]
+
+
+def _named_by(frame: FrameType) -> list[Any]:
+    """What a running function has in its variables, or may be calling by a name."""
+    names = frame.f_code.co_names
+    return [*frame.f_locals.values(), *map(frame.f_globals.get, names), *map(vars(_io).get, names)]

@@ -75,20 +75,35 @@ def test_a_function_that_moves_from_a_call_under_way_to_a_frozen_object_is_found
         """)
 
 
+def test_open_is_found_after_a_search_beside_a_call_of_it():
+    in_a_new_process("""
+        box = {"list": []}
+        with set_aside(kept=()):
+            pass
+
+        def store():
+            box.update(opener=open, count=len(referrers([open])))
+
+        store()
+        assert any(holder is box for holder in referrers([open]))
+        """)
+
+
 def test_a_reference_of_native_code_to_open_costs_one_search():
     in_a_new_process("""
         import ctypes
-        ctypes.pythonapi.Py_IncRef(ctypes.py_object(open))
+        wanted = [eval("open")]  # This frame must not look as if it were calling it.
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(*wanted))
         box = []
         with set_aside(kept=()):
             pass
-        referrers([open])
+        referrers(wanted)
         unfreeze = gc.unfreeze
         gc.unfreeze = None
-        referrers([open])
+        referrers(wanted)
         gc.unfreeze = unfreeze
-        box.append(open)
-        assert any(holder is box for holder in referrers([open]))
+        box += wanted
+        assert any(holder is box for holder in referrers(wanted))
         """)
 
 
@@ -144,8 +159,8 @@ def test_a_second_interception_reads_no_large_heap_and_misses_nothing():
         """)
 
 
-@pytest.mark.parametrize("is_frozen_by_the_program", [False, True])
-def test_a_full_collection_frees_what_only_we_have_frozen(is_frozen_by_the_program):
+@pytest.mark.parametrize("program", ["never froze", "froze", "unfroze"])
+def test_a_full_collection_frees_what_only_we_have_frozen(program):
     in_a_new_process(f"""
         import weakref
         from quorate.harness.event_loop.intercepting import intercepting
@@ -156,11 +171,15 @@ def test_a_full_collection_frees_what_only_we_have_frozen(is_frozen_by_the_progr
         cycle = Cycle()
         cycle.data = [cycle, *([] for _ in range(2 * freezing._LARGE))]
         reference = weakref.ref(cycle)
-        if {is_frozen_by_the_program}:
+        if {program != "never froze"}:
             gc.freeze()
+        if {program == "unfroze"}:
+            with intercepting():
+                pass
+            gc.unfreeze()
         with intercepting():
             pass
         del cycle
         gc.collect()
-        assert (reference() is not None) == {is_frozen_by_the_program}
+        assert (reference() is not None) == {program == "froze"}
         """)
