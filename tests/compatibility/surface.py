@@ -1,15 +1,11 @@
 """The names that scripts rely on: of models, options, manifest keys and JSON keys.
 
-`surface.json` is the output of this file, run with commit 0159962 installed.
+`surface.json` has those of commit 0159962 that the released manual shows.
 """
 
 import dataclasses
 import json
 import re
-import subprocess
-import sys
-import tempfile
-from pathlib import Path
 
 from quorate.api.catalog import manifest, registry
 
@@ -61,14 +57,3 @@ def surface(output_of):
     for run in RUNS:
         found[run] = keys(json.loads(output_of(*run.split(), "--json", "-")))
     return {key: sorted(names) for key, names in found.items() if names}
-
-
-if __name__ == "__main__":
-    program = Path(sys.executable).with_name("quorate")
-    with tempfile.TemporaryDirectory() as folder:
-        rows = surface(
-            lambda *words: (
-                subprocess.run([program, *words], cwd=folder, capture_output=True, text=True).stdout
-            )
-        )
-    sys.stdout.write(json.dumps(rows).replace("], ", "],\n") + "\n")
