@@ -184,9 +184,17 @@ def _events(
             where = f"lines {title[0]}-{title[-1]}" if title[1:] else f"line {title[0]}"
             if (remark := f"a title in {where}") not in reading.remarks:
                 reading.remarks.append(remark)
-        below = islice(chain.from_iterable(blocks), header.above, None)
+        below = islice(_untorn(blocks), header.above, None)
         return "CSV", _csv(below, header.above, header.separator, lines)
-    return "Jepsen's log", _logged(chain.from_iterable(blocks), lines)
+    return "Jepsen's log", _logged(_untorn(blocks), lines)
+
+
+def _untorn(blocks: Iterable[list[str]]) -> Iterator[str]:
+    """The lines of a form without closing brackets, in which half a value would pass for one."""
+    for number, line in enumerate(chain.from_iterable(blocks), 1):
+        if _TORN.match(line[-1:]):
+            raise BadLineError(number, "it ends within a character", cut=True)
+        yield line
 
 
 def _json_document(text: str) -> Iterator[Event]:

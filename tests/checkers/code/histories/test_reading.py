@@ -119,6 +119,13 @@ def test_a_cut_may_split_a_character(tmp_path):
     assert "cut off" in judged(tmp_path, text, drop_cut_line=True).history.notes[0]
 
 
+def test_half_a_character_is_no_value(tmp_path):
+    rows = "process,type,f,value\n0,invoke,write,é\n0,ok,write,é\n0,invoke,read,\n0,ok,read,é"
+    with pytest.raises(UsageError, match=":5: the file is cut off"):
+        judged(tmp_path, rows.encode()[:-1])
+    assert judged(tmp_path, rows.encode()[:-1], drop_cut_line=True)
+
+
 @pytest.mark.parametrize("broken", ["{:process 7, :value [1 2", '{:process 7, :value "a'])
 def test_a_broken_line_in_the_middle_is_never_left_out(broken, tmp_path):
     with pytest.raises(UsageError, match=":1: this event does not end"):
