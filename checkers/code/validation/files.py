@@ -11,7 +11,7 @@ from typing import BinaryIO
 
 from quorate.support.compression import unpacked
 from quorate.support.errors import UsageError
-from quorate.support.files import bounded_lines, decoded
+from quorate.support.files import STRAY_BYTE, bounded_lines, decoded
 
 _OPEN = ".inprogress"
 """Spark's suffix for a log that is still being written, and may end in the middle of a line."""
@@ -41,9 +41,8 @@ def _lines(log: str) -> Generator[str]:
                 yield from _text(file, is_open=is_open and path == parts[-1])
     except OSError as error:
         raise UsageError(f"{path}: {error.strerror or error}") from None
-    except UnicodeDecodeError as error:
-        problem = f"byte {error.start} is not {error.encoding.upper()}"
-        raise UsageError(f"{path}: not a text ({problem})") from None
+    except UnicodeError as error:
+        raise UsageError(f"{path}: not a text ({error})") from None
 
 
 def _parts(folder: Path) -> list[Path]:
@@ -75,5 +74,13 @@ def _require_whole(path: Path, *, alone: bool) -> None:
 
 
 def _text(file: BinaryIO, *, is_open: bool) -> Iterator[str]:
-    with unpacked(file, may_be_cut=is_open) as (content, _), decoded(content) as text:
-        yield from (line for line in bounded_lines(text) if line[-1] == "\n" or not is_open)
+    with (
+        unpacked(file, may_be_cut=is_open) as (content, _),
+        decoded(content, keep_stray=True) as text,
+    ):
+        for number, line in enumerate(bounded_lines(text), 1):
+            if is_open and line[-1] != "\n":
+                return
+            if not line.isascii() and STRAY_BYTE.search(line):
+                raise UnicodeError(f"line {number} is not UTF-8")
+            yield line.removeprefix("\ufeff")  # Each of several joined logs may have a mark.

@@ -60,6 +60,19 @@ def test_damage_is_named(pack, tmp_path):
         read(tmp_path / "log")
 
 
+def test_only_an_open_log_may_end_within_a_character(tmp_path):
+    for name in ("log", "log.inprogress"):
+        (tmp_path / name).write_bytes("a\né".encode()[:-1])
+    assert read(tmp_path / "log.inprogress") == ["a\n"]
+    with pytest.raises(UsageError, match="line 2 is not UTF-8"):
+        read(tmp_path / "log")
+
+
+def test_joined_logs_may_each_have_a_byte_order_mark(tmp_path):
+    (tmp_path / "log").write_bytes(2 * "a\n".encode("utf-8-sig"))
+    assert read(tmp_path / "log") == ["a\n", "a\n"]
+
+
 def test_another_compression_is_named(tmp_path):
     (tmp_path / "log").write_bytes(b"ZV\x01\x00\x10")
     with pytest.raises(UsageError, match="compressed with LZF"):
