@@ -7,7 +7,7 @@ import re
 
 from .passwords import without_passwords
 
-_SIGNS = {
+_SIGNS: dict[int, int | str] = {
     **{code: 0x2400 + code for code in range(0x20) if chr(code) not in "\t\n"},  # ␀ to ␟
     0x7F: 0x2421,  # ␡
     **dict.fromkeys(range(0x80, 0xA0), 0xFFFD),
@@ -15,6 +15,7 @@ _SIGNS = {
     **dict.fromkeys((*range(0x202A, 0x202F), *range(0x2066, 0x206A)), 0xFFFD),
     **dict.fromkeys((0x2028, 0x2029), 0xFFFD),  # lines that end where no line ends
     **dict.fromkeys(range(0xD800, 0xE000), 0xFFFD),  # halves of characters, which nothing encodes
+    **{code: f"\\u{code:x}" for code in range(0xDC80, 0xDD00)},  # stray bytes stay apart
 }
 
 _COMMAND = re.compile(r"^[^\S\n]*(?=::)|##(?=\[)", re.MULTILINE)

@@ -105,6 +105,7 @@ def test_a_new_file_obeys_the_umask_without_changing_it(
 
 def test_control_characters_are_shown_as_signs() -> None:
     assert plain("a\x1b[31mred\x07\r\x9b2J\u202eb\ud800") == "a␛[31mred␇␍\ufffd2J\ufffdb\ufffd"
+    assert plain("\udce8 \udce9") == r"\udce8 \udce9"
     assert plain("größer\t→\n[red] 👩‍🚀") == "größer\t→\n[red] 👩‍🚀"
 
 
