@@ -332,7 +332,7 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
     """The cache key: code, instances or counterexample, expectations, options and limits."""
     entry = case.entry
     code = case.code
-    trace = case.trace.read_text(encoding="utf-8") if isinstance(case.trace, Path) else ""
+    trace = case.trace.read_bytes() if isinstance(case.trace, Path) else b""
     known = code.expected, code.mistakes.get(entry.name), _said(entry, code), case.lone_flaws
     given = sorted(entry.parameters.items()), sorted(code.parameters.items())
     far = limits.max_states, limits.time_limit, budget()

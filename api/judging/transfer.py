@@ -10,18 +10,18 @@ from pathlib import Path
 
 from quorate.reports.judged import JobResult
 from quorate.reports.summaries import CheckSummary
-from quorate.support.files import write_whole
+from quorate.support.files import read_text, write_whole
 from quorate.traces.itf.document import document_of
 
 Texts = Mapping[Path, str]
 
 
 def read_all(files: Iterable[Path]) -> Texts:
-    """Read the files that exist. The case that needs another one reports that."""
+    """Read the files that can be read. The case that needs another one reports that."""
     texts = {}
     for file in files:
-        with contextlib.suppress(OSError):
-            texts[file] = file.read_text(encoding="utf-8")
+        with contextlib.suppress(OSError, UnicodeDecodeError):
+            texts[file] = read_text(file)
     return texts
 
 
