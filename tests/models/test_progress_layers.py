@@ -114,5 +114,6 @@ def test_a_claim_fails_without_an_assumption(name, fairness):
     model = registry.find(name)
     (entry,) = model.instances
     unfair = type("Unfair", (model.spec,), {fairness: None})
-    found = explore(instantiate(unfair, entry.parameters), properties=entry.properties)
+    instance = instantiate(unfair, entry.parameters, (), model.outside)
+    found = explore(instance, properties=entry.properties)
     assert [one.trace.is_lasso for one in found.violations] == [True]
