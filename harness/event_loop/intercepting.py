@@ -136,7 +136,7 @@ def _install() -> None:
     heap.thaw_for_full_collections(on=False)  # A run would take the callback for its own code.
     _undo.callback(heap.thaw_for_full_collections, on=True)
     if heap.is_slow_to_search():
-        with heap.set_aside(kept=_SOUGHT) as frozen:
+        with heap.set_aside(kept=_SOUGHT, held=_LOCKS) as frozen:
             keep_hashes(frozen)
     _undo.callback(random.setstate, random.getstate())  # each run seeds it
     real_socket = escaping("it uses a real socket")
@@ -410,13 +410,10 @@ def wrap_all_locks() -> None:
 
     The process must be `intercepting`.
     """
-    wrappers = list[Any]()
-    locks = list[Any]()
-    methods = list[Any]()
-    kinds = dict.fromkeys(map(id, _LOCKS), locks)
-    kinds |= {id(threads.SimulatedLock): wrappers, id(BuiltinFunctionType): methods}
-    for candidate in heap.of_types(gc.get_objects(), _SOUGHT):
-        kinds[id(type(candidate))].append(candidate)
+    locks, wrappers, methods = (
+        [*heap.of_types(gc.get_objects(), kinds)]
+        for kinds in (_LOCKS, [threads.SimulatedLock], [BuiltinFunctionType])
+    )
     new: dict[int, Any] = {id(lock): threads.SimulatedLock(lock) for lock in locks}
     new |= {id(wrapper._real): wrapper for wrapper in wrappers}
     # A condition keeps the methods of its lock.

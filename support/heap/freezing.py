@@ -16,12 +16,16 @@ _LARGE = 100_000  # unfrozen objects
 _FROZEN_AT_START = 1_000  # Python 3.12 begins with some hundred.
 _YOUNGEST = 0
 _OLDEST = 2
+_BATCH = 256
 
 _track = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)(("PyObject_GC_Track", ctypes.pythonapi))
 _untrack = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)(("PyObject_GC_UnTrack", ctypes.pythonapi))
 
 _mark: list[object] = []  # `set_aside` leaves it unfrozen, which no `gc.freeze` of others does
 _is_frozen_by_others = False
+
+searched_for: set[int] = set()
+"""The ids of the objects whose holders stay unfrozen. One that is out of date does no harm."""
 
 
 def is_slow_to_search() -> bool:
@@ -35,8 +39,11 @@ def is_set_aside() -> bool:
 
 
 @contextmanager
-def set_aside(kept: Collection[type]) -> Iterator[list[Any]]:
-    """Freeze the heap, except for the objects of the types `kept`.
+def set_aside(kept: Collection[type], held: Collection[type] = ()) -> Iterator[list[Any]]:
+    """Freeze the heap, except for what later searches would have to find there.
+
+    Those are the objects of the types `kept`, and the holders of objects that have been searched
+    for or are of the types `held`.
 
     The context is given each frozen object that no earlier such context has been given.
     """
@@ -46,12 +53,15 @@ def set_aside(kept: Collection[type]) -> Iterator[list[Any]]:
         gc.unfreeze()
     elif gc.get_freeze_count() <= _FROZEN_AT_START:
         _is_frozen_by_others = False
+    elif _mark:
+        gc.collect()  # It reads only the newer objects, whose garbage would stay once it is frozen.
     with _without_collections():
         objects = _list_and_freeze()
         try:
             yield objects
             _mark[:] = [object()]
-            _unfreeze([_mark, *of_types(objects, kept)])
+            holders = holders_among(objects, searched_for.union(map(id, of_types(objects, held))))
+            _unfreeze([_mark, *of_types(objects, kept), *holders])
         except BaseException:
             _mark.clear()
             gc.unfreeze()
@@ -87,6 +97,16 @@ def of_types(objects: Sequence[Any], kinds: Iterable[type]) -> Iterator[Any]:
     """The objects that have exactly one of these types. No method of theirs is called."""
     wanted = set(map(id, kinds))
     return compress(objects, map(wanted.__contains__, map(id, map(type, objects))))
+
+
+def holders_among(objects: list[Any], ids: set[int]) -> list[Any]:
+    """The objects that refer to one with these ids."""
+    found: list[Any] = []
+    for start in range(0, len(objects), _BATCH):
+        batch = objects[start : start + _BATCH]
+        if not ids.isdisjoint(map(id, gc.get_referents(*batch))):
+            found += (one for one in batch if not ids.isdisjoint(map(id, gc.get_referents(one))))
+    return found
 
 
 def _has_unseen_objects() -> bool:

@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-import _io
 import gc
 import sys
 from collections import Counter
 from collections.abc import Collection
 from contextlib import nullcontext
+from threading import get_ident
 from traceback import walk_stack
-from types import BuiltinFunctionType, FrameType
+from types import BuiltinFunctionType, ModuleType
 from typing import Any
 
-from .freezing import is_set_aside, of_types, thawed
+from .freezing import holders_among, is_set_aside, of_types, searched_for, thawed
 
 _FEW = 100  # objects that `gc.get_referrers` looks for faster than a loop in Python
-_BATCH = 256
 
 _held_natively: dict[int, int] = {}  # by the id of a built-in function: Cython keeps `open`
 
@@ -30,6 +29,8 @@ def referrers(objects: Collection[Any]) -> list[Any]:
     """Like `gc.get_referrers`, with the frozen ones."""
     wanted = [*objects, object()]  # The last shows how many references the counting itself adds.
     found = _unfrozen_referrers(wanted)
+    if is_set_aside():
+        searched_for.update(map(id, objects))
     if is_set_aside() and (unexplained := _unexplained(wanted, found)):
         found += _frozen_referrers([one for one in wanted if id(one) in unexplained], found)
         _note_native_references(wanted, _unexplained(wanted, found))
@@ -49,14 +50,7 @@ def _unfrozen_referrers(objects: list[Any]) -> list[Any]:
     """`gc.get_referrers` compares each reference on the heap with each of its arguments."""
     if len(objects) <= _FEW:
         return gc.get_referrers(*objects)
-    wanted = set(map(id, objects))
-    everything = gc.get_objects()
-    found: list[Any] = []
-    for start in range(0, len(everything), _BATCH):
-        batch = everything[start : start + _BATCH]
-        if not wanted.isdisjoint(map(id, gc.get_referents(*batch))):
-            found += (one for one in batch if not wanted.isdisjoint(map(id, gc.get_referents(one))))
-    return found
+    return holders_among(gc.get_objects(), set(map(id, objects)))
 
 
 def _unexplained(objects: list[Any], holders: list[Any]) -> dict[int, int]:
@@ -69,21 +63,23 @@ def _unexplained(objects: list[Any], holders: list[Any]) -> dict[int, int]:
 
 
 def _note_native_references(objects: list[Any], unexplained: dict[int, int]) -> None:
-    """Note the references to `open` that a search of the whole heap has not found.
+    """Note the references to `open` and `os.open` that a search of the whole heap has not found.
 
-    Many extensions keep it for good. No other object is trusted: a call that is under way, such as
-    a thread's `time.sleep`, has a reference that looks the same, and could hide a later holder.
+    Many extensions keep them for good. A call that is under way has a reference that looks the
+    same, and could hide a later holder. So no function that threads wait in, such as `time.sleep`,
+    is trusted, and these two only if no running function names them.
     """
-    functions = of_types(objects, [BuiltinFunctionType])
-    keys = {id(one) for one in functions if one.__self__ is _io} & unexplained.keys()
-    for innermost in sys._current_frames().values() if keys else ():
+    functions = (one for one in of_types(objects, [BuiltinFunctionType]) if one.__name__ == "open")
+    keys = {id(one) for one in functions if type(one.__self__) is ModuleType} & unexplained.keys()
+    if not keys:
+        return
+    # With this frame among its own variables, those of all its callers would outlive the call.
+    for innermost in (sys._current_frames() | {get_ident(): sys._getframe(1)}).values():
         for frame, _ in walk_stack(innermost):
-            keys.difference_update(map(id, _named_by(frame)))
+            names = frame.f_code.co_names
+            if "open" in names:
+                return
+            variables = *frame.f_locals.values(), *map(frame.f_globals.get, names)
+            keys.difference_update(map(id, variables))
     for key in keys:
         _held_natively[key] = _held_natively.get(key, 0) + unexplained[key]
-
-
-def _named_by(frame: FrameType) -> list[Any]:
-    """What a running function has in its variables, or may be calling by a name."""
-    names = frame.f_code.co_names
-    return [*frame.f_locals.values(), *map(frame.f_globals.get, names), *map(vars(_io).get, names)]

@@ -129,6 +129,8 @@ def test_a_second_interception_reads_no_large_heap_and_misses_nothing():
         from datetime import datetime
         from quorate.harness.event_loop.intercepting import intercepting, wrap_all_locks
 
+        gc.disable()  # A full collection would end the freeze.
+
         class Peer:
             pass
 
@@ -149,6 +151,9 @@ def test_a_second_interception_reads_no_large_heap_and_misses_nothing():
         unfreeze = gc.unfreeze
         gc.unfreeze = None
         assert is_replaced(old)
+        newer = [[threading.Lock()], *([] for _ in range(2 * freezing._LARGE))]
+        assert is_replaced(old, newer[0])
+        assert len(gc.get_objects()) < freezing._LARGE
         gc.unfreeze = unfreeze
         data[0] += [time.monotonic, datetime.utcnow, threading.Lock()]
         assert is_replaced(old, data[0])
