@@ -235,6 +235,9 @@ class Places:
         classes = () if cls is MISSING else (cls, *descendants(cls))
         found = (getattr(one, name, None) for one in classes for name in _ITERATING)
         methods = [one for one in found if inspect.isfunction(one)]
+        # Any library may subclass `list` with methods that have no file, as those of `Sequence`.
+        declared = [getattr(cls, name, None) for name in _ITERATING]
+        methods = [one for one in methods if one in declared or _has_source(one)]
         from ..cpython.guards import may_change, mutating_names  # Few specs need the plain engine.
 
         changing = mutating_names(reached(methods, self._spec))
@@ -673,3 +676,9 @@ def _hint_of(value: Any) -> Any:
         hints = [_hint_of(one) for one in items if one is not None] or [type(None)]
         return _of(type(value), hints[0] if typing.get_origin(hints[0]) else _common_base(hints))
     return MISSING if value is MISSING or hasattr(value, "__get__") else type(value)
+
+
+def _has_source(function: Any) -> bool:
+    with contextlib.suppress(MissingSourceError):
+        return bool(ParsedFunction.read(function, None))
+    return False
