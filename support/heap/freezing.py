@@ -22,6 +22,7 @@ _track = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)(("PyObject_GC_Track", ctypes.p
 _untrack = ctypes.PYFUNCTYPE(None, ctypes.c_void_p)(("PyObject_GC_UnTrack", ctypes.pythonapi))
 
 _mark: list[object] = []  # `set_aside` leaves it unfrozen, which no `gc.freeze` of others does
+_frozen_mark: list[object] = []  # It has the same content, and is frozen.
 _is_frozen_by_others = False
 
 searched_for: set[int] = set()
@@ -51,15 +52,15 @@ def set_aside(kept: Collection[type], held: Collection[type] = ()) -> Iterator[l
     if _has_unseen_objects():
         _is_frozen_by_others = True
         gc.unfreeze()
-    elif gc.get_freeze_count() <= _FROZEN_AT_START:
+    elif not _mark or _is_unfrozen(_frozen_mark):
         _is_frozen_by_others = False
-    elif _mark:
+    else:
         gc.collect()  # It reads only the newer objects, whose garbage would stay once it is frozen.
     with _without_collections():
         objects = _list_and_freeze()
         try:
             yield objects
-            _mark[:] = [object()]
+            _mark[:] = _frozen_mark[:] = [object()]
             holders = holders_among(objects, searched_for.union(map(id, of_types(objects, held))))
             _unfreeze([_mark, *of_types(objects, kept), *holders])
         except BaseException:
@@ -110,12 +111,12 @@ def holders_among(objects: list[Any], ids: set[int]) -> list[Any]:
 
 
 def _has_unseen_objects() -> bool:
-    return not _is_mark_unfrozen() and gc.get_freeze_count() > _FROZEN_AT_START
+    return not _is_unfrozen(_mark) and gc.get_freeze_count() > _FROZEN_AT_START
 
 
-def _is_mark_unfrozen() -> bool:
+def _is_unfrozen(mark: list[object]) -> bool:
     """Newer Pythons also list the tuple of the arguments as a referrer."""
-    return bool(_mark) and any(holder is _mark for holder in gc.get_referrers(*_mark))
+    return bool(_mark) and any(holder is mark for holder in gc.get_referrers(*_mark))
 
 
 @contextmanager
@@ -146,6 +147,6 @@ def _unfreeze(objects: list[Any]) -> None:
 
 
 def _thaw(_: str, collection: dict[str, int]) -> None:
-    if collection["generation"] == _OLDEST and _is_mark_unfrozen():
+    if collection["generation"] == _OLDEST and _is_unfrozen(_mark):
         _mark.clear()
         gc.unfreeze()
