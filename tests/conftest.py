@@ -82,6 +82,15 @@ def manifests_of_the_checkout():
         yield
 
 
+@pytest.fixture(autouse=True)
+def signal_handlers():
+    """A command that runs in this process may leave its own behind, as `serve` does."""
+    before = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
+    yield
+    for number, handler in before.items():
+        signal.signal(number, handler or signal.SIG_DFL)
+
+
 _NOTE = ReferenceSemantics._differs
 
 
