@@ -24,6 +24,7 @@ def is_fair(judge: Judge, states: tuple[int, ...]) -> bool:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(0, 16, 4))
 def test_fair_parts_are_the_largest_fair_sets(seed: int) -> None:
     runs = Runs(progress_instance(seed, claims=4))

@@ -174,6 +174,7 @@ def run_machine(spec):
     case().runTest()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 def test_an_engine_reports_a_violation_through_a_shared_object(engine):
     instance = instantiate(Mirror)
@@ -186,6 +187,7 @@ def test_an_engine_reports_a_violation_through_a_shared_object(engine):
     assert replayed.outcome is Outcome.REPRODUCED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 def test_an_ordinary_spec_needs_no_cpython_and_leaves_no_doubt(engine, monkeypatch):
     monkeypatch.delattr(direct_calls, "uncompiled")
@@ -194,6 +196,7 @@ def test_an_ordinary_spec_needs_no_cpython_and_leaves_no_doubt(engine, monkeypat
     assert set(doubts(result.omissions)) <= {OmissionKind.POOR_SAMPLE}
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("cpython_may_differ")
 def test_a_violation_that_only_compiled_code_has_is_not_reported():
     assert explore_compiled(instantiate(InStep)).verdict is Verdict.VIOLATED
@@ -236,11 +239,13 @@ def test_nothing_holds_without_an_initial_state(engine):
     assert result.reason.startswith(NO_START)
 
 
+@pytest.mark.slow
 def test_a_search_follows_an_exception_into_a_finally():
     for result in explore(instantiate(Closing)), under_python(under_cpython(Closing)):
         assert [violation.property for violation in result.violations] == ["is_open"]
 
 
+@pytest.mark.slow
 def test_a_wrong_translation_of_a_process_does_not_hold(monkeypatch):
     monkeypatch.setattr(Places, "is_settled", lambda *_, **__: True)
 
@@ -265,6 +270,7 @@ def test_a_wrong_translation_of_a_process_does_not_hold(monkeypatch):
     assert "not translated as CPython runs them" in str(caught[0].message)
 
 
+@pytest.mark.slow
 def test_a_right_translation_of_a_process_is_confirmed():
     result = explore(instantiate(Waiting))
     assert (result.verdict, result.compilation.coroutines.whole) == (Verdict.HOLDS, True)
@@ -276,6 +282,7 @@ def test_a_state_machine_fails_on_a_violation_through_a_shared_object():
         run_machine(Mirror)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [Copy, Harmless, Waiting])
 def test_a_state_machine_does_not_warn_if_cpython_agrees(spec):
     with warnings.catch_warnings(record=True) as caught:
@@ -296,6 +303,7 @@ def test_a_state_machine_needs_an_initial_state():
         state_machine(Unstartable)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("spec", "expected"), [(Copy, []), (Mirror, [OmissionKind.UNCONFIRMED])])
 @pytest.mark.usefixtures("cpython_may_differ")
 def test_a_run_that_cpython_does_not_have_is_doubted(spec, expected):
@@ -309,6 +317,7 @@ def test_a_run_that_cpython_does_not_have_is_doubted(spec, expected):
     assert doubts(found[1].omissions if found else ()) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "expected"),
     [(SharingCode, ConformanceVerdict.CONFORMS), (CopyingCode, ConformanceVerdict.DIVERGED)],
@@ -333,6 +342,7 @@ def election(tmp_path, monkeypatch):
         yield load
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("peers", "sizes"), [("peers", []), ("peers[:2]", [4])])
 def test_conform_tests_larger_instances(election, monkeypatch, peers, sizes):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=16,crashes=0,schedules=0")
@@ -342,6 +352,7 @@ def test_conform_tests_larger_instances(election, monkeypatch, peers, sizes):
     assert (result.agreement is ConformanceVerdict.CONFORMS) is (not sizes)
 
 
+@pytest.mark.slow
 def test_ir_without_a_class_has_a_doubt_about_larger_instances():
     instance = instantiate(Copy)
     for given, is_doubted in (instance, False), (Instance.from_ir(instance.ir), True):

@@ -14,6 +14,8 @@ from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import write
 from quorate.tests.docs.long_examples import project_files
 
+pytestmark = pytest.mark.slow
+
 DOCS = Path(__file__).parents[2] / "docs"
 PAGE = (DOCS / "implementations.md").read_text()
 MIRROR = ("mirror.py:Mirror", "--set", "servers=2")

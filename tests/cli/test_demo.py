@@ -20,6 +20,7 @@ def test_the_models_shown_are_there() -> None:
     assert (entry.fast, entry.replay, entry.implementation) == (True, "reproduced", name)
 
 
+@pytest.mark.slow
 def test_a_flaw_is_found_and_replayed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -36,6 +37,7 @@ def test_a_flaw_is_found_and_replayed(
     assert f"replay {trace} --against raft" in shown
 
 
+@pytest.mark.slow
 def test_what_is_not_as_its_manifest_says_is_said(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

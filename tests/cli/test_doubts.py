@@ -24,6 +24,7 @@ from quorate.cli.explore_server.session import ExploreSession
 from quorate.cli.terminal import screen
 from quorate.support.omissions import Cause, OmissionKind, omission_keys
 from quorate.support.results import CommandResult
+from quorate.tests.depth import quick_cases
 from quorate.traces import Trace, TraceMeta, itf
 from quorate.traces.trace import Outcome
 
@@ -299,6 +300,7 @@ def test_every_command_has_a_scenario():
     assert {*SCENARIOS, *WITHOUT_DOUBTS, "explore"} == {*COMMANDS}  # a server: see below
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in COMMANDS if not COMMANDS[name].is_foreign])
 def test_a_command_returns_the_one_result(name):
     command = import_module(f".{COMMANDS[name].module}", "quorate.cli.commands").command
@@ -306,6 +308,7 @@ def test_a_command_returns_the_one_result(name):
     assert issubclass(typing.get_origin(returned) or returned, CommandResult)
 
 
+@quick_cases("bisect")
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_every_form_shows_every_omission(name, quorate, monkeypatch, results):
     words, doubts, prepare = SCENARIOS[name]
@@ -344,6 +347,7 @@ def test_every_form_shows_every_omission(name, quorate, monkeypatch, results):
     assert missing == {form: set() for form in forms}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fixture", FIXTURES)
 def test_pytest_shows_every_omission(fixture, quorate, pytester, monkeypatch):
     call, name = FIXTURES[fixture]
@@ -364,6 +368,7 @@ def test_pytest_shows_every_omission(fixture, quorate, pytester, monkeypatch):
     assert unlisted(omissions, html.unescape(Path("junit.xml").read_text())) == []
 
 
+@pytest.mark.slow
 def test_ci_has_the_omissions_of_check_and_conform(quorate):
     def omitted(*words):
         document = quorate(*words, "--json", "-").json
@@ -378,6 +383,7 @@ def accept(kind, keys):
     Path("manifest.toml").write_text(MANIFEST + entry)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "kind", "keys", "is_accepted"),
     [
@@ -397,6 +403,7 @@ def test_a_command_shows_an_accepted_doubt_as_such(name, kind, keys, is_accepted
     assert (ran.status, "; reason: It is known." in ran.out) == (0, is_accepted)
 
 
+@pytest.mark.slow
 def test_the_fixtures_show_an_accepted_doubt_as_such(pytester, monkeypatch):
     monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
     write_project(a_run)
@@ -409,6 +416,7 @@ def test_the_fixtures_show_an_accepted_doubt_as_such(pytester, monkeypatch):
     assert ["accepted doubt" in line for line in told] == [True, True]
 
 
+@pytest.mark.slow
 def test_the_marker_interleave_shows_every_doubt(pytester, monkeypatch):
     monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
     marked = '@pytest.mark.interleave(schedules=3, workers=1, time_limit=600, faults=["reset"])'
@@ -428,6 +436,7 @@ def test_explore_shows_every_doubt_on_its_page_and_in_the_terminal(quorate, monk
     assert (ran.status, unshown(SHARED, ran.err), unshown(SHARED, page)) == (0, set(), set())
 
 
+@pytest.mark.slow
 def test_the_first_screen_of_a_report_has_the_doubts_of_figures_and_review(quorate, monkeypatch):
     write_project(None)
     rating = ClaimStrengthRating("saved_is_older", "small", ClaimStrength.UNDECIDED, "no time")
@@ -451,12 +460,14 @@ def test_a_doubt_names_its_line_and_what_would_close_it(quorate):
     assert told in quorate("check", "shelf.py").out
 
 
+@pytest.mark.slow
 def test_a_second_opinion_on_all_states_closes_the_doubt_about_sharing(quorate):
     write_project(None)
     doubts = quorate("check", "shelf.py", "--confirm", "all", "--json", "-").json["doubts"]
     assert [one["kind"] for one in doubts] == ["untaken_action"]
 
 
+@pytest.mark.slow
 def test_no_doubt_can_turn_a_counterexample(quorate):
     write_project(None)
     Path("shelf.py").write_text(SPEC.replace("<= len(self.items)", "< 2"))
@@ -465,6 +476,7 @@ def test_no_doubt_can_turn_a_counterexample(quorate):
     assert ("untaken_action", "overflow") in {(x["kind"], x["subject"]) for x in found["limits"]}
 
 
+@pytest.mark.slow
 def test_an_instance_that_takes_an_action_closes_the_doubt_of_another(quorate):
     write_project(None)
     spec = SPEC.replace("< 2)", "< self.most)").replace(
@@ -481,6 +493,7 @@ def test_an_instance_that_takes_an_action_closes_the_doubt_of_another(quorate):
     assert untaken() == []
 
 
+@pytest.mark.slow
 def test_a_small_window_cuts_no_doubt(quorate, monkeypatch):
     write_project(None)
     monkeypatch.setenv("COLUMNS", "40")
@@ -492,6 +505,7 @@ def kinds_of(document):
     return {one["kind"] for one in document["doubts"]}
 
 
+@pytest.mark.slow
 def test_a_cached_verdict_on_code_keeps_no_second_opinion_of_another_effort(quorate, monkeypatch):
     write_project(None)
     for effort in ("all", "none"):
@@ -508,6 +522,7 @@ def write_false_counterexample():
     Path("shelf.py").write_text(spec.replace("len(self.saved) <= len(self.items)", claim))
 
 
+@pytest.mark.slow
 def test_a_counterexample_that_cpython_has_not_seen_keeps_the_doubt_about_sharing(quorate):
     write_false_counterexample()
     assert quorate("check", "shelf.py", "--confirm", "all").status == 0
@@ -515,6 +530,7 @@ def test_a_counterexample_that_cpython_has_not_seen_keeps_the_doubt_about_sharin
     assert (found["verdict"], kinds_of(found)) == ("violated", {"shared_object"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("effort", "kind"), [("none", "shared_object"), ("all", "unconfirmed")])
 def test_a_replay_on_the_spec_doubts_a_run_of_compiled_code(quorate, monkeypatch, effort, kind):
     write_false_counterexample()
@@ -524,12 +540,14 @@ def test_a_replay_on_the_spec_doubts_a_run_of_compiled_code(quorate, monkeypatch
     assert (found["status"], kinds_of(found)) == (0, {kind})
 
 
+@pytest.mark.slow
 def test_a_replay_that_cpython_follows_has_no_doubt(quorate, monkeypatch):
     write_project(a_run)
     monkeypatch.setenv("QUORATE_CONFIRM", "all")
     assert quorate("replay", "run.itf.json", "--json", "-").json["doubts"] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body", ["pass", "require(bool(name.encode()))"], ids=["compiled", "interpreted"]
 )
@@ -543,6 +561,7 @@ def test_conform_doubts_the_strings_that_it_has_not_tried(quorate, body):
     assert ("untried_value", "save(name)") in {(x["kind"], x["subject"]) for x in found["doubts"]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["measure", "mutate", "review"])
 def test_other_searches_doubt_the_strings_too(quorate, name):
     words, _, prepare = SCENARIOS[name]
@@ -559,6 +578,7 @@ def test_conform_doubts_a_second_opinion_that_was_cut_short(quorate, monkeypatch
     assert "unconfirmed" in kinds_of(quorate("conform", "shelf.py", "--json", "-").json)
 
 
+@pytest.mark.slow
 def test_markdown_shows_the_scope_of_a_doubt_as_it_is_written(quorate):
     write_project(None)
     Path("manifest.toml").write_text(MANIFEST.replace("small", "~a~ &lt; $b$"))
@@ -570,6 +590,7 @@ def test_a_doubt_about_several_subjects_has_the_place_of_the_first(quorate):
     assert "class: items, saved (shelf.py:7);" in " ".join(quorate("check", "shelf").out.split())
 
 
+@pytest.mark.slow
 def test_an_empty_claim_is_doubted_once_and_only_in_its_own_test_case(quorate):
     write_project(None)
     claim = """
@@ -590,6 +611,7 @@ def test_an_empty_claim_is_doubted_once_and_only_in_its_own_test_case(quorate):
     assert (told["emptied (explore)"], told["saved_is_older (explore)"]) == (1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["induction", "bmc --max-depth 9"])
 def test_a_solver_doubts_the_actions_that_the_explorer_has_not_taken(quorate, monkeypatch, engine):
     monkeypatch.setattr("quorate.checkers.specs.symbolic.crosscheck.SECONDS", 600)
@@ -601,6 +623,7 @@ def test_a_solver_doubts_the_actions_that_the_explorer_has_not_taken(quorate, mo
     assert {(one["kind"], one["subject"]) for one in found["doubts"]} == OF_SPEC
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", ["ci", "report --trials 0 --out page"])
 @pytest.mark.parametrize(
     "mistake",

@@ -79,6 +79,7 @@ def doubts(quorate):
     return of
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "rows", "expected"),
     [
@@ -130,6 +131,7 @@ def test_a_trace_without_steps(doubts, quorate):
     assert doubts("replay", "ours.itf.json", "--against", "counts:Adapter") == ["nothing_replayed"]
 
 
+@pytest.mark.slow
 def test_a_manifest_without_instances_among_others(doubts, quorate):
     model = '[model]\nname = "{0}"\nspec = "counts:{0}"\ntitle = "A count"\n'
     instance = '[[instances]]\nname = "small"\nparameters = {}\n'
@@ -148,6 +150,7 @@ def test_a_manifest_without_instances_among_others(doubts, quorate):
     assert doubts("ci") == ["no_instance"]
 
 
+@pytest.mark.slow
 def test_fixtures_that_have_nothing_to_try(pytester):
     pytester.makepyfile(
         """
@@ -186,6 +189,7 @@ def test_a_marked_test_says_that_it_had_fewer_runs_than_it_asked_for(pytester):
     ran.stdout.fnmatch_lines(["*doubt: the time ran out after * of 1,000,000,000 schedules*"])
 
 
+@pytest.mark.slow
 def test_a_doubt_of_many_tests_is_listed_once(pytester):
     pytester.makepyfile(
         """

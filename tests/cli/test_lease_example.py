@@ -5,9 +5,13 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.documents import block
 from quorate.tests.cli.specs import write
+
+pytestmark = pytest.mark.slow
 
 
 def without_measurements(text: str) -> str:

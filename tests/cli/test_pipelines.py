@@ -17,6 +17,8 @@ from quorate.tests.cli.documents import OUTPUTS, ROOT, block
 from quorate.tests.cli.specs import write
 from quorate.tests.docs.test_pages import same
 
+pytestmark = pytest.mark.slow
+
 pytest_plugins = "pytester"
 
 CI = ROOT / "docs/ci.md"

@@ -82,6 +82,7 @@ def test_each_instance_is_a_test(project: pytest.Pytester) -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_corpus_is_replayed(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
@@ -101,6 +102,7 @@ def test_a_corpus_is_replayed(project: pytest.Pytester) -> None:
     )
 
 
+@pytest.mark.slow
 def test_code_does_what_its_spec_does(project: pytest.Pytester) -> None:
     wrong = ADAPTER.replace("self.lock.holders.remove(client)", "None")
     project.makepyfile(**{"specs/wrong": wrong})
@@ -135,6 +137,7 @@ def test_code_does_what_its_spec_does(project: pytest.Pytester) -> None:
     )
 
 
+@pytest.mark.slow
 def test_workers_share_the_instances(project: pytest.Pytester, monkeypatch) -> None:
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")  # each worker would load them all
     project.makepyfile(
@@ -151,6 +154,7 @@ def test_workers_share_the_instances(project: pytest.Pytester, monkeypatch) -> N
     ).assert_outcomes(passed=2)
 
 
+@pytest.mark.slow
 def test_wrong_use_is_told_without_a_traceback(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
@@ -167,6 +171,7 @@ def test_wrong_use_is_told_without_a_traceback(project: pytest.Pytester) -> None
     assert "registry.py" not in result.stdout.str()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("marker", "told"),
     [
@@ -187,6 +192,7 @@ def test_a_marker_that_means_no_instance(project: pytest.Pytester, marker: str, 
     assert "plugin.py" not in result.stdout.str()
 
 
+@pytest.mark.slow
 def test_a_file_without_its_class_is_found_from_the_root(project: pytest.Pytester) -> None:
     project.makepyfile(**{"specs/only": "from lock import Lock\nclass Only(Lock): ..."})
     project.makepyfile(

@@ -19,6 +19,7 @@ DOCS = Path(__file__).parents[2]
 FILE = r"<!-- (?:file|spec): (\S+\.py) -->\n```python\n(.*?)```"
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore::quorate.checkers.specs.stateful.target.PoorCoverageWarning")
 def test_the_tests_pass_but_for_the_flaw(quorate: Quorate) -> None:
     page = (DOCS / "docs" / "engines.md").read_text()

@@ -53,6 +53,7 @@ def test_methods_are_compiled_once_and_get_the_values_of_their_own_class(compile
     assert "exec" not in vars(dataclasses)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.version_info >= (3, 13), reason="Python compiles all methods at once")
 def test_the_methods_of_an_engine_are_compiled_when_they_are_called(compiled):
     made = point(1, generated_code.__name__)
@@ -95,6 +96,7 @@ def outcome(convert, *given):
     return list(value) if isinstance(value, tuple) else value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", COMMANDS)
 def test_parameters_get_the_values_and_the_errors_that_typer_gives(name):
     command = load_command(name)

@@ -8,6 +8,7 @@ from typing import NamedTuple
 import pytest
 
 from quorate.support import toml
+from quorate.tests.depth import quick_cases
 
 SPEC = """
 from quorate.language import Spec, action, invariant
@@ -82,6 +83,7 @@ def kind(request, quorate):
     return KINDS[request.param]
 
 
+@quick_cases("rates-utf-16")
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_a_file_from_windows_is_read(quorate, kind, encoding):
     Path(kind.file).write_text(kind.text, encoding=encoding, newline="\r\n")
@@ -90,6 +92,7 @@ def test_a_file_from_windows_is_read(quorate, kind, encoding):
     assert f"{kind.file}:" not in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "complaint"),
     [

@@ -95,6 +95,7 @@ def test_a_setting_gives_its_number_of_states(name, quorate):
     assert (ran.status, states_in(ran.out)) == (0, count), ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not has_recent_jar(), reason=HOW_RECENT)
 @pytest.mark.parametrize("name", HOLDING)
 def test_tlc_finds_the_same_number(name, quorate):
@@ -111,6 +112,7 @@ def test_tlc_finds_the_same_number(name, quorate):
     assert f" {count} distinct states found, 0 states left" in out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changes", "words"),
     [
@@ -179,6 +181,7 @@ def test_a_saved_trace_finds_its_model(quorate):
     assert "Model_INVARIANT_1 is violated in the last state" in quorate("replay", trace).out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("named", [LAUNCH, "Pool.tla"])
 def test_init_makes_it_an_instance(named, quorate):
     write()

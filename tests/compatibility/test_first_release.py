@@ -7,8 +7,12 @@ import json
 import tarfile
 from pathlib import Path
 
+import pytest
+
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.compatibility.surface import surface
+
+pytestmark = pytest.mark.slow
 
 __all__ = ["own_imports", "quorate"]
 

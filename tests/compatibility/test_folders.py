@@ -40,6 +40,7 @@ def identity_in(folder):
     return disk.identity
 
 
+@pytest.mark.slow
 def test_the_data_is_whole_and_all_nodes_get_one_identity(kept):
     with LocalCluster("raft", dict.fromkeys(("n1", "n2", "n3")), kept) as cluster:
         nodes = cluster.nodes
@@ -49,6 +50,7 @@ def test_the_data_is_whole_and_all_nodes_get_one_identity(kept):
     assert (first.founders, others) == (("n1", "n2"), [first, first])
 
 
+@pytest.mark.slow
 def test_a_folder_without_marks_serves_and_is_noticed_if_it_is_restored_later(tmp_path):
     cluster = Store("raft", unpack(2, tmp_path))
     first, second, third = cluster.nodes

@@ -7,6 +7,8 @@ import pytest
 
 from quorate.tests.cli.conftest import own_imports, quorate
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["own_imports", "quorate"]
 
 with tarfile.open(Path(__file__).parent / "traces-of-loops.tar.xz") as archive:

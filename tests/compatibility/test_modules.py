@@ -31,6 +31,7 @@ def edit(name, old, new):
     path.write_text(path.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "states"), [("Plain", "6,205"), ("Nested", 400), ("Viewed", 400)])
 def test_a_checkpoint_is_resumed_with_its_counts(quorate, kept, name, states):
     """The formulas of `Nested` and `Viewed` were not compiled then."""
@@ -38,6 +39,7 @@ def test_a_checkpoint_is_resumed_with_its_counts(quorate, kept, name, states):
     assert (ran.status, f"{states} distinct states" in ran.out) == (0, True), ran
 
 
+@pytest.mark.slow
 def test_saved_levels_serve_a_formula_that_was_not_compiled(quorate, kept, monkeypatch):
     saving = "--checkpoint", "saved", "--max-depth", 6, "--confirm", "none"
     edit("Nested.cfg", "PROPERTY Good", "")
@@ -48,6 +50,7 @@ def test_saved_levels_serve_a_formula_that_was_not_compiled(quorate, kept, monke
     assert (ran.status, "violated: Bad" in ran.out) == (1, True), ran
 
 
+@pytest.mark.slow
 def test_a_module_that_is_compiled_differently_is_searched_again(quorate, kept):
     ran = resumed(quorate, "Joined", "--max-depth", 3)
     assert (ran.status, "the search begins again" in " ".join(ran.err.split())) == (3, True), ran

@@ -8,6 +8,8 @@ import pytest
 from quorate.tests.api.running.nodes.conftest import project
 from quorate.tests.cli.conftest import own_imports, quorate
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["own_imports", "project", "quorate"]
 
 KEPT = Path(__file__).parent / "nodes-version-1.itf.json"

@@ -127,6 +127,7 @@ def variables_apart(loaded: LoadedTrace, right: ReplayResult) -> set[str]:
     return {n for n in state if state_differences({n: state[n]}, right.stopped_in)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", by_depth(SAMPLE, [*FLAWED]))
 def test_flawed_code_is_never_cleared_and_right_code_still_is(name: str) -> None:
     loaded, against = on_its_own_spec(name)

@@ -11,7 +11,7 @@ import pytest
 from quorate.api.catalog.built_in import CORPUS
 from quorate.api.running.replay import CORRECT, LoadedTrace, load, run
 from quorate.harness.replay import ReplayResult
-from quorate.tests.depth import by_depth, sample
+from quorate.tests.depth import by_depth, quick_cases, sample
 from quorate.tools.corpus import expected_traces
 from quorate.traces.trace import Outcome
 
@@ -19,6 +19,12 @@ EXPECTED = {str(name): entry for _, entry, name in expected_traces()}
 ON_CODE = {name: entry for name, entry in EXPECTED.items() if entry.implementation is not None}
 ONE_OF_EACH = {name.partition("/")[0]: name for name in [*EXPECTED, *reversed(ON_CODE)]}
 """A trace for each model: its first that is replayed on code, if it has any."""
+CLASSICS = [
+    "paxos-system/P01-forget-promise.itf.json",
+    "raft/R01-vote-not-persisted.itf.json",
+    "two-phase-commit-system/C03-heuristic-commit.itf.json",
+    "three-phase-commit-system/uncertain-means-commit.itf.json",
+]
 
 
 def test_the_corpus_is_what_the_manifests_expect() -> None:
@@ -44,7 +50,8 @@ def recorded(model: str) -> list[str]:
 
 
 # One test for all replays of a trace: to translate its spec takes longer than to replay it.
-@pytest.mark.parametrize("name", by_depth(sample(ONE_OF_EACH.values(), 5), [*EXPECTED]))
+@quick_cases(*CLASSICS, "restored-node/*")
+@pytest.mark.parametrize("name", by_depth(sample(ONE_OF_EACH.values(), 5) + CLASSICS, [*EXPECTED]))
 def test_a_trace_is_a_counterexample_of_its_spec_and_what_the_manifest_says_on_the_code(
     name: str, request: pytest.FixtureRequest
 ) -> None:
@@ -68,6 +75,7 @@ def test_a_trace_is_a_counterexample_of_its_spec_and_what_the_manifest_says_on_t
         assert line in recorded(loaded.model.name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", sorted({name.partition("/")[0] for name in ON_CODE}))
 def test_each_trace_that_is_replayed_on_code_has_its_line(model, request) -> None:
     names = sorted(name for name in ON_CODE if name.startswith(f"{model}/"))

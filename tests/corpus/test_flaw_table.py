@@ -71,6 +71,7 @@ def as_it_is() -> str:
     return table(MANIFESTS)
 
 
+@pytest.mark.slow
 def test_the_table_is_what_the_command_would_write() -> None:
     assert TABLE.read_text(encoding="utf-8") == as_it_is(), AGAIN
 
@@ -134,6 +135,7 @@ def test_every_flaw_has_a_source() -> None:
     assert not nameless, "name their sources in the table [flaws] of the manifest"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -157,6 +159,7 @@ def test_a_change_to_a_manifest_changes_the_table(tmp_path: Path, old: str, new:
     assert table([changed]) != table([manifest])
 
 
+@pytest.mark.slow
 def test_the_states_that_a_recording_notes_are_in_the_table(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -184,6 +187,7 @@ def test_the_states_that_a_recording_notes_are_in_the_table(
     assert f"| {entry.length - 1} | {header.explored} | reproduced |" in table([manifest])
 
 
+@pytest.mark.slow
 def test_a_replay_says_what_the_table_is_tested_against() -> None:
     """One of each kind: another state, a refusal, a property that holds."""
     kinds = {"P17-multi-gap-skip", "C08-missing-vote", "P13-learners-disagree"}

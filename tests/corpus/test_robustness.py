@@ -13,7 +13,7 @@ from quorate.api.catalog.registry import from_manifest, manifests
 from quorate.api.judging.scripted_runs import follow
 from quorate.api.running.replay import load as load_trace
 from quorate.api.running.replay import run
-from quorate.tests.depth import by_depth, sample
+from quorate.tests.depth import by_depth, quick_cases, sample
 from quorate.tools import robustness
 from quorate.tools.flaw_table import RELEASES
 from quorate.tools.robustness import DOCUMENT, RUNS, render, trace_file
@@ -35,6 +35,7 @@ def test_the_document_has_the_tables_that_the_manifests_make() -> None:
         assert defect.about in text
 
 
+@pytest.mark.slow
 def test_the_runs_that_are_written_down_are_recorded() -> None:
     kept = {path.relative_to(RUNS) for path in RUNS.rglob("*.itf.json")}
     assert kept == {Path(m.name) / f"{r.name}.itf.json" for m in MANIFESTS.values() for r in m.runs}
@@ -44,6 +45,7 @@ def test_the_runs_that_are_written_down_are_recorded() -> None:
             assert run(loaded, None).outcome is Outcome.REPRODUCED
 
 
+@pytest.mark.slow
 def test_a_step_that_is_not_possible_is_named() -> None:
     manifest = MANIFESTS["pysyncobj"]
     entry = manifest.runs[0]
@@ -52,6 +54,7 @@ def test_a_step_that_is_not_possible_is_named() -> None:
         follow(from_manifest(manifest), wrong)
 
 
+@quick_cases("two-leaders-in-a-term", "snapshot-commits-what-is-there")
 @pytest.mark.parametrize(("manifest", "defect"), DEFECTS, ids=NAMES)
 def test_the_installed_version_has_what_is_not_fixed_and_nothing_else(
     manifest: Manifest, defect: DefectEntry
@@ -62,6 +65,7 @@ def test_the_installed_version_has_what_is_not_fixed_and_nothing_else(
 
 
 # To install a release takes seconds. The last defect is in the fewest that other tests do not need.
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("manifest", "defect"), sample(DEFECTS[::-1], 1), ids=sample(NAMES[::-1], 1)
 )
@@ -142,6 +146,7 @@ def test_a_defect_that_is_not_described_is_refused(
         load(path)
 
 
+@pytest.mark.slow
 def test_recording_writes_the_same_again(tmp_path: Path) -> None:
     document = tmp_path / "page.md"
     document.write_text("<!-- defects: pysyncobj -->\nold\n<!-- end -->\n", encoding="utf-8")

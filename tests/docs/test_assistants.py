@@ -66,6 +66,7 @@ def test_the_skill_is_short_and_has_the_front_matter_of_its_format() -> None:
     assert 0 < len(fields["description"]) <= 1024
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", [SOURCE, DOCS / "assistants.md"], ids=["skill", "guide"])
 @pytest.mark.usefixtures("shared_interception")
 def test_the_examples_are_true(page: Path, quorate: Quorate, monkeypatch, request) -> None:
@@ -74,6 +75,7 @@ def test_the_examples_are_true(page: Path, quorate: Quorate, monkeypatch, reques
     test_pages.test_a_page_is_true(str(page), quorate, monkeypatch, request)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("shared_interception")
 def test_a_bug_of_the_design_replays_as_the_skill_says(quorate: Quorate) -> None:
     write_files_of_the_skill("pyproject.toml", "specs/sales.py")
@@ -157,6 +159,7 @@ def test_a_page_is_printed_by_any_of_its_names(name: str, file: str, quorate: Qu
     assert (ran.status, ran.out) == (0, (DOCS / file).read_text(encoding="utf-8"))
 
 
+@pytest.mark.slow
 def test_the_index_names_its_folder_and_only_pages_that_can_be_printed(quorate: Quorate) -> None:
     index = quorate("manual").out
     links = re.findall(r"\]\((\S+\.md)[#)]", index)

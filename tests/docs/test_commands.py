@@ -43,6 +43,7 @@ def models_of_documents() -> set[str]:
     return set(re.findall(r'^\[model\]\nname = "([\w-]+)"', text, re.MULTILINE))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", commands())
 def test_a_command_names_what_is_there(command: str) -> None:
     _, name, *words = shlex.split(command)

@@ -23,6 +23,7 @@ def test_every_code_has_its_row() -> None:
     assert {*listed} - EXAMPLES.keys() == not_of_the_compiler
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", EXAMPLES)
 def test_the_first_example_is_wrong_and_the_second_right(code: str, tmp_path: Path) -> None:
     wrong, right = EXAMPLES[code]

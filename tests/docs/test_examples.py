@@ -13,7 +13,10 @@ from quorate.tests.harness.servers.fixtures import postgres
 
 __all__ = ["own_imports", "postgres", "quorate"]
 
-pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed"),
+]
 NAMES = sorted(file.parent.name for file in EXAMPLES.glob("*/pyproject.toml"))
 SHORT_CAMPAIGN = """
 from functools import partial

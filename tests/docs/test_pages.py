@@ -180,6 +180,7 @@ SERVERS = {
 TOOLS = {"other-languages.md": ("go",)}  # which only slow commands need
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", PAGES)
 @pytest.mark.usefixtures("shared_interception")
 def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> None:

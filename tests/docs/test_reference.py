@@ -27,6 +27,7 @@ def entries(page: str) -> list[str]:
     return re.findall(r"^### `(\w+)`$", text_of(page), re.MULTILINE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", [page.name for page in PAGES])
 def test_a_page_is_current(page: str) -> None:
     assert renewed(text_of(page)) == text_of(page), "run `python -m quorate.tools.reference_pages`"

@@ -9,6 +9,7 @@ from quorate.tests.docs.test_pages import write
 __all__ = ["own_imports", "quorate"]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("shared_interception")
 def test_a_member_that_answers_only_strangers_diverges(quorate):
     for name, text in project_files("discovery"):

@@ -5,10 +5,13 @@ import shutil
 import subprocess
 import sys
 
+import pytest
+
 from quorate.tests.cli.documents import block
 from quorate.tests.language.process import locks
 
 
+@pytest.mark.slow
 def test_mypy_finds_the_types(tmp_path):
     name, spec = block("spec")
     (tmp_path / name).write_text(f"{spec}\nreveal_type(Lease().owner)\n", encoding="utf-8")

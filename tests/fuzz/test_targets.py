@@ -14,6 +14,7 @@ TEXTS = by_depth(100, 250)
 """The same ones each time."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", TARGETS)
 def test_a_parser_reads_a_text_or_says_what_is_wrong(name: str) -> None:
     target = TARGETS[name]

@@ -32,6 +32,7 @@ def seen_by_a_job_and_the_loop(look):
     return seen
 
 
+@pytest.mark.slow
 def test_a_job_runs_on_the_core_of_the_loop():
     in_job, in_loop = seen_by_a_job_and_the_loop(as_the_kernel_says)
     assert in_job == in_loop

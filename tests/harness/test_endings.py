@@ -16,6 +16,7 @@ __all__ = ["intercepted"]
 pytestmark = pytest.mark.usefixtures("intercepted")
 
 
+@pytest.mark.slow
 def test_a_pool_joins_its_threads_in_the_order_of_their_start(monkeypatch):
     joined = []
     join = threading.Thread.join

@@ -5,6 +5,8 @@ import os
 import queue
 import threading
 
+import pytest
+
 from quorate.harness.event_loop.intercepting import (
     intercepting,
     wrap_all_locks,
@@ -12,6 +14,8 @@ from quorate.harness.event_loop.intercepting import (
 )
 from quorate.support import heap
 from quorate.support.stalls import is_excused
+
+pytestmark = pytest.mark.slow
 
 
 def test_both_simple_queues_are_as_before():

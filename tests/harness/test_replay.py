@@ -348,6 +348,7 @@ class Busy(Echo):
         return super().project() if self.left <= 0 else {"round": 0}
 
 
+@pytest.mark.slow
 def test_a_session_is_asked_for_its_state_when_it_is_quiet() -> None:
     assert against(Busy(5)).outcome is Outcome.REPRODUCED
     never = against(Busy(10**9), step_limit=2)
@@ -432,6 +433,7 @@ def test_a_session_that_is_none_is_the_adapters_error() -> None:
     assert result.reason == "start returned None, which has no apply, project, close"
 
 
+@pytest.mark.slow
 def test_a_step_that_takes_too_long_is_inconclusive() -> None:
     over = threading.Event()
     result = against(Echo(apply=lambda label, state: over.wait(600)), step_limit=2)
@@ -441,6 +443,7 @@ def test_a_step_that_takes_too_long_is_inconclusive() -> None:
     assert result.notes == ("the session did not answer and was left behind, not closed",)
 
 
+@pytest.mark.slow
 def test_a_coroutine_is_waited_for_and_cancelled_when_it_takes_too_long() -> None:
     ended: list[str] = []
 

@@ -72,6 +72,7 @@ def outcome_on_loop(runner, step):
     return Outcome.STEP_REFUSED if ending.exception == "StepRefused" else Outcome.RAISED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "expected"),
     [

@@ -99,6 +99,7 @@ def started():
     assert [one.close() for one in runs] == [""] * len(runs)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("adapter", "early"),
     [
@@ -154,6 +155,7 @@ def test_a_session_repeats_exactly():
     assert began <= adapters[0].date <= time.time() + 2  # as a database or a certificate has it
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("given", "used"), [("", "0"), ("7", "7")])
 def test_the_command_fixes_the_order_of_sets_of_strings(tmp_path, monkeypatch, given, used):
     (tmp_path / "spec.py").write_text("import os; print('seed ' + os.environ['PYTHONHASHSEED'])")
@@ -224,6 +226,7 @@ def test_many_short_sleeps_are_waited_for(work, started):
     assert started(BackingOff(*work)).step(ADD, {"count": 0}, {"count": 0}) == {"count": 0}
 
 
+@pytest.mark.slow
 def test_a_step_that_retries_without_end_is_refused(started):
     with pytest.raises(ReplayStopped, match="it waits for ever"):
         started(BackingOff(10**9, 60)).step(ADD, {"count": 0}, {"count": 0})
@@ -294,6 +297,7 @@ class FreshCounter(Counter):
         return Counter((0.5, 1)).start(parameters, flaws)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("beyond", "verdict"), [(False, "conforms"), (True, "diverged")])
 def test_a_late_worker_conforms_with_a_doubt_unless_it_takes_a_forbidden_step(beyond, verdict):
     found = conform(instantiate(Once), FreshCounter(), beyond=beyond, stages=["transitions"])
@@ -313,6 +317,7 @@ class StuckCounter(Counter):
             self.count += 1
 
 
+@pytest.mark.slow
 def test_a_threaded_step_that_waits_for_a_lock_of_the_import_is_refused():
     found = conform(instantiate(Once), StuckCounter(), stages=["transitions"])
     assert found.agreement.value == "diverged"
@@ -431,6 +436,7 @@ class CarefulUploader:
     def close(self): ...
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("draw", [random.random, uuid.uuid4])
 @pytest.mark.parametrize(("excess", "verdict"), [(0, "inconclusive"), (1, "diverged")])
 def test_a_file_of_an_earlier_session_is_told_from_a_mistake(tmp_path, draw, excess, verdict):
@@ -446,6 +452,7 @@ def test_a_lone_walk_is_repeated_before_a_later_stage_meets_its_file(tmp_path):
     assert "seed 0" in str(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("excess", "outcome"), [(0, "inconclusive"), (1, "state_mismatch")])
 def test_a_replay_tells_an_earlier_file_from_a_mistake(tmp_path, excess, outcome):
     instance = instantiate(Once)
@@ -475,6 +482,7 @@ class LateUploader(CarefulUploader):
             self.count = after["count"]
 
 
+@pytest.mark.slow
 def test_a_larger_instance_is_not_blamed_for_an_earlier_file(tmp_path, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=4")
     monkeypatch.chdir(tmp_path)

@@ -7,6 +7,7 @@ import pytest
 from quorate.harness.event_loop import set_order
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("few", [0, 10**6], ids=["among all objects", "among referrers"])
 def test_older_objects_keep_their_hash(few, monkeypatch):
     class Waiter:

@@ -75,6 +75,7 @@ def left_by(adapter, kind=OmissionKind.STORED_EXCEPTION):
     return [one.subject for one in omissions if one.kind is kind]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reads", [False, True], ids=["left", "retrieved"])
 @pytest.mark.parametrize("way", WAYS)
 def test_a_scheduled_adapter_has_the_doubt(way, reads):
@@ -215,6 +216,7 @@ async def leaves_a_job_of_a_job():
     pool.submit(lambda: (time.sleep(1), pool.submit(fail_late)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("program", "is_named"),
     [
@@ -233,6 +235,7 @@ def test_a_thread_that_had_no_time_to_raise_is_a_limit(program, is_named):
     assert any(x.kind is OmissionKind.UNFINISHED_THREAD for x in found.omissions) == is_named
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("program", "is_named"),
     [(leaves_a_thread, True), (leaves_a_job_of_a_job, True), (waits_in_a_thread, False)],
@@ -248,11 +251,13 @@ async def awaits_its_job():
     await asyncio.create_task(work())
 
 
+@pytest.mark.slow
 def test_a_run_that_an_injected_cancellation_has_ended_has_no_such_limit():
     found = api.interleave(awaits_its_job, faults=["cancel"], schedules=30, workers=1)
     assert OmissionKind.UNFINISHED_THREAD not in {one.kind for one in found.omissions}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("then", ["left", "retrieved", "crashed", "survived"])
 @pytest.mark.parametrize("way", [*WAYS, "create_task"])
 def test_a_node_with_sockets_has_it_unless_it_is_excused(way, then):
@@ -312,6 +317,7 @@ async def with_careful_host():
     await asyncio.wait([asyncio.create_task(careful_host())])
 
 
+@pytest.mark.slow
 def test_a_host_may_be_killed_before_it_asks():
     found = api.interleave(with_careful_host, faults=["kill=careful_host"], schedules=50, workers=1)
     assert "nothing found" in repr(found)

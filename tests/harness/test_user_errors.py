@@ -86,6 +86,7 @@ class Adapter:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("package", [coroutines, lockstep, event_loop])
 def test_code_that_only_calls_adapters_is_not_blamed(package):
     assert not is_users(package.__file__)
@@ -116,6 +117,7 @@ def blamed(quorate, monkeypatch):
     return blame
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("apart", [True, False])
 @pytest.mark.parametrize(
     ("call", "by_code"),
@@ -156,6 +158,7 @@ def conformed(quorate, control, fails, *options):
     return quorate("conform", "door.py", *options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("control", ["IN_PROCESS", "SCHEDULED"])
 @pytest.mark.parametrize("fails", ["start", "begin", "apply", "project", "close", "apply close"])
 @pytest.mark.usefixtures("replay_names_no_cause")

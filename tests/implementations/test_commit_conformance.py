@@ -35,6 +35,7 @@ LATE = "three-phase-commit-late"
 FAULTS = "participants=2 max_crashes=2 lossy=true duplicating=true partitions=true"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "presumption"),
     sample(product([TWO_PHASE, BACKUP], ["NOTHING", "ABORT", "COMMIT"]), 4),
@@ -43,6 +44,7 @@ def test_two_phase_commit_follows_random_walks(model: str, presumption: str) -> 
     check_walks(*pair(model, f"{FAULTS} presumption={presumption}"), by_depth(6, 12), 25)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "flaw"),
     [
@@ -70,6 +72,7 @@ WALKS = [
 ]
 
 
+@pytest.mark.slow
 @shallow_cases(
     "two-phase-commit-forwarding",
     "three-phase-commit-system/partitions",
@@ -80,6 +83,7 @@ def test_the_other_cores_follow_random_walks(model, settings, flaws, walks, step
     check_walks(*pair(model, settings, flaws), walks, steps)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "settings", "states", "edges"),
     [
@@ -134,6 +138,7 @@ def test_sites_agree_and_finish_once_faults_stop(model: str, instance: str) -> N
     assert found is None, found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "instance"),
     [
@@ -147,6 +152,7 @@ def test_the_cores_take_every_step(model: str, instance: str) -> None:
     assert found.transitions.driven == found.transitions.edges > 1000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "flaw", "small", "large"),
     sample(

@@ -14,6 +14,8 @@ from quorate.implementations.sharding import core as shards
 from quorate.support.omissions import OmissionKind
 from quorate.tests.implementations.conforming import pair
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("model", "settings", "core", "effect"),

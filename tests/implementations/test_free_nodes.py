@@ -14,9 +14,22 @@ from quorate.implementations.paxos.nodes import PaxosNode
 from quorate.implementations.raft.nodes import LeasingNode, RaftNode
 from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE
-from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, quick_cases, shallow_cases, when_deep
 
 
+@quick_cases(
+    "raft-membership",
+    "raft-full",
+    "multi-paxos",
+    "viewstamped-replication",
+    "zab-zookeeper",
+    "three-phase-commit-quorum",
+    "two-phase-commit-forgetting",
+    "two-phase-commit-forwarding",
+    "paxos-commit-system",
+    "zab-election",
+    "zab-zookeeper ZabNode",
+)
 @pytest.mark.parametrize("case", USUAL_CASES, ids=str)
 def test_a_right_core_is_quiet_and_reports_all_that_is_needed(case):
     result = case.campaign(steers=False, runs=by_depth(2, 60))
@@ -26,6 +39,7 @@ def test_a_right_core_is_quiet_and_reports_all_that_is_needed(case):
     assert result.settled
 
 
+@pytest.mark.slow
 @shallow_cases("paxos-system-accept_without_check-P1a", "multi-paxos-*", "two-phase-*")
 @pytest.mark.parametrize(
     ("model", "flaw", "failure"),
@@ -48,6 +62,7 @@ def test_a_flaw_is_found(model, flaw, failure):
     assert failure in result.failures[0].name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenario", "reads", "flaw", "failure"),
     [

@@ -17,6 +17,7 @@ IMPLEMENTATIONS = [
 ]
 
 
+@pytest.mark.slow
 @shallow_cases("ring-leader-election")
 @pytest.mark.parametrize(("model", "code"), IMPLEMENTATIONS)
 def test_no_needed_guard_is_missing(model, code, monkeypatch, tmp_path):

@@ -6,6 +6,7 @@ from quorate import api
 from quorate.tests.depth import by_depth
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "instance"),
     [

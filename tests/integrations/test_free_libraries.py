@@ -38,6 +38,7 @@ PROVEN = {
 }
 
 
+@pytest.mark.slow
 @shallow_cases("raftos==0.2.6", "pysyncobj==0.3.17")
 @pytest.mark.usefixtures("package_index")
 @pytest.mark.parametrize("release", RELEASES)
@@ -67,6 +68,7 @@ def test_a_campaign_finds_the_known_defects(release, runs, claims):
     assert result.is_deterministic
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("package_index")
 def test_the_repaired_release_is_quiet():
     result = campaign(NEW_SYNCOBJ, runs=by_depth(1, 50), steers=False)

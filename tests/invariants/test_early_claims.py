@@ -55,6 +55,7 @@ def walk(semantics, random):
         yield step.label, state
 
 
+@pytest.mark.slow
 @shallow_cases("raft-snapshots", "paxos-system", "multi-paxos", "zab", "t*-phase-commit-system")
 @pytest.mark.parametrize("name", SPECS)
 def test_they_hold_on_random_runs_of_the_spec(name):

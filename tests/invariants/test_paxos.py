@@ -146,6 +146,7 @@ WRONG: list[tuple[type[Paxos], set[str]]] = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("wrong", "broken"), WRONG)
 def test_a_wrong_paxos_breaks_the_property(wrong: type[Paxos], broken: set[str]) -> None:
     outside = registry.find("paxos").outside
@@ -168,6 +169,7 @@ LOSSY = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flaws", [(), ("lossy_phase1_no_retry",)])
 def test_a_learner_learns_no_more_if_nobody_asks_again(flaws: tuple[str, ...]) -> None:
     instance = build(registry.find("paxos-system"), LOSSY, flaws)

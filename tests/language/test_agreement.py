@@ -17,6 +17,8 @@ from .author_spec import Lock
 from .feature_specs import SPECS as FEATURE_SPECS
 from .odd_specs import ODD_SPECS
 
+pytestmark = pytest.mark.slow
+
 LIMIT = by_depth(80, 400)
 LOCK: dict[str, object] = {"sites": 2, "acceptors": 1, "ring": 1}
 SPECS = [*FEATURE_SPECS, *ODD_SPECS, (Lock, LOCK)]

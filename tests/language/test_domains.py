@@ -51,6 +51,7 @@ def shape(value: object) -> object:
     return type(value), value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "other"), list(product(KINDS, repeat=2)))
 def test_a_value_of_a_type_is_one_of_those_listed(kind: Type, other: Type) -> None:
     listed = {shape(value) for value in values_of(kind, UNIVERSE)}

@@ -11,6 +11,8 @@ from quorate.benchmarks.first_attempts.__main__ import SPECS, checks_of, score_o
 from quorate.cli.rendering.checks import _obstacles
 from quorate.tests.depth import sample, when_deep
 
+pytestmark = pytest.mark.slow
+
 MANY = """\
 from dataclasses import dataclass, astuple
 from quorate.language import *

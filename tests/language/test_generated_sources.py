@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -22,6 +23,7 @@ def sources(draw: st.DrawFn) -> str:
     return spec_source(lambda count: draw(st.integers(0, count - 1)))
 
 
+@pytest.mark.slow
 @given(sources())
 @settings(max_examples=by_depth(10, 60))
 def test_cpython_and_ir_agree_on_generated_specs(source: str) -> None:

@@ -48,6 +48,7 @@ def ask_everything(reference: ReferenceSemantics, state: tuple) -> None:
     reference.holds("small", state)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("right", "wrong", "difference"),
     [

@@ -10,7 +10,7 @@ from quorate.api.running.instances import under_python
 from quorate.language.observable import observable
 from quorate.language.observable.reported import ClaimTracker, as_argument
 from quorate.language.values.labels import Trap
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 
 FLAWS = "vote_not_persisted", "majority_half"
 FEW = "raft", "zab", "paxos", "lock-service"
@@ -60,6 +60,7 @@ def followed(instance, *, runs, left_out=(), encode=lambda value: value):
     return found
 
 
+@quick_cases("zab", "paxos", "lock-service")
 @pytest.mark.parametrize("name", by_depth(FEW, sorted(registry.manifests())))
 def test_whole_states_keep_their_values_and_verdicts(name):
     model = registry.find(name)
@@ -68,6 +69,7 @@ def test_whole_states_keep_their_values_and_verdicts(name):
     followed(under_python(model, model.instances[0].parameters, ()), runs=2)
 
 
+@pytest.mark.slow
 def test_raft_history_is_derived_from_json_while_claims_break():
     model = registry.find("raft")
     parameters = {"servers": 2, "values": 2, "max_term": 4, "max_log": 3, "max_crashes": 2}

@@ -170,6 +170,7 @@ def compiled(source):
         return instantiate(spec, {"nodes": 2})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", CASES)
 @pytest.mark.parametrize("first", ["", "from __future__ import annotations"], ids=["eager", "text"])
 def test_both_spellings_compile_alike_and_run_alike(text, first):
@@ -187,12 +188,14 @@ def test_a_result_can_be_remembered(text):
         assert identity((spec,)) or "@process" in text  # Processes have no digest.
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.version_info < (3, 15), reason="syntax")
 def test_a_comprehension_may_unpack():
     old, new = (compiled(spelled(UNPACKING, new=one)).reference() for one in (False, True))
     assert reference_search(new).states == reference_search(old).states
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.version_info < (3, 15), reason="syntax")
 def test_a_lazy_import_is_seen_through():
     source = f"""{HEAD}
@@ -209,6 +212,7 @@ class Generated(Spec):
         checked(source.replace("gcd(self.n, 6)", "int(time.time()) % 2"))
 
 
+@pytest.mark.slow
 def test_a_generic_mixin_runs_under_cpython():
     old = spelled(TYPE_STATEMENTS["generic mixins"], new=False)
     assert checked(old).distinct_states == reference_search(compiled(old).evaluator()).distinct

@@ -47,6 +47,7 @@ def listed(output):
     return [line.partition("::")[2] for line in output.splitlines() if "::" in line]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "cases"),
     [((), FIRST), (("-m", "not nightly"), SECOND), (("--deep", "-m", ""), THIRD)],
@@ -58,6 +59,7 @@ def test_a_tier_has_its_cases(options, cases, pytest_in_folder, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.slow
 def test_the_shares_hold_each_case_once(pytest_in_folder, tmp_path):
     (tmp_path / "tests/test_a.py").write_text(TIERS)
     options = "--collect-only", "--deep", "-m", ""
@@ -66,6 +68,7 @@ def test_the_shares_hold_each_case_once(pytest_in_folder, tmp_path):
     assert sorted(shares[0] + shares[1]) == sorted(THIRD)
 
 
+@pytest.mark.slow
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ['"raft-2")', '"*-2")'], ids=["quick", "shallow"])
 def test_an_id_that_no_case_has_stops_the_run(name, pytest_in_folder, tmp_path):
@@ -108,6 +111,7 @@ def test_depth(): assert EARLY == "deep"
 """
 
 
+@pytest.mark.slow
 @pytest.mark.slow
 def test_no_case_is_lost_to_an_equal_id_or_an_early_import(pytest_in_folder, tmp_path):
     """pytest loads the `conftest.py` of a folder that it is given before it is configured."""

@@ -18,6 +18,7 @@ def test_other(): pytest.importorskip("no_such_fakeredis")
 """
 
 
+@pytest.mark.slow
 def test_a_needed_program_cannot_be_skipped(tmp_path, monkeypatch):
     whole = "import pytest\npytest.skip('no redis-server', allow_module_level=True)"
     for name, text in {"pytest.ini": "", "test_a.py": SKIPS, "test_b.py": whole}.items():

@@ -65,6 +65,7 @@ def wheel(site):
         shutil.copyfile(ROOT / name, copy)
 
 
+@pytest.mark.slow
 def test_a_wheel_has_the_product_and_nothing_for_maintainers():
     files = set(map(Path, packed_files()))
     folders = {file.parts[0] for file in files if len(file.parts) > 1}
@@ -93,6 +94,7 @@ def test_the_folder_of_the_backend_does_not_hide_the_package_of_its_name():
     subprocess.run(command, cwd=ROOT / "tools", check=True)
 
 
+@pytest.mark.slow
 def test_a_wheel_has_the_manual_and_the_projects_that_it_shows(tmp_path):
     wheel(tmp_path)
     package = tmp_path / "quorate"
@@ -138,6 +140,7 @@ def program():
             yield line
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("install", [editable, *when_deep(wheel)])
 def test_an_import_has_the_type_of_what_it_gives(install, tmp_path):
     venv.create(tmp_path / "venv", symlinks=True)

@@ -8,6 +8,7 @@ HOME = "quorate.invariants."
 WITHOUT_PROMISES = {"raft-core"}  # It calibrates the counts against another checker.
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", registry.manifests())
 def test_a_model_claims_a_promise_or_refines_a_spec(name):
     model = registry.find(name)

@@ -44,6 +44,7 @@ def mypy_cache(tmp_path_factory):
     return tmp_path_factory.mktemp("mypy")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "inside", "path"),
     [

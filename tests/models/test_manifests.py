@@ -7,7 +7,7 @@ import pytest
 
 from quorate.api.catalog import registry
 from quorate.api.running.instances import build, under_python
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, quick_cases, sample, when_deep
 from quorate.tests.reference_search import reference_search
 
 PAXOS = [name for name, one in registry.manifests().items() if one.path.parent.name == "paxos"]
@@ -76,6 +76,7 @@ VIOLATED = instances(
 )
 
 
+@quick_cases("paxos-ballots/acceptors-2", "raft-core/two-servers")
 @pytest.mark.parametrize(("model", "entry"), sample(COUNTED, 4))
 def test_the_reference_search_agrees(model, entry):
     found = searched(model, entry.parameters, entry.flaws)
@@ -86,6 +87,7 @@ def test_the_reference_search_agrees(model, entry):
     assert not {*found.violated} - unclaimed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "entry", "counts"),
     [
@@ -100,6 +102,7 @@ def test_layers_of_raft_with_two_servers_and_no_symmetry(name, entry, counts):
     assert not set(found.violated) & set(model.instance(entry).properties)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "entry"), SHORT)
 def test_the_reference_search_finds_the_flaw_as_soon(model, entry):
     found = searched(model, entry.parameters, entry.flaws, entry.violates, max_states=600)
@@ -113,6 +116,7 @@ def test_the_property_holds_in_the_same_bounds_without_the_flaw(model, entry):
     assert any(not one.properties or entry.violates in one.properties for one in same)
 
 
+@pytest.mark.slow
 def test_the_reason_for_an_empty_claim_names_a_place_where_it_is_not_empty():
     named = 0
     for model in map(registry.find, registry.manifests()):

@@ -47,6 +47,7 @@ def test_the_numbers_of_the_code_rise_beyond_the_bounds_of_the_spec(name, highes
         assert highest(session) > before
 
 
+@pytest.mark.slow
 @shallow_cases("paxos-progress-*")
 @pytest.mark.parametrize(
     ("model", "settings"),

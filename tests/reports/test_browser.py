@@ -36,7 +36,10 @@ from quorate.tests.reports.chromium import CHROMIUM, launched
 from quorate.tests.reports.pages import commit, contents, lock, pictured
 from quorate.traces import Trace, TraceMeta
 
-pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: see `make test-programs`")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: see `make test-programs`"),
+]
 
 PATIENCE = 60_000  # milliseconds
 STATE = ".state h5:visible"

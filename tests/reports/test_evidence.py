@@ -111,6 +111,7 @@ def lamp(quorate):
         write(Path(), name, text)
 
 
+@pytest.mark.slow
 def test_ci_has_the_evidence_in_every_form_and_from_the_cache(quorate, lamp, monkeypatch):
     for _ in range(2):
         ran = quorate("ci", "--json", "json", "--junit", "junit", "--markdown", "markdown")
@@ -128,6 +129,7 @@ def test_ci_has_the_evidence_in_every_form_and_from_the_cache(quorate, lamp, mon
     assert "never ran: here/bulb.py:7-8" in quorate("ci", "--config", "here/pyproject.toml").out
 
 
+@pytest.mark.slow
 def test_the_report_marks_the_lines_and_lists_what_is_off(quorate, lamp, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,review_steps=0")
     assert LINES in quorate("report", "--trials", 0).out
@@ -143,6 +145,7 @@ def test_the_report_marks_the_lines_and_lists_what_is_off(quorate, lamp, monkeyp
         assert f"&lt;{word}&gt;" in off
 
 
+@pytest.mark.slow
 def test_the_fixture_keeps_its_evidence_for_the_summary(lamp, check_code, request):
     check_code(str(Path("manifest.toml").absolute()))
     assert ("quorate evidence", LINES) in request.node.user_properties

@@ -28,6 +28,7 @@ def page(protocols: tuple[ProtocolReport, ProtocolReport]) -> str:
     return render(contents(*protocols))
 
 
+@pytest.mark.slow
 def test_every_link_leads_somewhere_and_names_are_given_once(page: str) -> None:
     found = Page(page)
     names = found.values("id")
@@ -87,6 +88,7 @@ def opening(page: str) -> str:
     return text_of("<body>" + page[page.index('<p class="verdict') :]).strip()
 
 
+@pytest.mark.slow
 def test_a_broken_claim_comes_first_and_every_claim_has_a_verdict(tmp_path: Path) -> None:
     spec = edited(LOCK, ("self.steal or not any", "self.limit > 0 or not any"))
     manifest = edited(MANIFEST, ("distinct = 4", 'properties = ["exclusive"]\ndistinct = 4'))
@@ -101,6 +103,7 @@ def test_a_broken_claim_comes_first_and_every_claim_has_a_verdict(tmp_path: Path
     assert "✗ violated in three" in text_of(page)
 
 
+@pytest.mark.slow
 def test_a_design_is_not_described_by_the_docstring_of_a_mixin(tmp_path: Path) -> None:
     spec = f"from quorate.models.environment import Partitions\n{LOCK}"
     spec, count = re.subn(r'\(Spec\):\n    """(?s:.*?)"""', "(Partitions):", spec)
@@ -113,6 +116,7 @@ def test_no_share_is_of_no_lines(protocols: tuple[ProtocolReport, ProtocolReport
     assert not re.search(r"\d ?%|0 of 0", text[: text.index("use strict")])
 
 
+@pytest.mark.slow
 def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path) -> None:
     """A flaw that is reproduced may be either, and so may code that parts from a design."""
     right = render(contents(lock(tmp_path / "right")))
@@ -153,6 +157,7 @@ def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path)
 HOSTILE = "</script><script>alert(1)</script><img src=x onerror=alert(2)>"
 
 
+@pytest.mark.slow
 def test_what_specs_say_is_text(tmp_path: Path) -> None:
     spec = LOCK.replace("Never two holders.", HOSTILE).replace("At most one client holds", HOSTILE)
     spec = spec.replace("a client takes the lock while", HOSTILE)

@@ -240,6 +240,7 @@ def git_in(folder: Path, *words: str) -> str:
     return subprocess.run(command, cwd=folder, check=True, capture_output=True).stdout.decode()
 
 
+@pytest.mark.slow
 def test_the_commit_is_named_only_for_files_that_it_has(tmp_path: Path) -> None:
     git = partial(git_in, tmp_path)
     spec = write(tmp_path, "spec.py", "")
@@ -264,6 +265,7 @@ def test_the_commit_is_named_only_for_files_that_it_has(tmp_path: Path) -> None:
     assert "with uncommitted changes" in page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ignored", ["", "prices.py"])
 def test_a_module_that_the_spec_imports_has_to_be_committed(tmp_path: Path, ignored: str) -> None:
     def has_changes() -> bool:
@@ -392,6 +394,7 @@ Next == \E q \in Procs : Take(q) \/ \E p \in Procs : Send(p, q)"""
     assert "A dashed arrow is inferred" in render(contents(protocol))
 
 
+@pytest.mark.slow
 def test_data_gets_no_idle_lane(tmp_path: Path) -> None:
     files = "clerks: Nodes\n    files: Nodes = parameter(2, data=True)"
     run = pictured(orders(tmp_path, edited(ORDERS, ("clerks: Nodes", files)))).pictures.run

@@ -17,6 +17,8 @@ from quorate.reports import html
 from quorate.tests.depth import by_depth
 from quorate.tests.reports.pages import commit, contents
 
+pytestmark = pytest.mark.slow
+
 PER_MODEL = 80_000
 """Bytes on average: half for counterexamples, and the rest for the source, tables and pictures."""
 CODE = r'(?s)<details class="listing">.*?</details>'

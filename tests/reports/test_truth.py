@@ -64,6 +64,7 @@ def design(result) -> ProtocolReport:
     return result.evidence.protocols[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cfg", "blamed"),
     [
@@ -79,6 +80,7 @@ def test_a_constant_is_not_blamed_for_the_rest_of_a_configuration(cfg, blamed) -
     assert (first.text, first.told) == blamed
 
 
+@pytest.mark.slow
 def test_a_trial_names_the_claims_that_it_leaves_out() -> None:
     (premise,) = design(stairs(CAREFUL.replace("Safe", "Indoors"), CAREFUL, trials=600)).premises
     assert premise.told.endswith("nothing breaks. That instance does not check Safe.")
@@ -103,12 +105,14 @@ def test_a_design_that_was_not_searched_is_not_said_to_have_no_faults() -> None:
     assert "no search that lists them" in render(contents(judged_design()))
 
 
+@pytest.mark.slow
 def test_a_formula_keeps_the_columns_that_nest_its_lists() -> None:
     page = stairs(f"{CAREFUL} INVARIANT Nested").page()
     formula = "/\\ \\A x \\in {1}:\n     \\/ Low\n     \\/ Safe\n/\\ Indoors"
     assert f"<pre>{formula}</pre>" in page
 
 
+@pytest.mark.slow
 def test_a_pass_names_the_view_and_the_constraint_on_which_it_rests(quorate) -> None:
     result = stairs(f"{CAREFUL} VIEW Indoors", f"{CAREFUL} CONSTRAINT Low")
     assert "let the search go, if its VIEW is sound" in result.covered
@@ -140,6 +144,7 @@ class Switch(Spec):
 """
 
 
+@pytest.mark.slow
 def test_a_witness_that_is_lost_without_an_assumption_is_named() -> None:
     write(Path(), "switch.py", SWITCH)
     model = 'model = { name = "switch", title = "A switch", spec = "switch:Switch" }\n'
@@ -148,6 +153,7 @@ def test_a_witness_that_is_lost_without_an_assumption_is_named() -> None:
     assert premise.told.endswith("has_power=false, the witness pressed is impossible.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("claim", "expected", "actions"), [("Indoors", "", [("Fall",)]), ("Safe", FAILS, [])]
 )
@@ -165,6 +171,7 @@ def commit_all(folder: Path) -> None:
     git_in(folder, "commit", "-qm", "All")
 
 
+@pytest.mark.slow
 def test_a_commit_made_during_the_checks_is_not_said_to_be_checked(monkeypatch) -> None:
     reporting = import_module("quorate.api.functions.report")
     contents_of = reporting.contents_of
@@ -181,6 +188,7 @@ def test_a_commit_made_during_the_checks_is_not_said_to_be_checked(monkeypatch) 
     assert design(stairs(CAREFUL)).commit.has_changes
 
 
+@pytest.mark.slow
 def test_a_file_that_a_module_reads_has_to_be_committed() -> None:
     body = 'INSTANCE Json\nVARIABLE x\nInit == x = JsonDeserialize("x.json")\nNext == UNCHANGED x'
     name = module(Path("specs"), body)
@@ -191,6 +199,7 @@ def test_a_file_that_a_module_reads_has_to_be_committed() -> None:
     assert not design(api.report(name, out=None, trials=0)).commit.has_changes
 
 
+@pytest.mark.slow
 def test_tested_code_in_another_repository_has_to_be_committed_there() -> None:
     manifest, code = (write(Path(name), name, "") for name in ("manifest", "code"))
     commit_all(manifest.parent)
@@ -326,6 +335,7 @@ Next == (\E p, q \in Procs : Ask(p, q) \/ End(p, q)) \/ \E m \in mail : Grant(m)
     assert (grant.source, end.source, end.target) == (ask.target, grant.target, ask.target)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_flaw", [True, False])
 def test_a_claim_that_must_fail_without_a_flaw_has_been_checked(is_flaw: bool) -> None:
     manifest = edited(MANIFEST, ("distinct = 4", 'properties = ["held"]\ndistinct = 4'))

@@ -17,7 +17,10 @@ from quorate.tests.checkers.code.histories.generated import history, mutated
 ARM = os.environ.get("QUORATE_ARM", "")
 MAIN = "from quorate.cli.main import main; main()"
 
-pytestmark = pytest.mark.skipif(not os.path.exists(ARM), reason="QUORATE_ARM names no Python")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(not os.path.exists(ARM), reason="QUORATE_ARM names no Python"),
+]
 
 
 @pytest.fixture

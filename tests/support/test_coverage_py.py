@@ -14,6 +14,8 @@ from quorate.tests.cli.specs import write
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.slow
+
 TILL = """\
 class Till:
     total = 0

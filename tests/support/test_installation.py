@@ -127,6 +127,7 @@ def test_a_release_that_was_installed_again_with_other_code_shares_no_verdict(
     assert len(digests - {None}) == 2
 
 
+@pytest.mark.slow
 def test_no_other_module_guesses_the_owner_of_a_file():
     guess = re.compile(r'-packages" (not )?in|sysconfig\.get_path\((?!"purelib")|\bos\.__file__')
     files = (file for package in PACKAGES for file in (ROOT / package).rglob("*.py"))
@@ -182,6 +183,7 @@ def with_homebrew(tmp_path):
     return run
 
 
+@pytest.mark.slow
 def test_a_race_shows_no_line_of_homebrews_python(with_homebrew, tmp_path):
     (tmp_path / "tally.py").write_text(TALLY)
     ran = with_homebrew("interleave", "tally.py:wrong", "--seed", "1", "--workers", "1")
@@ -189,6 +191,7 @@ def test_a_race_shows_no_line_of_homebrews_python(with_homebrew, tmp_path):
     assert set(re.findall(r"(\w+\.py):\d", ran.stdout)) == {"tally.py"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", [("conform", "election", "--stages", "transitions"), *when_deep(("ci",))]
 )

@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 QUORATE = "-m", "quorate.cli.main"
 FRAMEWORK = "__import__('sys').audit('apple.framework')"
 OBSTACLE = "needs a fork, but this process has used Apple's frameworks"

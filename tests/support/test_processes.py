@@ -70,6 +70,7 @@ def ended(file: Path) -> bool:
     return True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ctrl_c", [False, True])
 @pytest.mark.parametrize("way", WAYS)
 def test_no_child_outlives_its_parent(tmp_path: Path, way: str, ctrl_c: bool) -> None:
@@ -88,6 +89,7 @@ def test_no_child_outlives_its_parent(tmp_path: Path, way: str, ctrl_c: bool) ->
     assert until(lambda: all(map(ended, tmp_path.glob("of-*"))))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("reuse", "processes"), [(False, 6), (True, 2)])
 def test_ordered_results_of_endless_tasks(tmp_path: Path, reuse: bool, processes: int) -> None:
     def work(number: int) -> int:
@@ -103,6 +105,7 @@ def test_ordered_results_of_endless_tasks(tmp_path: Path, reuse: bool, processes
     assert not multiprocessing.active_children()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reuse", [False, True])
 def test_a_failure_affects_one_task(reuse: bool, capfd: pytest.CaptureFixture[str]) -> None:
     tasks = {
@@ -190,6 +193,7 @@ os._exit(one.error is not None)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("call", ["sys.stdin.read()", "print(flush=True)"])
 def test_a_worker_can_use_the_streams_that_a_foreign_thread_was_in(call: str) -> None:
     ended = subprocess.run(
@@ -213,6 +217,7 @@ def test_a_fork_beside_one_of_our_threads_is_noticed(nested: bool) -> None:
     assert not unsafe_forks()
 
 
+@pytest.mark.slow
 def test_a_fork_beside_a_call_that_hangs_is_allowed() -> None:
     inside = threading.Event()
     ending = threading.Event()

@@ -59,6 +59,7 @@ def test_servers_and_their_data_go_with_a_killed_launcher(tmp_path, launcher):
         assert all(map(ended, tmp_path.glob("of-*"))), "the folder goes last"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "status"),
     [("exit 7", 7), ("kill -TERM $$", -15), ("kill -PIPE $$", -13), ("kill -KILL 0", -9)],
@@ -81,6 +82,7 @@ def test_signals_reach_the_program():
         assert process.wait() == 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("grace", "script", "status"), [(600, "cat", 0), (1, "sleep 600", -9)])
 def test_an_orphan_has_its_grace_and_no_more(grace, script, status):
     with SupervisedProcess(["sh", "-c", script], grace=grace, stdin=subprocess.PIPE) as process:

@@ -79,6 +79,7 @@ def test_only_a_file_system_without_a_full_sync_gets_the_plain_one(macos, monkey
     assert synced == [7] * (number == errno.ENOTSUP)
 
 
+@pytest.mark.slow
 def test_commands_work_in_a_system_without_proc(tmp_path):
     hidden = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs none /proc && exec "$@"', "sh"]
     try:
@@ -118,6 +119,7 @@ def without_fork(folder, *words):
     return subprocess.run(command, capture_output=True, text=True, cwd=folder, check=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "what"),
     [
@@ -132,12 +134,14 @@ def test_without_fork_a_test_of_code_says_in_one_line_to_use_wsl(tmp_path, words
     assert done.stderr == f"error: {what} needs Linux or macOS; on Windows, run it in WSL\n"
 
 
+@pytest.mark.slow
 def test_without_fork_a_function_that_tests_code_names_wsl():
     script = "import os; del os.fork; from quorate import api; api.conform('raft')"
     done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True)
     assert done.stderr.endswith("conform() needs Linux or macOS; on Windows, run it in WSL\n")
 
 
+@pytest.mark.slow
 def test_without_fork_a_project_has_its_specs_judged(tmp_path):
     assert without_fork(tmp_path, "init", ".").returncode == 0
     done = without_fork(tmp_path, "ci")
@@ -145,6 +149,7 @@ def test_without_fork_a_project_has_its_specs_judged(tmp_path):
     assert "run it in WSL" in " ".join(done.stdout.split())
 
 
+@pytest.mark.slow
 def test_on_windows_the_plugin_leaves_other_tests_alone(tmp_path):
     (tmp_path / "test_other.py").write_text("def test_other():\n    assert True\n")
     script = f"{WINDOWS}sys.exit(pytest.main(['-p', 'quorate']))"

@@ -96,6 +96,7 @@ def test_an_outer_scope_outlasts_an_inner_one(run):
         run(work)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_cpu", [True, False])
 def test_a_stuck_call_that_swallows_its_error_gets_another(run, is_cpu):
     def work():
@@ -126,6 +127,7 @@ def test_scopes_around_the_code_of_users_leave_them_the_alarm(scope, monkeypatch
     assert signal.alarm(0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_cpu", [True, False])
 def test_a_stuck_call_that_has_cancelled_its_alarm_is_ended(is_cpu):
     with ending_stuck_calls(lambda: 1, 0.05, Ended, is_cpu=is_cpu), suppress(Ended):
@@ -141,6 +143,7 @@ def test_ticks_do_not_go_through_a_mock_of_sleep(monkeypatch):
     assert not pauses
 
 
+@pytest.mark.slow
 def test_calls_that_return_are_not_stuck(run):
     calls = [None, None, 1, 2, None, 2, 3]
 

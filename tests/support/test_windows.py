@@ -21,9 +21,12 @@ QUORATE = WINDOWS, "-m", "quorate.cli.main"
 STREAMS = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
 STREAMS |= {"encoding": "utf-8", "errors": "replace"}
 
-pytestmark = pytest.mark.skipif(
-    not WINDOWS.exists(), reason="it needs Wine: QUORATE_WINDOWS names no Python"
-)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(
+        not WINDOWS.exists(), reason="it needs Wine: QUORATE_WINDOWS names no Python"
+    ),
+]
 
 COUNT = r"""---- MODULE Count ----
 EXTENDS Naturals

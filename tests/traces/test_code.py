@@ -21,6 +21,7 @@ from quorate.traces.display.code import as_code
 STEPS = 12
 
 
+@pytest.mark.slow
 def test_runs_of_all_kinds_of_specs_end_in_the_same_state() -> None:
     """Messages, choices, several starts, bags, sequences, options."""
     for spec, parameters in SPECS:
@@ -37,6 +38,7 @@ def test_runs_of_all_kinds_of_specs_end_in_the_same_state() -> None:
         assert names["spec"]._state() == trace.states[-1]
 
 
+@pytest.mark.slow
 def test_it_ends_in_what_the_trace_claims() -> None:
     model = find("lock-service")
     instance, properties = instance_of(model, model.instance("K02-token-given-twice"))

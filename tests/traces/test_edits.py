@@ -55,6 +55,7 @@ def test_the_terminal_and_the_page_show_the_part_that_changed(before, after, exp
 LISTS = st.lists(st.integers(0, 3), min_size=1, max_size=7).map(tuple)
 
 
+@pytest.mark.slow
 @given(LISTS, LISTS)
 def test_the_edits_of_a_list_lead_to_the_new_list(before, after):
     found = [(int(edit.field[1:-1]), edit) for edit in edits(before, after, "")]

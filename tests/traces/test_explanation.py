@@ -83,6 +83,7 @@ def changed(spec, nodes, state, lines, random):
     return made
 
 
+@pytest.mark.slow
 @shallow_cases("Cluster")
 @pytest.mark.parametrize("spec", [Cluster, PlainCluster])
 def test_changing_only_unmarked_values_leaves_a_claim_false(spec):

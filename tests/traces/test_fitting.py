@@ -24,6 +24,7 @@ from quorate.traces.display.render import console_for, print_lines
 from quorate.traces.formatting import GenericRecord
 
 
+@pytest.mark.slow
 @given(st.text("ab,  語\n\t", max_size=200), st.integers(10, 60))
 @example("        a語", 10)
 def test_wrapped_text_fits_and_keeps_every_character(text, width):
@@ -65,6 +66,7 @@ def counting(steps, loop=None):
     return Trace(("read", "other"), states, labels, TraceMeta("any"), loop)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", [0, 1, 3, 9, 10, 11, 40, 500])
 @pytest.mark.parametrize("has_loop", [False, True])
 def test_each_step_of_a_sketch_is_shown_or_counted(steps, has_loop):

@@ -110,6 +110,7 @@ UNITS: tuple[object, ...] = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("unit", UNITS)
 def test_a_variant_without_payload_is_read_as_any_tool_writes_it(
     tmp_path: Path, unit: object

@@ -89,6 +89,7 @@ def test_the_states_explored_come_back_and_may_be_missing() -> None:
     assert "explored" not in written(plain)["#meta"]
 
 
+@pytest.mark.slow
 @given(st.data())
 @settings(suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large])
 def test_every_value_of_every_type_comes_back(data: st.DataObject) -> None:
@@ -104,6 +105,7 @@ def test_every_value_of_every_type_comes_back(data: st.DataObject) -> None:
     assert codec.recognise(described, "x") == value
 
 
+@pytest.mark.slow
 @given(st.data())
 @settings(suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large])
 def test_itf_py_reads_what_we_write_and_we_read_what_it_writes(data: st.DataObject) -> None:
@@ -446,6 +448,7 @@ ODD: st.SearchStrategy[object] = st.sampled_from(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from(PLACES), ODD), min_size=1, max_size=3))
 @settings(max_examples=400)
 def test_a_file_edited_anyhow_is_read_or_refused(edits: list[tuple[list[Any], object]]) -> None:

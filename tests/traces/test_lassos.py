@@ -43,6 +43,7 @@ def courier(switch=""):
     return instantiate(Courier, {switch: True} if switch else {})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("switch", "claim", "steps", "answer", "told"),
     [

@@ -61,6 +61,7 @@ def ends(model):
     return [(event.source, event.target) for event in events_of(counterexample.trace)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "sender", "receiver"),
     [
@@ -136,6 +137,7 @@ def write_store(lines):
     Path("manifest.toml").write_text(f'[model]\nname="store"\ntitle="S"\nspec="Store.tla"\n{lines}')
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lines", "actors"),
     [
@@ -227,6 +229,7 @@ def losing(kind):
     return {"        self.is_over = True": "        require(False)", LOSES: body}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "arrows"),
     [
@@ -358,6 +361,7 @@ Inv == ~done
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("about", "actors", "reply"),
     [

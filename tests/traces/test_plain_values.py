@@ -62,6 +62,7 @@ CASES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "same", "other"), CASES)
 def test_only_an_equal_value_agrees(kind: str, same: str, other: str) -> None:
     instance = instance_of(f"{HEAD}    value: {kind} = {same}\n\nSHOWN = {same}, {other}\n")

@@ -270,6 +270,7 @@ def test_nothing_in_a_text_is_syntax() -> None:
     assert escape("the end of Ending") == "the #101;nd of Ending"
 
 
+@pytest.mark.slow
 @given(st.text())
 def test_escaped_text_is_the_text(text: str) -> None:
     coded = escape(text)
@@ -302,6 +303,7 @@ def test_a_long_list_shows_only_what_changed() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_the_middle_of_a_long_trace_is_left_out() -> None:
     text = render_text(appending(300))
     assert text.count("250 steps left out") == 2

@@ -65,6 +65,7 @@ def test_it_tells_classes_of_one_name_apart(tmp_path: Path, monkeypatch) -> None
 RAISES = "type('Odd', (), {'__getattr__': lambda self, name: {}[name]})()"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "value",
     [
@@ -82,6 +83,7 @@ def test_there_is_none_where_a_value_cannot_be_told(tmp_path: Path, value: str) 
     assert digest(tmp_path, SPEC.replace("made(MOST)", value), limits) is None
 
 
+@pytest.mark.slow
 def test_the_models_of_the_suite_have_one() -> None:
     models = [registry.from_manifest(manifest) for manifest in registry.manifests().values()]
     found = {model.name: of(model) for model in models}
@@ -105,6 +107,7 @@ def test_an_object_counts_by_its_attributes_unless_it_has_slots(
     assert found[0] == found[2] != found[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["raft", "paxos-system", "two-phase-commit-system"])
 def test_code_with_a_codec_has_one(name: str) -> None:
     model = registry.find(name)

@@ -29,6 +29,8 @@ from quorate.support import lifeline
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import sample
 
+pytestmark = pytest.mark.slow
+
 SPEC = '''
 from __future__ import annotations
 

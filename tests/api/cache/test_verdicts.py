@@ -72,6 +72,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("what", CHANGES)
 def test_what_a_change_affects_is_judged_again(tmp_path: Path, what: str) -> None:
     changes, affected = CHANGES[what]
@@ -202,6 +203,7 @@ def test_another_engine_answers_for_itself(tmp_path: Path, monkeypatch: pytest.M
     assert not any(one.cached for one in judged(tmp_path).values())
 
 
+@pytest.mark.slow
 def test_a_damaged_entry_is_none(tmp_path: Path, own_cache: Path) -> None:
     before = judged(tmp_path)
     entries = {path: path.read_bytes() for path in own_cache.glob("*.verdict")}
@@ -254,6 +256,7 @@ class Six(Spec):
 """
 
 
+@pytest.mark.slow
 def test_two_classes_of_a_file_do_not_answer_for_each_other(quorate: Quorate) -> None:
     write(Path("a"), "one.py", TWO)
     write(Path("b"), "one.py", TWO)

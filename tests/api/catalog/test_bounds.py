@@ -29,6 +29,7 @@ def settled(model: Model, *flaws: str, **options: object) -> CheckSettings:
     return resolve_settings(model, flaws=flaws, shown=True, **options)  # type: ignore[arg-type]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", MODELS)
 def test_every_flaw_is_looked_for_where_it_shows(name: str) -> None:
     model = MODELS[name]

@@ -93,6 +93,7 @@ def test_a_check_without_flaws_runs_none_of_their_code(quorate):
     assert "3 distinct" in quorate("check", "counter").out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -119,6 +120,7 @@ def test_a_parameter_of_the_flaws_is_not_ignored(quorate):
     assert "4 distinct" in quorate("check", "counter", "--set", "late=true").out
 
 
+@pytest.mark.slow
 def test_no_built_in_spec_depends_on_its_flaws():
     assert not [name for name in registry.manifests() if needs_flaws(registry.find(name).spec, {})]
 

@@ -73,12 +73,14 @@ def outcome(spec="tally.py", against="driver.py:Adapter"):
     return api.conform(spec, against=against, stages="transitions", workers=1).outcome
 
 
+@pytest.mark.slow
 def test_a_function_that_was_edited_before_the_first_call_is_imported_again():
     import_module("driver")
     write("adding.py", WRONG)
     assert outcome() == "diverged"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stays_imported", [False, True])
 def test_bytecode_of_the_same_time_and_size_is_not_trusted(stays_imported, monkeypatch):
     monkeypatch.setattr(sys, "dont_write_bytecode", False)
@@ -89,6 +91,7 @@ def test_bytecode_of_the_same_time_and_size_is_not_trusted(stays_imported, monke
     assert outcome() == "diverged"
 
 
+@pytest.mark.slow
 def test_a_patch_is_in_force_for_an_object_and_not_for_a_name():
     import_module("adding").STEP = 2
     assert outcome() == "conforms"
@@ -104,6 +107,7 @@ def test_the_importers_of_a_reloaded_module_are_imported_again(refresh):
     assert api.check("tally.py", engine="python").outcome == "violated"
 
 
+@pytest.mark.slow
 def test_an_edit_outside_the_project_counts(tmp_path, monkeypatch):
     os.renames("adding.py", "../library/adding.py")
     monkeypatch.syspath_prepend(tmp_path / "library")
@@ -113,6 +117,7 @@ def test_an_edit_outside_the_project_counts(tmp_path, monkeypatch):
     assert outcome() == "diverged"
 
 
+@pytest.mark.slow
 def test_projects_may_have_namespace_packages_of_the_same_name(monkeypatch):
     make_project("../other", WRONG)
     for folder in (".", "../other"):
@@ -123,6 +128,7 @@ def test_projects_may_have_namespace_packages_of_the_same_name(monkeypatch):
     assert outcome() == "conforms"
 
 
+@pytest.mark.slow
 def test_the_caller_does_not_get_the_modules_of_another_project():
     make_project("../other", WRONG)
     assert outcome("../other/tally.py", "../other/driver.py:Adapter") == "diverged"
@@ -203,12 +209,14 @@ def doubted_files(spec="tally.py", against="driver.py:Adapter"):
     return [os.path.relpath(subject.split()[0]) for subject in subjects]
 
 
+@pytest.mark.slow
 def test_a_file_beside_the_spec_that_hides_one_beside_the_adapter_is_a_doubt():
     make_project("../other", WRONG)
     assert doubted_files() == []
     assert doubted_files(against="../other/driver.py:Adapter") == ["adding.py"]
 
 
+@pytest.mark.slow
 def test_a_constant_of_the_code_that_was_edited_since_its_import_counts():
     import_module("adding")
     write("adding.py", RIGHT.replace("STEP = 1", "STEP = 2"))
@@ -223,6 +231,7 @@ def test_a_constant_of_a_spec_that_may_have_been_edited_since_its_import_is_a_do
     assert [doubt.kind.name for doubt in doubts if "pace.py" in doubt.subject] == ["OTHER_MODULE"]
 
 
+@pytest.mark.slow
 def test_code_does_not_get_a_module_that_only_an_earlier_project_has():
     make_project("../other", RIGHT)
     os.remove("adding.py")

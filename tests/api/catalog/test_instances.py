@@ -25,7 +25,7 @@ from quorate.checkers.specs.explorer import jit_tiers
 from quorate.cli.commands import listing
 from quorate.cli.terminal.detail import Verbosity, detailed
 from quorate.support.results import Status
-from quorate.tests.depth import by_depth, sample
+from quorate.tests.depth import by_depth, quick_cases, sample
 from quorate.traces import Trace, TraceMeta
 
 MANIFESTS = list(registry.manifests().values())
@@ -39,6 +39,7 @@ def test_the_models_of_atomic_commitment_are_registered() -> None:
     assert {"transaction-commit", "two-phase-commit", *systems} <= {m.name for m in MANIFESTS}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("manifest", MANIFESTS, ids=lambda manifest: manifest.name)
 def test_what_a_manifest_names_is_there(manifest: Manifest) -> None:
     model = registry.from_manifest(manifest)
@@ -55,6 +56,7 @@ def test_what_a_manifest_names_is_there(manifest: Manifest) -> None:
         assert model.adapter(implementation.name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("manifest", MANIFESTS, ids=lambda manifest: manifest.name)
 def test_nothing_asked_for_is_a_fast_instance_that_is_as_expected(manifest: Manifest) -> None:
     model = registry.from_manifest(manifest)
@@ -83,6 +85,12 @@ def few() -> list[tuple[Model, InstanceEntry]]:
     return [*((model, model.instances[0]) for model in MODELS), *sample(violated, 10)]
 
 
+@quick_cases(
+    "raft-core/proto-0",
+    "batch/non-atomic-final-write",
+    "multi-paxos-flexible/disjoint-quorums",
+    "percolator/two-stay-down",
+)
 @pytest.mark.parametrize(
     ("model", "entry"),
     [
@@ -179,6 +187,7 @@ def test_a_surprise(change: dict[str, object], surprise: str) -> None:
     assert surprise in found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("manifest", MANIFESTS, ids=lambda manifest: manifest.name)
 def test_the_symmetry_of_instances_is_shown(
     manifest: Manifest, capsys: pytest.CaptureFixture[str], monkeypatch

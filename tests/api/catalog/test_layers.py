@@ -64,6 +64,7 @@ def folder(quorate: Quorate) -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "name", "also"),
     [
@@ -87,6 +88,7 @@ def test_raft_gets_the_given_options_and_no_others(options: str, name: str, also
     )  # raises if an assumption fails
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "changed"),
     [
@@ -142,6 +144,7 @@ def test_properties_that_the_layer_lacks_are_named() -> None:
     assert "ElectionSafety" not in lacking
 
 
+@pytest.mark.slow
 def test_other_commands_select_it_too(quorate: Quorate) -> None:
     timed = ("lock", "--set", "timed=true")
     assert "Timed.tla" in quorate("export", *timed, "--to", "tla").out
@@ -160,6 +163,7 @@ def test_other_commands_select_it_too(quorate: Quorate) -> None:
     )
 
 
+@pytest.mark.slow
 def test_the_implementation_follows_the_model(quorate: Quorate) -> None:
     words = "conform raft --against raft --flaw leader_grants_prevote --max-states 5 --json -"
     found = quorate(*words.split()).json
@@ -173,6 +177,7 @@ def test_auxiliary_specs_are_not_layers(name: str) -> None:
     assert select_layer(find("lock"), None, ["timed=true"])[0].name == "timed"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "words", "message"),
     [

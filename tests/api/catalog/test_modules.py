@@ -43,6 +43,7 @@ def violated(ran):
     return [violation["property"] for violation in ran.json["violations"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setting", "states"),
     [
@@ -84,6 +85,7 @@ def test_assumptions_are_about_the_overridden_constants(check):
     assert (check().status, check("--set", "Turns=3").status) == (2, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words",
     [
@@ -121,6 +123,7 @@ def test_deadlock_is_checked_unless_the_configuration_or_a_selection_says_no(che
     assert check("--property", "Exclusive").status == 0
 
 
+@pytest.mark.slow
 def test_a_switch_overrides_the_configuration_about_deadlock(quorate, check):
     assert violated(check("--deadlock", "--property", "Exclusive")) == ["deadlock"]
     assert "not as the manifest says" not in quorate("check", "lock", "--deadlock").out
@@ -134,6 +137,7 @@ def test_a_switch_overrides_the_configuration_about_deadlock(quorate, check):
     assert check("--no-deadlock", "--property", "deadlock").status == 2
 
 
+@pytest.mark.slow
 def test_an_instance_overrides_the_configuration_about_deadlock(quorate, check):
     edit("Lock.cfg", "CHECK_DEADLOCK FALSE", "")
     edit("manifest.toml", "distinct = 7", "distinct = 7\ndeadlock = false")
@@ -155,6 +159,7 @@ def test_a_property_is_selected_with_all_its_parts(check):
     assert (ran.status, sorted(ran.json["properties"])) == (0, ["Ends_1", "Ends_2"])
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("no_manifest")
 @pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize(
@@ -184,6 +189,7 @@ def test_json_has_the_keys_of_a_class(quorate):
         assert ours.get("models", [ours])[0].keys() == theirs.get("models", [theirs])[0].keys()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words",
     [
@@ -314,6 +320,7 @@ def test_names_are_completed(model):
         assert list(completions(f"quorate check {model} {words}")) == [name]
 
 
+@pytest.mark.slow
 def test_a_small_module_needs_no_compiler():
     command = [sys.executable, "-X", "importtime", "-m", "quorate.cli.main", "check", "Lock.tla"]
     imported = subprocess.run(command, capture_output=True, text=True, check=True).stderr
@@ -332,6 +339,7 @@ def test_a_claim_may_have_the_name_of_the_check_for_deadlocks(check, keyword, fo
     assert check().json["verdict"] == verdict
 
 
+@pytest.mark.slow
 def test_a_deep_formula_is_explained_and_changed(check):
     deep = " + 0" * 450
     edit("Lock.tla", "turns < Turns", f"turns{deep} < Turns")

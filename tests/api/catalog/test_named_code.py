@@ -35,6 +35,7 @@ def renamed(trace: Path, model: str) -> Path:
     return trace
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["{0}/elsewhere/lock.py:Lock", "{0}/elsewhere/lock.py", "lock:Lock"]
 )
@@ -88,6 +89,7 @@ def test_a_package_is_own_where_all_of_it_is(
     assert "--model parts.there:Lock" in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["linked.py:Lock", "parts.linked:Lock", "parts.inner.lock:Lock"])
 def test_a_link_is_where_it_leads(
     quorate: Quorate, trace: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
@@ -102,6 +104,7 @@ def test_a_link_is_where_it_leads(
     assert f"--model {name}" in ran.err
 
 
+@pytest.mark.slow
 def test_a_report_shows_the_counterexamples_of_the_models_that_it_is_given(
     quorate: Quorate, trace: Path, tmp_path: Path
 ) -> None:

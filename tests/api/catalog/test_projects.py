@@ -26,6 +26,7 @@ def project(quorate: Quorate) -> Path:
     return write(Path(), "pyproject.toml", PROJECT).absolute().parent
 
 
+@pytest.mark.slow
 @shallow_cases("src/inner")
 @pytest.mark.parametrize("folder", [".", "specs", "src/inner"])
 def test_every_command_knows_the_names_of_a_project(
@@ -49,6 +50,7 @@ def test_every_command_knows_the_names_of_a_project(
     assert quorate("replay", project / folder / "quorate-traces").status == 0
 
 
+@pytest.mark.slow
 def test_a_manifest_is_enough(
     quorate: Quorate, project: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -61,6 +63,7 @@ def test_a_manifest_is_enough(
     assert quorate("check", "raft-votes", "--max-states", 1).status == 3
 
 
+@pytest.mark.slow
 def test_the_list_has_a_line_for_each_model(quorate: Quorate, project: Path) -> None:
     ran = quorate("list", "-v")
     names = [line.split()[0] for line in ran.out.splitlines() if line.startswith("  ")]

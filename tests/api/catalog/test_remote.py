@@ -58,6 +58,7 @@ def test_an_exception_says_if_it_comes_from_the_code(monkeypatch: pytest.MonkeyP
     assert [getattr(error, "by_code", None) for _, error in found] == [True, False]
 
 
+@pytest.mark.slow
 def test_a_trace_is_reproduced_there_as_it_is_here(tmp_path: Path) -> None:
     loaded = load(CORPUS / "raft" / "R01-vote-not-persisted.itf.json")
     remote = RemoteAdapter("raft", "raft", tmp_path)
@@ -70,6 +71,7 @@ def test_a_trace_is_reproduced_there_as_it_is_here(tmp_path: Path) -> None:
         assert there.outcome is outcome
 
 
+@pytest.mark.slow
 def test_sessions_are_copied_there(tmp_path: Path) -> None:
     model = registry.find("raft")
     parameters = {"servers": 2, "values": 1, "max_log": 0}
@@ -79,12 +81,14 @@ def test_sessions_are_copied_there(tmp_path: Path) -> None:
     assert found.forbidden.attempts > 0
 
 
+@pytest.mark.slow
 def test_modules_in_the_folder_come_first(tmp_path: Path) -> None:
     (tmp_path / "pysyncobj.py").write_text("raise ImportError('this one')", encoding="utf-8")
     with pytest.raises(UsageError, match="this one"):
         RemoteAdapter("pysyncobj", "pysyncobj", tmp_path)
 
 
+@pytest.mark.slow
 def test_a_process_that_has_ended_is_an_error(tmp_path: Path) -> None:
     remote = RemoteAdapter("raft", "raft", tmp_path)
     session = remote.start({"servers": 2, "values": 1}, ()).fork()
@@ -101,6 +105,7 @@ def test_a_process_whose_adapter_hangs_is_ended(monkeypatch: pytest.MonkeyPatch)
     assert process.returncode == -signal.SIGKILL
 
 
+@pytest.mark.slow
 def test_torn_and_half_refused_steps_are_judged_there_as_here(tmp_path):
     model = registry.find("two-phase-commit-system")
     name = "two-phase-commit"

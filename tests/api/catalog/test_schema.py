@@ -44,6 +44,7 @@ def test_it_is_a_schema_with_a_description_of_each_key():
     assert all(has for _, has in described)
 
 
+@pytest.mark.slow
 def test_every_manifest_of_the_repository_is_valid():
     folders = ("models", "cli", "tests", "benchmarks")
     files = [file for folder in folders for file in manifests_in(ROOT / folder, "**")]
@@ -125,6 +126,7 @@ def changed(family, key, value):
     return table
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("family", ["model", *manifest.FAMILIES])
 def test_both_refuse_a_key_that_is_misspelt_missing_or_of_the_wrong_type(family, tmp_path):
     file = tmp_path / "manifest.toml"
@@ -140,6 +142,7 @@ def test_both_refuse_a_key_that_is_misspelt_missing_or_of_the_wrong_type(family,
         assert problems(table), (key, value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "table",
     [

@@ -41,6 +41,7 @@ def initial(instance: Instance) -> dict[str, object]:
     return dict(zip((one.name for one in instance.ir.variables), state, strict=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lines", "value"),
     [

@@ -111,6 +111,7 @@ def test_an_instance_and_what_is_added_to_it(lock: str, tmp_path: Path) -> None:
     assert settings.resolve_settings(model, instance="three").symmetry is False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "complaint"),
     [
@@ -139,6 +140,7 @@ def test_an_unknown_instance_is_refused(lock: str, tmp_path: Path) -> None:
         settings.resolve_settings(registry.find(lock), instance="thre")
 
 
+@pytest.mark.slow
 def test_who_else_has_what_is_not_known_is_said() -> None:
     raft = registry.find("raft")
     with pytest.raises(UsageError) as refused:

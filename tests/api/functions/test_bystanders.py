@@ -42,6 +42,7 @@ def on_the_loop(function):
     asyncio.get_running_loop().call_soon(function)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("run", [in_a_thread, on_the_loop])
 @pytest.mark.parametrize(
     ("whose", "expected"), [("caller", "conforms"), ("code", "diverged"), ("sent", "diverged")]

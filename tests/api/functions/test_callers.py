@@ -101,6 +101,7 @@ def in_a_task(call):
     return asyncio.run(main())
 
 
+@pytest.mark.slow
 @shallow_cases(
     "plainly-Control.IN_PROCESS", "in_a_thread-Control.SCHEDULED", "in_a_task-Control.IN_PROCESS"
 )
@@ -130,6 +131,7 @@ def test_a_trace_is_replayed_in_each_of_its_forms():
     assert "give it again" in api.replay(found.path).reason
 
 
+@pytest.mark.slow
 def test_a_replay_without_code_says_what_has_run_and_cannot_clear_a_divergence():
     violated = api.check("lease", flaws=["impatient"])
     assert "only the spec has run" in str(api.replay(violated))
@@ -139,6 +141,7 @@ def test_a_replay_without_code_says_what_has_run_and_cannot_clear_a_divergence()
         api.replay(diverged)
 
 
+@pytest.mark.slow
 def test_a_run_that_only_cpython_has_is_replayed():
     write(Path(), "mirror.py", MIRROR)
     result = api.check("mirror.py", confirm="all")
@@ -160,6 +163,7 @@ def test_calls_from_several_threads_take_turns_and_keep_their_own_results():
     assert len(list(groupby(speakers))) == 3
 
 
+@pytest.mark.slow
 def test_an_endless_step_is_given_up_in_a_thread_too(monkeypatch):
     monkeypatch.setattr(failures, "PATIENCE", 0.3)
     write(Path(), "turns.py", edited(FILES["turns.py"], ("self.free = True", "while True: pass")))
@@ -183,6 +187,7 @@ def test_other_threads_print_and_log_while_a_spec_may_not(capsys, caplog):
     assert caplog.messages == ["other"]
 
 
+@pytest.mark.slow
 @shallow_cases("True")
 @pytest.mark.parametrize("imported_first", [False, True])
 def test_a_call_sees_the_files_as_they_are_now(imported_first):
@@ -198,6 +203,7 @@ def test_a_call_sees_the_files_as_they_are_now(imported_first):
     assert own in (None, sys.modules.get("adapter"))
 
 
+@pytest.mark.slow
 @shallow_cases("True")
 @pytest.mark.parametrize("imported_first", [False, True])
 def test_projects_may_have_modules_of_the_same_names(imported_first):
@@ -243,6 +249,7 @@ print([name for name in ("rich", "typer", "quorate.cli") if name in sys.modules]
 """
 
 
+@pytest.mark.slow
 def test_a_script_runs_once_and_gets_neither_output_nor_the_command_line():
     write(Path(), "server.py", BROKEN_SERVER)
     write(Path(), "script.py", FILES["lease.py"] + SCRIPT)
@@ -251,6 +258,7 @@ def test_a_script_runs_once_and_gets_neither_output_nor_the_command_line():
     assert ran.stdout.splitlines() == ["begun", *["1 True True"] * 4, "[]"]
 
 
+@pytest.mark.slow
 def test_a_script_that_has_imported_the_code_can_mutate_it():
     script = """from adapter import Adapter
 from quorate import api
@@ -310,6 +318,7 @@ def test_a_wrong_call_is_refused(call, message):
         call()
 
 
+@pytest.mark.slow
 def test_a_saved_race_that_passes_under_another_hash_seed_carries_a_doubt(monkeypatch):
     racy = (
         "        self.owner = client\n",
@@ -331,6 +340,7 @@ def test_a_saved_race_that_passes_under_another_hash_seed_carries_a_doubt(monkey
     assert "STALE_SCHEDULE" in doubts()
 
 
+@pytest.mark.slow
 def test_the_counterexamples_of_a_project_outlast_their_files_and_the_folder(monkeypatch):
     write(Path(), "server.py", BROKEN_SERVER)
     result = api.ci(cache=False)

@@ -17,6 +17,7 @@ from quorate import api
 from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.tests.cli import specs
 from quorate.tests.cli.terminal.project import FILES
+from quorate.tests.depth import quick_cases
 from quorate.tests.imports import forgetting
 
 pytestmark = pytest.mark.usefixtures("shared_interception")
@@ -207,6 +208,7 @@ def timeless(value):
     return re.sub(r"[\d.]+ s\b", "some time", value) if isinstance(value, str) else value
 
 
+@quick_cases("infer turns.py: 1", "translate *", "measure: 2")
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.command}: {case.status}")
 def test_a_function_gives_the_verdict_of_its_command(case, quorate, capfd):
     for file, text in {**FILES, "mirror.py": MIRROR}.items():
@@ -237,6 +239,7 @@ def test_a_function_gives_the_verdict_of_its_command(case, quorate, capfd):
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.slow
 def test_export_gives_the_text_that_its_command_writes(quorate, capfd):
     specs.write(Path(), "turns.py", FILES["turns.py"])
     ran = quorate("export", "turns.py", "--to", "tla", "--out", "theirs")

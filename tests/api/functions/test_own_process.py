@@ -56,6 +56,7 @@ CALLS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("call", CALLS.values(), ids=CALLS)
 def test_each_call_imports_the_code_with_its_data_as_they_are_now(call):
     write("adding.py", READING)
@@ -67,6 +68,7 @@ def test_each_call_imports_the_code_with_its_data_as_they_are_now(call):
     assert call().status is api.Status.VIOLATED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [RIGHT, READING], ids=["plain", "reading"])
 def test_code_that_stays_imported_with_the_given_spec_is_doubted_if_it_has_read_data(code):
     write("adding.py", code)
@@ -76,6 +78,7 @@ def test_code_that_stays_imported_with_the_given_spec_is_doubted_if_it_has_read_
     assert any("keeps the data" in doubt.subject for doubt in doubts) == (code is READING)
 
 
+@pytest.mark.slow
 def test_the_caller_neither_imports_the_code_nor_gets_its_classes():
     write("adding.py", "class Odd: pass\ndef added(count): return Odd()\n")
     write("program.py", "import adding\ndef main(): raise ValueError(adding.Odd())\n")
@@ -99,6 +102,7 @@ def test_a_result_comes_back_whole():
     assert "<" in named._repr_html_()
 
 
+@pytest.mark.slow
 def test_progress_and_output_reach_the_caller():
     write("adding.py", f"{RIGHT}print('imported')\n")
     heard = []
@@ -130,6 +134,7 @@ def test_code_that_cannot_be_imported_twice_is_taken_from_the_caller_with_a_doub
         conformed()
 
 
+@pytest.mark.slow
 def test_a_call_that_keeps_the_interpreters_lock_is_given_up(monkeypatch):
     monkeypatch.setattr("quorate.api.running.conform.STEP_LIMIT", 0.5)
     monkeypatch.setattr("quorate.harness.lockstep.timeouts.OVERTIME", 1.0)
@@ -138,6 +143,7 @@ def test_a_call_that_keeps_the_interpreters_lock_is_given_up(monkeypatch):
         conformed()
 
 
+@pytest.mark.slow
 def test_code_that_ends_its_process_does_not_pass():
     write("adding.py", "import os\ndef added(count): os._exit(0)\n")
     with pytest.raises(api.LimitReached, match="ended with exit status 0"):
@@ -177,6 +183,7 @@ def wait_for(file):
         time.sleep(0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("send", [os.killpg, os.kill])
 def test_sigterm_interrupts_a_search_whoever_gets_it(send):
     busy = """

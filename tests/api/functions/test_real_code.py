@@ -28,6 +28,7 @@ from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.stress.test_maelstrom import NODE
 from quorate.tests.cli.terminal.project import FILES
+from quorate.tests.depth import quick_cases
 
 pytestmark = pytest.mark.usefixtures("quorate", "shared_interception")
 TWICE = [{"event": "enter"}, '{"event": "enter"}']
@@ -99,6 +100,7 @@ def contradicting_logs(monkeypatch):
     monkeypatch.setattr("quorate.runtime.postgres.resolve.resolve", resolve)
 
 
+@quick_cases("a_wrong_node-violated-in_loop")
 @pytest.mark.usefixtures("contradicting_logs")
 @pytest.mark.parametrize("caller", [in_thread, in_loop])
 @pytest.mark.parametrize(
@@ -202,6 +204,7 @@ def test_a_target_keeps_the_flaws_that_it_has():
     assert with_settings(flawed, ["nodes=5"], []).values["flaw"] == ["forgetful"]
 
 
+@pytest.mark.slow
 def test_event_logs_are_validated_with_the_options_of_the_target():
     for name in ("lease.py", "bad.ndjson"):
         Path(name).write_text(FILES[name])
@@ -220,6 +223,7 @@ def test_a_run_without_a_validator_has_a_doubt():
     assert [doubt.kind for doubt in run.omissions if doubt.is_doubt] == [OmissionKind.UNJUDGED_RUN]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("seed", "change", "is_doubted"),
     [
@@ -242,6 +246,7 @@ def test_a_schedule_that_passes_under_other_hashes_is_doubted(
     assert (OmissionKind.STALE_SCHEDULE in [doubt.kind for doubt in result.doubts]) == is_doubted
 
 
+@pytest.mark.slow
 def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
     def installed(package, version):
         metadata = tmp_path / version / "site-packages" / f"{package}-{version}.dist-info"

@@ -19,6 +19,8 @@ from quorate.tests.cli.specs import write
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.depth import shallow_cases
 
+pytestmark = pytest.mark.slow
+
 RATES = {"enter": timedelta(minutes=3), "leave": "1 min"}
 
 

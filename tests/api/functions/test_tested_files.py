@@ -16,7 +16,7 @@ from quorate.tests.api.catalog.test_imports import (  # noqa: F401
     write,
 )
 
-pytestmark = pytest.mark.usefixtures("shared_interception")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_interception")]
 IMPLEMENTATION = 'implementations = [{ name = "code", adapter = "driver:Adapter" }]\n'
 MAKE = """
 def make():

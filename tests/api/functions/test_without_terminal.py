@@ -4,6 +4,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from quorate.tests.api.functions.test_commands_agree import FUNCTIONS, KEEPS_HOLDERS, LENDS_TWICE
 from quorate.tests.checkers.code.stress.test_maelstrom import NODE
 from quorate.tests.cli.commands.test_bisect import cache, trace  # noqa: F401
@@ -65,6 +67,7 @@ call(1, api.stress, maelstrom=sys.argv[2], workload=NeverRight, only=[], time_li
 """
 
 
+@pytest.mark.slow
 def test_every_function_works_without_the_command_line(trace):  # noqa: F811
     project = Path("lending")
     project.mkdir()

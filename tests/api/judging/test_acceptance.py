@@ -108,6 +108,7 @@ def with_doubt(monkeypatch):
     return add
 
 
+@pytest.mark.slow
 def test_a_new_doubt_stops_only_a_project_that_names_its_version(quorate, project, with_doubt):
     with_doubt(replace(OmissionKind.HIDDEN_STATE.of("valve"), since="0.4"))
     for strict, status in [(True, 0), ("0.4", 3)]:
@@ -118,6 +119,7 @@ def test_a_new_doubt_stops_only_a_project_that_names_its_version(quorate, projec
         assert [doubt["subject"] for doubt in doubts if doubt.get("since") == "0.4"] == ["valve"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("accepted", "present", "still_open"),
     [
@@ -138,12 +140,14 @@ def test_an_acceptance_follows_its_line(project, with_doubt, accepted, present, 
     assert still_open or not any(job.unneeded for job in jobs)
 
 
+@pytest.mark.slow
 def test_the_entry_to_paste_has_no_line_numbers(quorate, project, with_doubt):
     with_doubt(OmissionKind.PENDING_WORK.listing(["task tidy (a.py:3)", "task tidy (a.py:9)"]))
     project(LARGE, CODE)
     assert 'subjects = ["task tidy (a.py)"]' in quorate("ci").out
 
 
+@pytest.mark.slow
 def test_a_doubt_stops_only_a_strict_project(quorate, project):
     project(LARGE, CODE, strict=False)
     lenient = quorate("ci")
@@ -155,6 +159,7 @@ def test_a_doubt_stops_only_a_strict_project(quorate, project):
     assert strict.out.startswith("inconclusive: tank/large: pump: the project is strict")
 
 
+@pytest.mark.slow
 def test_every_output_is_inconclusive(quorate, project, monkeypatch):
     project(LARGE, CODE)
     monkeypatch.setenv("GITHUB_ACTIONS", "true")
@@ -171,6 +176,7 @@ def test_every_output_is_inconclusive(quorate, project, monkeypatch):
     assert "The checks are not complete" in Path("quorate-report.html").read_text()
 
 
+@pytest.mark.slow
 def test_the_printed_lines_need_only_a_reason(quorate, project):
     project(SMALL, CODE)
     entries = re.findall(r'(?ms)^\[\[accepted_doubts\]\]$.*?^because = ""$', quorate("ci").out)
@@ -197,6 +203,7 @@ def test_an_accepted_doubt_stays_visible_with_its_reason(quorate, project):
         assert [doubt["accepted"] for doubt in doubts] == ["only for claims"] * 2
 
 
+@pytest.mark.slow
 def test_one_subject_does_not_cover_another(quorate, project):
     project(LARGE, CODE, hidden("is_open"))
     ran = quorate("ci")
@@ -206,6 +213,7 @@ def test_one_subject_does_not_cover_another(quorate, project):
     assert quorate("ci").status == 0
 
 
+@pytest.mark.slow
 def test_one_item_of_a_list_does_not_cover_another(quorate, project, with_doubt):
     with_doubt(OmissionKind.PENDING_WORK.listing(["flush", "retry"]))
     entry = edited(hidden("flush"), ("hidden_state", "pending_work"))
@@ -215,6 +223,7 @@ def test_one_item_of_a_list_does_not_cover_another(quorate, project, with_doubt)
     assert 'subjects = ["retry"]' in ran.out
 
 
+@pytest.mark.slow
 def test_an_entry_covers_only_its_implementation_and_its_instances(quorate, project):
     other = edited(CODE, ('"pump"', '"other"'))
     project(LARGE, CODE, other, hidden() + 'implementation = "other"')
@@ -224,6 +233,7 @@ def test_an_entry_covers_only_its_implementation_and_its_instances(quorate, proj
     assert quorate("ci").out.startswith("inconclusive: tank/second:")
 
 
+@pytest.mark.slow
 def test_an_acceptance_that_is_not_needed_is_named(quorate, project):
     project(LARGE, CODE, hidden("is_open", "is_used", "level"), UNTAKEN)
     ran = quorate("ci", "--json", "j")
@@ -235,6 +245,7 @@ def test_an_acceptance_that_is_not_needed_is_named(quorate, project):
     assert "is no longer needed" in Path("quorate-report.html").read_text()
 
 
+@pytest.mark.slow
 def test_a_partial_run_names_no_acceptance(quorate, project):
     project(LARGE, SMALL, CODE, hidden(), UNTAKEN)
     assert "no longer needed" in quorate("ci").out
@@ -247,6 +258,7 @@ def test_a_partial_run_names_no_acceptance(quorate, project):
         assert "no longer needed" not in ran.out
 
 
+@pytest.mark.slow
 def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
     with_doubt(OmissionKind.CUT_SHORT.of("overlapping steps"))
     project(LARGE, CODE, hidden(), UNTAKEN)
@@ -256,6 +268,7 @@ def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
     assert "no longer needed" not in ran.out
 
 
+@pytest.mark.slow
 def test_a_strict_pass_says_why_a_doubt_has_not_stopped_it(quorate, project, with_doubt):
     note = "a lack of time does not stop a strict pass"
     with_doubt(OmissionKind.CUT_SHORT.of("overlapping steps"))
@@ -271,6 +284,7 @@ def test_a_strict_pass_says_why_a_doubt_has_not_stopped_it(quorate, project, wit
     assert note not in " ".join(quorate("ci", "--no-cache").out.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [OmissionKind.UNCRASHED_HOST, OmissionKind.UNINTERRUPTED])
 def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt, kind):
     project(LARGE, CODE, hidden())
@@ -282,6 +296,7 @@ def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project
     assert quorate("ci", "--no-cache").status == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "bug"),
     [
@@ -311,6 +326,7 @@ def test_a_doubt_that_shows_a_bug_leads_every_output(quorate, project, with_doub
     assert "code does what the design says" not in page
 
 
+@pytest.mark.slow
 def test_a_part_passes_exactly_if_the_whole_does(quorate, project):
     project(SMALL, LARGE)
     assert quorate("ci", "--part", "1/2").status == 0
@@ -318,6 +334,7 @@ def test_a_part_passes_exactly_if_the_whole_does(quorate, project):
     assert quorate("ci", "--part", "1/2").status == 3
 
 
+@pytest.mark.slow
 def test_code_without_an_instance_stops_a_strict_project(quorate, project):
     project(CODE)
     write(Path(), "tank.py", edited(SPEC, ("parameter(2, ", "parameter(")))
@@ -328,6 +345,7 @@ def test_code_without_an_instance_stops_a_strict_project(quorate, project):
     assert "1 implementation inconclusive" in ran.out
 
 
+@pytest.mark.slow
 def test_a_configuration_can_be_strict(quorate, project):
     project(SMALL, strict=False)
     write(Path(), "strict.toml", 'manifests = ["."]\nstrict = true')

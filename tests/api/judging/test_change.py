@@ -16,7 +16,7 @@ from quorate.api.judging.change.review import EarlierProject, outlines_of, revie
 from quorate.reports.changes import change_text, promise_text
 from quorate.tests.cli.commands.test_report import git
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 from quorate.tests.docs.test_pages import write
 from quorate.tests.reports.pages import Page
 
@@ -238,6 +238,7 @@ WEAKENINGS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_bug", [True, *when_deep(False)])
 @pytest.mark.parametrize("name", by_depth(list(WEAKENINGS)[:3], list(WEAKENINGS)))
 def test_an_old_promise_fails_exactly_if_the_design_has_the_bug(quorate, name, has_bug):
@@ -352,6 +353,7 @@ OTHERS = {
 }
 
 
+@quick_cases("fairness")
 @pytest.mark.parametrize("name", by_depth(list(OTHERS)[:4], list(OTHERS)))
 def test_a_change_is_named(quorate, name):
     before, after, expected = OTHERS[name]
@@ -360,6 +362,7 @@ def test_a_change_is_named(quorate, name):
     assert bool(review.omissions) == ("could not be checked" in words(review))
 
 
+@pytest.mark.slow
 def test_an_instance_that_is_gone_is_one_change(quorate):
     second = '[[instances]]\nname = "second"\nparameters = { clients = 1 }'
     review = reviewed([instance(second)], [(second, "")])
@@ -393,6 +396,7 @@ def commit():
     git("commit", "-qm", "A door", "--allow-empty")
 
 
+@pytest.mark.slow
 def test_every_summary_begins_with_the_old_promise(quorate, monkeypatch):
     put(('["manifest.toml"]', '["manifest.toml", "gate.toml"]'))
     write("gate.toml", FILES["manifest.toml"].replace('"door"', '"gate"'))

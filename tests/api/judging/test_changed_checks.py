@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 
 from .test_change import BUG, CLAIM, FAILS, PROCESS, WEAKER, member, reviewed, words
 
@@ -53,6 +53,7 @@ WEAKENINGS = {
 }
 
 
+@quick_cases("tightened-True")
 @pytest.mark.parametrize("has_bug", [True, False])
 @pytest.mark.parametrize("name", by_depth(list(WEAKENINGS)[:2], list(WEAKENINGS)))
 def test_an_old_check_fails_exactly_if_the_design_has_the_bug(quorate, name, has_bug):
@@ -63,6 +64,7 @@ def test_an_old_check_fails_exactly_if_the_design_has_the_bug(quorate, name, has
     assert has_bug or not review.omissions, words(review)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "reason"),
     [
@@ -77,6 +79,7 @@ def test_a_check_is_not_put_back_by_a_guess(quorate, old, new, reason):
     assert reason in words(review)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new"),
     [

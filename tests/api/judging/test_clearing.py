@@ -13,11 +13,12 @@ from quorate.api.functions.bisect import _attempt
 from quorate.api.running.replay import load
 from quorate.cli.testing import UnexpectedResult, replayed
 from quorate.tests.cli.specs import edited, write
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import quick_cases, shallow_cases, when_deep
 
 pytestmark = pytest.mark.usefixtures("no_lines_are_blamed")
 
 
+@quick_cases("R22-acks_all-1-flawed")
 @pytest.mark.parametrize(
     ("flaw", "code", "status", "evidence"),
     [
@@ -121,6 +122,7 @@ def counterexample(quorate, steps, hidden=(), *, spec=SPEC, flaws=("doubles",)) 
     return next(Path().rglob("*.itf.json"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [SPEC, edited(SPEC, UNCOMPILED)], ids=["compiled", "uncompiled"])
 @pytest.mark.parametrize(
     ("steps", "hidden", "status", "evidence"),
@@ -152,6 +154,7 @@ KEEPS_DEBT = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "book", "evidence"),
     [
@@ -179,6 +182,7 @@ def test_a_third_thing_is_listed_against_the_design_that_it_was_compared_with(qu
     assert "2 in the flawed design" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "evidence"),
     [
@@ -207,6 +211,7 @@ TUNES = """
     def no_new"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("acts_alone", "noted", "status", "doubts"),
     [(False, 1, 0, ["doubles"]), (True, 1, 0, []), (True, 3, 1, [])],
@@ -240,6 +245,7 @@ LIT = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("alone", "is_doubt"),
     [
@@ -299,6 +305,7 @@ class Adapter:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("slot", "evidence"),
     [
@@ -321,6 +328,7 @@ def test_the_answer_to_an_option_that_the_flaw_adds_decides(quorate, slot, evide
     assert (ran.status, ran.json["traces"][0]["evidence"]) == (evidence != "correct", evidence)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "is_bad", "verdict", "in_report"),
     [
@@ -348,6 +356,7 @@ def test_the_other_commands_and_the_fixture_agree(quorate, steps, is_bad, verdic
     assert ("does not have" in page) == (is_bad is False)
 
 
+@pytest.mark.slow
 @shallow_cases(
     "*-the code violates no_new_money-compiled",
     "*-the code only differs from the spec-uncompiled",
@@ -440,6 +449,7 @@ class Adapter:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("compiled", [True, False])
 @pytest.mark.parametrize(
     ("values", "broken", "not_judged"),

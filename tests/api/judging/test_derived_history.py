@@ -13,7 +13,7 @@ from quorate.api.running.replay import load
 from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import when_deep
 
-pytestmark = pytest.mark.usefixtures("no_lines_are_blamed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("no_lines_are_blamed")]
 SPEC = """
 from quorate.language import Spec, derives, flaw, invariant, request, require
 

@@ -13,6 +13,8 @@ from quorate.cli.testing import conformed
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
+pytestmark = pytest.mark.slow
+
 PROJECT = '[tool.quorate]\nmanifests = ["specs"]\nworkers = 1\n'
 CODE = '\n[[implementations]]\nname = "real"\nadapter = "real:Adapter"\n'
 WITHOUT_SWITCH = ADAPTER.replace('"steal" in flaws', "False")

@@ -31,6 +31,7 @@ def test_a_failure_is_reported_with_its_trace(quorate, monkeypatch):
     assert list(Path("quorate-traces").glob("*.conform.*"))
 
 
+@pytest.mark.slow
 def test_a_pass_is_neither_reported_nor_cached(quorate, monkeypatch):
     def swallow(_):
         with suppress(KeyboardInterrupt):
@@ -42,6 +43,7 @@ def test_a_pass_is_neither_reported_nor_cached(quorate, monkeypatch):
     assert [quorate("ci").status, quorate("ci").status] == [3, 3]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_finding", [False, True])
 def test_the_wait_ends_without_a_finding_or_at_a_second_interrupt(monkeypatch, has_finding):
     def work(_):
@@ -82,6 +84,7 @@ def interrupted_as_it_fails(monkeypatch):
     monkeypatch.setattr(processes, "_GRACE", 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stage", ["transitions", "larger"])
 def test_a_failure_is_kept_before_its_turn_has_ended(
     quorate, interrupted_as_it_fails, monkeypatch, stage
@@ -91,6 +94,7 @@ def test_a_failure_is_kept_before_its_turn_has_ended(
     assert (ran.status, "interrupted after a failure" in ran.err) == (1, True), ran
 
 
+@pytest.mark.slow
 def test_a_failure_is_named_if_its_campaign_does_not_answer(
     quorate, interrupted_as_it_fails, monkeypatch
 ):

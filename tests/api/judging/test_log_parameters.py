@@ -69,6 +69,7 @@ def validated(quorate, events: str, *options: str):
     return quorate("validate", "door.ndjson", "--model", "door.py", *options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("events", "options", "helpful"),
     [
@@ -106,6 +107,7 @@ IDLE = """\
 """
 
 
+@pytest.mark.slow
 def test_the_log_of_an_idle_raft_needs_heartbeats(quorate):
     write(Path(), "idle.ndjson", IDLE)
     options = "--model raft --set servers=3 --unlogged send_heartbeat"

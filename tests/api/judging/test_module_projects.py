@@ -18,6 +18,7 @@ from quorate.api.judging.specs import cases_of, judge, recalled
 from quorate.api.running.engines import CheckLimits
 from quorate.support.limits import Deadline
 from quorate.tests.cli.tla_project import FILES, configure, edit, write_project
+from quorate.tests.depth import quick_cases
 
 BUG = "Lock.tla", "Careful => holders = {}", "TRUE"
 WEAKER = "lib/Limits.tla", "Most == 1", "Most == 2"
@@ -32,6 +33,7 @@ def manifest():
     return load(Path("manifest.toml"))
 
 
+@pytest.mark.slow
 def test_a_failure_points_at_the_module(quorate):
     assert quorate("ci").status == 0
     edit(*BUG)
@@ -42,6 +44,7 @@ def test_a_failure_points_at_the_module(quorate):
     assert "at: Lock.tla:14" in Path("ci.xml").read_text()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "kept"),
     [
@@ -74,6 +77,7 @@ def test_a_file_that_is_saved_after_it_was_read_has_no_digest():
     assert source_digest(model) is None
 
 
+@quick_cases("edits3-expected3")
 @pytest.mark.parametrize(
     ("edits", "expected"),
     [
@@ -116,6 +120,7 @@ def reviewed(edits):
     return [(promise.happened, promise.old.verdict.name.lower()) for promise in promises]
 
 
+@pytest.mark.slow
 def test_a_report_shows_the_proof_of_a_module():
     edit("Lock.tla", "====", "Typed == holders \\subseteq Clients /\\ turns \\in 0..Turns\n====")
     edit("manifest.toml", "grow =", 'inductive = ["Typed"]\ngrow =')

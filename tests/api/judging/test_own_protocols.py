@@ -7,6 +7,8 @@ from quorate.checkers.code.nodes.campaign import run_campaign
 from quorate.tests.api.judging.own_protocols import commit, replica
 from quorate.tests.depth import by_depth
 
+pytestmark = pytest.mark.slow
+
 REPLICATION = "viewstamped-replication"
 COMMIT = "paxos-commit"
 SIZES = {REPLICATION: {}, COMMIT: {"rms": 3, "leaders": 3}}

@@ -11,6 +11,7 @@ from quorate.api.catalog.built_in import CORPUS
 from quorate.tests.depth import when_deep
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trace", "habits", "broken"),
     [

@@ -64,6 +64,7 @@ def test_another_verdict_than_expected_is_a_surprise(tmp_path: Path) -> None:
     assert found["stolen"].surprises == ("exclusive: expected 3 steps (length = 4), got 2",)
 
 
+@pytest.mark.slow
 def test_an_unexpected_counterexample_runs_through_the_code(tmp_path: Path) -> None:
     write(tmp_path, "server.py", ADAPTER)
     code = '\n[[implementations]]\nname = "real"\nadapter = "server:Adapter"\n'
@@ -77,6 +78,7 @@ def test_an_unexpected_counterexample_runs_through_the_code(tmp_path: Path) -> N
 DIES = "import os, sys\nprint('no more', file=sys.stderr, flush=True)\nos._exit(3)\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "manifest", "problem"),
     [
@@ -96,6 +98,7 @@ def test_what_cannot_be_judged_says_why(
     assert problem in one.problem
 
 
+@pytest.mark.slow
 def test_what_the_budget_does_not_suffice_for_is_inconclusive(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -125,6 +128,7 @@ def test_a_process_has_the_time_of_all_its_cases(
     assert [run._pool.time_limit(run._parcel((one,) * n)) for n in (1, 12)] == [0.5, 6.0]
 
 
+@pytest.mark.slow
 def test_ci_starts_workers_for_the_usable_cores_and_not_the_hosts(quorate, monkeypatch) -> None:
     asked = []
 

@@ -12,6 +12,8 @@ from quorate.checkers.code.conformance.larger.drawing import RunDrawer
 from quorate.checkers.code.conformance.transitions import search
 from quorate.checkers.code.conformance.turns import Turns
 
+pytestmark = pytest.mark.slow
+
 SPEC = """
 from quorate.language import Spec, invariant, parameter, request, within
 

@@ -122,6 +122,7 @@ def replayed(quorate, flaw):
     return ran.status, ran.json["traces"][0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "changes", "words"),
     [
@@ -140,6 +141,7 @@ def test_the_adapter_clears_nothing(quorate, flaw, changes, words):
     assert words in trace["reading"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "changes", "lines"), [("unchecked", {}, 6), ("forgetful", GUARDED, 5)]
 )
@@ -156,6 +158,7 @@ def test_a_flaw_in_an_action_that_is_meant_to_be_played_is_not_about_the_code(qu
     assert (status, trace["evidence"]) == (0, "assumed")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("changes", "expected"), [(GUARDED, 0), (PLAYED, 3)])
 def test_older_rules_stop_only_if_no_code_ran(quorate, changes, expected):
     write(changes, strict="true")
@@ -163,6 +166,7 @@ def test_older_rules_stop_only_if_no_code_ran(quorate, changes, expected):
     assert (status, trace["evidence"]) == (expected, "not_shown")
 
 
+@pytest.mark.slow
 def test_ci_has_the_doubt_and_stays_green_under_older_rules(quorate):
     write({"reboot": "pass"}, strict="true")
     ran = quorate("ci", "-v")
@@ -186,6 +190,7 @@ RACY = """
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("no_lines_are_blamed")
 @pytest.mark.parametrize(("changes", "status"), [({}, 0), (GUARDED | PLAYED, 3)])
 def test_only_the_code_mends_a_saved_race(quorate, changes, status):
@@ -207,6 +212,7 @@ def test_only_the_code_mends_a_saved_race(quorate, changes, status):
     assert ("6 of 11 lines of the code ran" in ran.out) == (not status), ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("changes", "count"), [({}, 0), (GUARDED, 2)])
 def test_guards_that_are_only_false_together_are_named(quorate, monkeypatch, changes, count):
     monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=100")

@@ -10,7 +10,7 @@ import pytest
 from quorate.cli.testing import UnexpectedResult, replayed
 from quorate.support.limits import Deadline
 from quorate.tests.cli.specs import edited, write
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 from quorate.traces.itf.document import read_document
 
 JOURNAL = """
@@ -133,6 +133,7 @@ REPAIRS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", REPAIRS)
 def test_the_code_is_run_although_the_spec_has_lost_the_trace(quorate, name):
     spec, repair = REPAIRS[name]
@@ -149,6 +150,7 @@ def test_the_code_is_run_although_the_spec_has_lost_the_trace(quorate, name):
         assert replay(quorate, trace, "--fixed") == (0, "assumed")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trusted", "evidence"), [("trim: shipped", "assumed"), ("trim: local", "flawed")]
 )
@@ -168,6 +170,7 @@ def test_the_trace_is_to_be_kept_and_the_fixture_agrees(quorate):
     assert replayed([trace], against="server", fixed=True) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("engine", "if_right"), [("explore", 1), ("conform", 0)])
 def test_the_trace_of_a_campaign_needs_no_option(quorate, engine, if_right):
     trace = saved(quorate, GUARD)
@@ -187,6 +190,7 @@ def test_a_failing_assertion_is_repaired_by_a_guard(quorate):
     assert replay(quorate, trace, "--fixed") == (0, "correct")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "is_named"), [("deliver", True), ("timeout", False)])
 def test_a_flaw_that_needs_no_message_is_named_as_such(quorate, kind, is_named):
     spec = edited(
@@ -256,6 +260,7 @@ def test_right_code_gets_no_message_that_it_has_not_sent(quorate):
     assert not Path("delivered").exists()
 
 
+@quick_cases("False-False-0-True-module")
 @pytest.mark.parametrize("name", by_depth(["guard", "module"], [*REPAIRS]))
 @pytest.mark.parametrize(
     ("trim", "strict", "status", "has_doubt"),
@@ -291,6 +296,7 @@ def test_a_module_may_get_a_variable(quorate):
     assert replay(quorate, trace, "--fixed") == (0, "correct")
 
 
+@pytest.mark.slow
 def test_a_trace_that_cannot_be_read_is_named_and_fails_nothing(quorate):
     trace = saved(quorate, GUARD, ("def write(", "def append("))
     write(Path(), "server.py", Path("server.py").read_text().replace('"write"', '"append"'))
@@ -300,6 +306,7 @@ def test_a_trace_that_cannot_be_read_is_named_and_fails_nothing(quorate):
     assert quorate("report", "--out", "page.html").status == 0
 
 
+@pytest.mark.slow
 def test_the_report_tells_of_the_saved_trace(quorate):
     trace = saved(quorate, GUARD)
     with Path("pyproject.toml").open("a") as file:
@@ -309,6 +316,7 @@ def test_the_report_tells_of_the_saved_trace(quorate):
     assert f"fails on the saved counterexample {trace.name.removesuffix('.itf.json')}" in page
 
 
+@pytest.mark.slow
 def test_a_run_that_never_ends_is_repaired_by_a_guard(quorate):
     spec = edited(
         JOURNAL,
@@ -322,6 +330,7 @@ def test_a_run_that_never_ends_is_repaired_by_a_guard(quorate):
     assert replay(quorate, trace, "--fixed") == (0, "correct")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("strict", "status"), [(False, 0), (True, 3)])
 def test_code_that_dies_on_a_saved_trace_is_not_cleared(quorate, strict, status):
     trace = saved(quorate, GUARD)
@@ -345,6 +354,7 @@ def test_a_saved_trace_for_which_no_time_is_left_stops_no_pass(quorate, monkeypa
     assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, ["untested_work"])
 
 
+@pytest.mark.slow
 def test_a_doubt_that_names_a_trace_is_not_cached_without_it(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
@@ -354,6 +364,7 @@ def test_a_doubt_that_names_a_trace_is_not_cached_without_it(quorate, monkeypatc
         trace.unlink()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("strict", ["false", "true"])
 def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch, strict):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
@@ -374,6 +385,7 @@ def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch,
     assert sorted(claims) == ["nothing_lost", "once"]
 
 
+@pytest.mark.slow
 def test_a_missing_guard_is_one_doubt_however_often_ci_runs(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
@@ -382,6 +394,7 @@ def test_a_missing_guard_is_one_doubt_however_often_ci_runs(quorate, monkeypatch
         assert quorate(*command).out.count("doubt: ") == 1
 
 
+@pytest.mark.slow
 def test_a_missing_guard_is_no_mistake_once_its_claim_allows_the_run(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
@@ -394,6 +407,7 @@ def test_a_missing_guard_is_no_mistake_once_its_claim_allows_the_run(quorate, mo
     assert replay(quorate, trace, "--fixed") == (0, "assumed")
 
 
+@pytest.mark.slow
 def test_code_may_end_its_process_on_a_forbidden_step(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
@@ -455,6 +469,7 @@ class Session:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("test", "status"), [("message.version > self.applied", 0), ("True", 1)])
 def test_code_may_refuse_a_message_by_discarding_it(quorate, test, status):
     receive = "        self.receive(message)\n"
@@ -464,6 +479,7 @@ def test_code_may_refuse_a_message_by_discarding_it(quorate, test, status):
     assert replay(quorate, trace, "--fixed")[0] == status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guard", "names", "expected"),
     [

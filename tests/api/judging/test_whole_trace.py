@@ -10,7 +10,7 @@ from quorate import api
 from quorate.support.omissions import OmissionKind
 from quorate.support.results import Status
 from quorate.tests.cli.specs import edited, write
-from quorate.tests.depth import shallow_cases, when_deep
+from quorate.tests.depth import quick_cases, shallow_cases, when_deep
 
 pytestmark = pytest.mark.usefixtures("shared_interception", "no_lines_are_blamed")
 INVOICES = """
@@ -72,6 +72,7 @@ KEEPS = "state.update(has_crashed=True)"
 LOSES = "state.update(has_crashed=True, saved=0)"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mail", "reboot", "evidence"),
     [
@@ -150,6 +151,7 @@ def shop(quote, control="IN_PROCESS", *, strict=False, shown=("price", "cached")
     write(Path(), "pyproject.toml", f"[tool.quorate]\nstrict = {str(strict).lower()}\n")
 
 
+@quick_cases("1-IN_PROCESS-shown1-False-flawed")
 @pytest.mark.parametrize(
     ("quote", "control", "shown", "strict", "evidence"),
     [
@@ -175,6 +177,7 @@ def campaign(stages):
     return result, [(doubt.kind, doubt.subject) for doubt in result.doubts if doubt.kind in kinds]
 
 
+@quick_cases("1-transitions--True")
 @shallow_cases("1-transitions--False", "1-transitions--True", "min(self.price, 2)-larger--True")
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize(
@@ -198,6 +201,7 @@ def test_a_wrong_result_is_a_doubt_or_a_failure(quorate, monkeypatch, quote, sta
     assert api.replay(trace, against="shop.py:Adapter").status is Status.HOLDS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("quote", "doubts"),
     [("self.price", []), ("IGNORE", []), ("None", [(OmissionKind.UNCOMPARED_RESULT, "quote")])],
@@ -231,6 +235,7 @@ adapter = "shop:Adapter"
 """
 
 
+@pytest.mark.slow
 def test_a_result_that_may_be_an_accident_keeps_ci_green(quorate):
     shop("1")
     write(Path(), "manifest.toml", MANIFEST)
@@ -240,6 +245,7 @@ def test_a_result_that_may_be_an_accident_keeps_ci_green(quorate):
     assert (ran.status, [job["result"]["verdict"] for job in replays]) == (0, ["doubted"])
 
 
+@pytest.mark.slow
 def test_a_right_result_does_not_vouch_for_later_steps(quorate):
     returns = (
         "            self.saved = 1\n",

@@ -9,6 +9,8 @@ pytest.importorskip("ipykernel", reason="ipykernel is not installed")
 
 from quorate.tests.api.notebook.kernel import CellError, started
 
+pytestmark = pytest.mark.slow
+
 IMPORTS = """
 import asyncio
 from contextlib import suppress

@@ -35,6 +35,7 @@ print(*(result.outcome for result in results), "3. draw()" in results[1]._repr_h
 """
 
 
+@pytest.mark.slow
 @shallow_cases("command")
 @pytest.mark.parametrize("arguments", [["-c", SPEC], ["-"]], ids=["command", "stdin"])
 def test_a_typed_spec_has_its_verdicts(arguments, tmp_path):

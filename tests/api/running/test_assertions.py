@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.tests.depth import quick_cases
+
 SPEC = """
 from typing import Annotated
 from quorate.language import *
@@ -53,6 +55,9 @@ def counter(quorate) -> None:
     Path("counter.py").write_text(SPEC)
 
 
+@quick_cases(
+    "Counter-2-assertions-line 17: n is 2-simulate", "Low-9-low-line 24: 3 is high-induction"
+)
 @pytest.mark.parametrize("engine", ["explore", "stateful", "simulate", "bmc", "induction", "swarm"])
 @pytest.mark.parametrize(
     ("spec", "top", "name", "message"),
@@ -97,6 +102,7 @@ def test_an_endless_loop_is_an_error_with_a_trace(quorate, engine) -> None:
     assert quorate("replay", *Path().rglob("*.itf.json")).status == 0
 
 
+@pytest.mark.slow
 def test_optimised_python_keeps_assertions_and_a_person_hears_print() -> None:
     code = """
 from counter import *
@@ -122,6 +128,7 @@ VALIDATE = "validate log.ndjson --model counter.py:Counter --set"
 AGAINST = "counter.py:Counter --against code_of.py:Adapter --set"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "status", "text"),
     [
@@ -143,6 +150,7 @@ def test_code_and_logs_are_compared_with_a_spec_that_asserts(
     assert text in ran.out + ran.err
 
 
+@pytest.mark.slow
 def test_ci_and_its_report_show_failed_assertions(quorate) -> None:
     zero = '[[instances]]\nname = "zero"\nparameters = { top = 0 }\nexpected = "holds"\n'
     Path("manifest.toml").write_text(f'{MANIFEST}{zero}properties = ["assertions"]')
@@ -156,6 +164,7 @@ def test_ci_and_its_report_show_failed_assertions(quorate) -> None:
     assert "top is 0" in page
 
 
+@pytest.mark.slow
 def test_an_assertion_notices_a_mutant(quorate) -> None:
     Path("counter.py").write_text(SPEC.replace("between(0, 3)", "between(0, 9)"))
     holding = MANIFEST.replace("top = 2", "top = 4").partition("expected")[0]
@@ -176,6 +185,7 @@ class Strict(TwoPhaseCommitSystem):
 """
 
 
+@pytest.mark.slow
 def test_a_simulation_of_code_judges_the_assertions_of_invariants_only(quorate) -> None:
     Path("strict.py").write_text(STRICT)
     adapter = "quorate.implementations.two_phase_commit.adapters.system:adapter"

@@ -42,6 +42,7 @@ def limits(monkeypatch):
     return lambda: file.read_text().split()
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(("setting", "limit"), [("code_time = 777", 777), ("code_time = 0", None)])
 def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limit):
@@ -76,6 +77,7 @@ def test_code_time_gives_a_fixture_no_limit_on_states(check_code, limits, monkey
     assert limits() == ["777"]
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(
     ("given", "advice"), [(None, "raise `code_time`"), (888, "give a higher --time-limit")]
@@ -101,6 +103,7 @@ def test_a_fixture_does_not_keep_the_class_whose_project_it_looks_up(check_code)
     assert held_modules() == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setting", "given", "limit", "advice"),
     [
@@ -127,12 +130,14 @@ def test_a_wrong_code_time_is_refused(value):
         api.conform("shelf.py", against="adapter.py:Adapter")
 
 
+@pytest.mark.slow
 def test_a_fixture_takes_a_limit_that_is_over_at_once(check_code):
     put("large")
     with pytest.raises(pytest.fail.Exception, match="the limit of 0 seconds was reached"):
         check_code("shelf", time_limit=0)
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(("silence", "speaks"), [(0, True), (math.inf, False)])
 def test_the_fixture_shows_its_progress(check_code, monkeypatch, request, capfd, silence, speaks):
@@ -144,6 +149,7 @@ def test_the_fixture_shows_its_progress(check_code, monkeypatch, request, capfd,
     assert (f"{request.node.name}: exploring" in capfd.readouterr().err) is speaks
 
 
+@pytest.mark.slow
 def test_fail_fast_looks_for_no_second_failure(quorate):
     wrong = STORE.replace("self.items = 0", "self.items = -1").replace("+= 1", "+= 2")
     put("clearing", store=wrong)

@@ -118,6 +118,7 @@ def said(document, kind):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("names", "entry", "words", "driven"),
     [
@@ -138,6 +139,7 @@ def test_the_instances_are_chosen_by_their_size(quorate, names, entry, words, dr
     assert set(said(found, "undriven_instance")) == left_out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("named", ["", 'instance = "many"'])
 def test_one_instance_to_cover_has_the_parameters_of_the_code(quorate, named):
     put("many", "clearing", entry=f"parameters = {{ max_items = 1 }}\n{named}", store=KEEPS_ONE)
@@ -154,6 +156,7 @@ def test_one_instance_to_cover_is_expected_to_hold(quorate):
     assert conform(quorate, "--cover", "edges")["verdict"] == "conforms"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", [("many", "clearing"), *when_deep(("clearing", "many"))])
 def test_an_action_of_another_instance_is_tested(quorate, names):
     put(*names, store=WRONG_CLEAR)
@@ -166,6 +169,7 @@ def test_an_action_of_another_instance_is_tested(quorate, names):
     assert "--instance clearing --against code" in ran.out
 
 
+@pytest.mark.slow
 def test_an_action_is_a_doubt_until_some_instance_or_stage_takes_it(quorate, monkeypatch):
     put("many", "wide")
     assert said(conform(quorate), "undriven_action") == ["clear"]
@@ -174,6 +178,7 @@ def test_an_action_is_a_doubt_until_some_instance_or_stage_takes_it(quorate, mon
     assert said(conform(quorate, "--stages", "transitions"), "undriven_action") == ["clear"]
 
 
+@pytest.mark.slow
 def test_a_mistake_beyond_the_bounds_is_found_repeated_and_replayed(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=12")
     put("clearing", store=KEEPS_ONE)
@@ -191,6 +196,7 @@ def test_a_mistake_beyond_the_bounds_is_found_repeated_and_replayed(quorate, mon
     assert conform(quorate, "--set", "max_items=1", "--stages", "larger")["stage"] == "larger"
 
 
+@pytest.mark.slow
 def test_the_fixture_runs_the_campaign_also_without_a_manifest(quorate, monkeypatch, tmp_path):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=12")
     put(store=KEEPS_ONE)
@@ -230,6 +236,7 @@ def test_workers_that_disturb_each_other_cause_no_alarm(quorate, monkeypatch, st
     assert all(one["length"] == 3 for one in found["groups"])
 
 
+@pytest.mark.slow
 def test_every_form_says_what_was_tried(quorate):
     put("many", "clearing")
     ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
@@ -243,6 +250,7 @@ def test_every_form_says_what_was_tried(quorate):
     assert ran.out.count("variables that were not compared") == 1
 
 
+@pytest.mark.slow
 def test_ci_names_the_stages_that_were_not_selected(quorate):
     put("many")
     ran = quorate("ci", "--stages", "transitions,crashes")
@@ -250,6 +258,7 @@ def test_ci_names_the_stages_that_were_not_selected(quorate):
     assert "stages that were not selected: larger, overlaps, guards;" in ran.out
 
 
+@pytest.mark.slow
 def test_the_cache_knows_the_instances_the_stages_and_the_seed(quorate):
     def is_cached(*words):
         return quorate("ci", *words, "--json", "-").json["implementations"][0]["cached"]
@@ -278,6 +287,7 @@ def test_wrong_options(quorate, settings, words, message):
     assert (ran.status, message in ran.err) == (2, True), ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("names", "seconds", "verdict", "cut_short"),
     [
@@ -409,6 +419,7 @@ def put_till(monkeypatch, store, crashes):
     write(Path(), "shelf.py", TILL.replace("Till", "Shelf"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("store", "crashes", "stage", "words"),
     [
@@ -430,6 +441,7 @@ def test_ci_reports_a_finding_inside_steps_that_has_values_of_the_spec(
     assert quorate(*shlex.split(found["groups"][0]["replay"])[1:]).status == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("owner", "slow"),
     [(OverlapSampler, "_pairs"), (OverlapTester, "_meetings"), (CrashTester, "searched")],
@@ -465,6 +477,7 @@ def test_a_stage_that_has_tested_nothing_tries_one_run_or_says_so(
     assert (found["verdict"], said(found, kind)) == ("conforms", ["runs in larger instances"])
 
 
+@pytest.mark.slow
 def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch):
     lines = []
     monkeypatch.setattr(ProgressDisplay, "say", lambda _, text: lines.append(text))
@@ -477,6 +490,7 @@ def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch)
     ]
 
 
+@pytest.mark.slow
 def test_the_progress_of_ci_has_the_stage_the_share_and_the_time_left(quorate, monkeypatch):
     def tell(turns, detail=""):
         told(turns, detail)
@@ -498,6 +512,7 @@ def test_the_progress_of_ci_has_the_stage_the_share_and_the_time_left(quorate, m
     assert re.fullmatch(line, Path("shown").read_text())
 
 
+@pytest.mark.slow
 def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     atomic = CASHIER.replace("            await asyncio.sleep(0.001)\n", "")
     put_till(
@@ -510,6 +525,7 @@ def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     assert re.fullmatch(r"12 transitions, \d+ crashes inside steps, 8 schedules", one["tried"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("store", "status"), [(STORE, 0), (WRONG_CLEAR, 1)], ids=["right", "wrong"]
 )
@@ -533,6 +549,7 @@ def test_bounds_whose_words_differ_only_in_a_number_are_both_named(quorate):
     assert conform(quorate)["not_driven"] == ["more at site=1", "more at site=2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limited", "where"), [("max_items", "limits"), ("max_clears", "doubts")])
 def test_a_claim_that_fails_beyond_its_declared_limit_is_no_doubt(
     quorate, monkeypatch, limited, where
@@ -558,6 +575,7 @@ def test_a_hidden_variable_is_no_doubt_if_only_the_flaws_have_it(quorate):
     assert (doubted, said(found, "hidden_state")) == (["clears"], ["clears", "lost"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limited", "doubted"), [("items", "clears"), ("clears", "items")])
 def test_a_declared_limit_hides_no_failure_of_another_claim(quorate, monkeypatch, limited, doubted):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=40")

@@ -61,6 +61,7 @@ def model(quorate) -> str:
     return "jobs.py:Queue"
 
 
+@pytest.mark.slow
 def test_proposed_bounds_can_be_pasted(quorate, model) -> None:
     found = quorate("check", model, "--json", "-").json
     assert found["proposed_bounds"] == {
@@ -100,6 +101,7 @@ def test_an_implementation_is_driven(quorate, model) -> None:
     assert quorate("conform", model, "--against", "jobs.py:ADAPTER").status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("events", "status"), [(2000, 0), (2001, 1)])
 def test_a_long_log_is_validated(quorate, model, events: int, status: int) -> None:
     lines = [{"event": "put"} for _ in range(events)]

@@ -10,6 +10,8 @@ from quorate.api.running import replay
 from quorate.api.running.causes import cause_of
 from quorate.tests.cli.specs import edited, write
 
+pytestmark = pytest.mark.slow
+
 SPEC = '''
 from quorate.language import Spec, invariant, request
 

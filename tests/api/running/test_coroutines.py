@@ -1,6 +1,7 @@
 """The real coroutines have the last word on a spec with processes."""
 
 import re
+from collections.abc import MutableSequence
 from pathlib import Path
 
 import pytest
@@ -111,6 +112,7 @@ def checked(quorate, body, *options):
     return quorate("check", "example.py", "--workers", 1, *options)
 
 
+@pytest.mark.slow
 def test_a_loop_sees_the_changes_of_other_steps(quorate):
     ran = checked(quorate, SKIPPING, "--engine", "python", "--confirm", 1)
     assert (ran.status, "everyone_told after 3 steps" in ran.out) == (1, True), ran
@@ -129,6 +131,7 @@ def test_others_see_the_finally_of_an_uncaught_exception(quorate, engine):
     assert (ran.status, "violated: is_open after 1 step" in ran.out) == (1, True), ran
 
 
+@pytest.mark.slow
 def test_the_exception_fails_the_last_step_of_the_finally(quorate):
     ran = checked(quorate, FAILING, "--engine", "python", "--property", "is_empty")
     assert "KeyError in line 13" in ran.out, ran
@@ -138,6 +141,7 @@ def test_the_exception_fails_the_last_step_of_the_finally(quorate):
     assert "reproduced on spec" in quorate("replay", file).out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["review", "measure"])
 def test_no_command_sees_a_failure_whose_finally_never_ends(quorate, command):
     write(Path.cwd(), "example.py", HEAD + CLOSING.replace("not self.closing", "True"))
@@ -147,6 +151,7 @@ def test_no_command_sees_a_failure_whose_finally_never_ends(quorate, command):
     assert (ran.status, "KeyError" in ran.out + ran.err) == (3, False), ran
 
 
+@pytest.mark.slow
 def test_the_stepper_goes_on_into_the_finally(quorate):
     write(Path.cwd(), "example.py", HEAD + FAILING)
     session = ExploreSession(ExploreOptions("example.py", None, (), (), None, Path("traces"), 1))
@@ -162,6 +167,7 @@ def test_a_log_through_a_finally_is_not_called_invalid(quorate):
 CHAIN = CHAINED.replace("LOOP", "itertools.chain(self.log, [4])")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("command", "status"), [("check", 0), *when_deep(("review", 3))])
 def test_a_change_under_a_chain_is_followed(quorate, command, status):
     write(Path.cwd(), "example.py", HEAD + CHAIN)
@@ -169,6 +175,7 @@ def test_a_change_under_a_chain_is_followed(quorate, command, status):
     assert (ran.status, "cannot be followed" in " ".join(ran.out.split())) == (status, False), ran
 
 
+@pytest.mark.slow
 def test_a_run_with_a_change_under_a_chain_is_replayed(quorate):
     ran = checked(quorate, CHAIN.replace("not self.failed", "self.seen != [1, 3, 4]"))
     assert (ran.status, "is_calm after 5 steps" in ran.out) == (1, True), ran
@@ -181,6 +188,10 @@ def test_an_assertion_with_the_words_of_a_limit_is_a_violation(quorate):
     assert ran.status == 1, ran
 
 
+class OfSomeLibrary(MutableSequence, list):
+    """Its `__iter__` has no file, and is no business of a spec that loops over a list."""
+
+
 def test_a_change_under_a_generator_is_no_violation(quorate):
     head = "class Lazy(list):\n    def __iter__(self):\n        yield from self[:]\n\nclass Example"
     body = CHAIN.replace("log: list[int] = [1, 2, 3]", "log = Lazy([1, 2, 3])")
@@ -189,6 +200,7 @@ def test_a_change_under_a_generator_is_no_violation(quorate):
     assert (ran.status, "cannot be followed" in " ".join(ran.out.split())) == (3, True), ran
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("made", ["Lock()", "Semaphore(1)"])
 @pytest.mark.parametrize("use", ["async with self.lock:", "if await self.lock.acquire():"])
 def test_the_advice_for_a_lock_of_asyncio_works(quorate, made, use):
@@ -239,6 +251,7 @@ class Example(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("when", "status"), [("True", 2), ("self.reader.ended(me)", 0)])
 def test_the_check_names_the_loop_and_the_copy(quorate, tmp_path, when, status):
     write(tmp_path, "example.py", QUEUES.replace("WHEN", when))

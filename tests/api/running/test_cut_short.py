@@ -69,6 +69,7 @@ def require_named(ran: Ran, reason: str) -> None:
     assert "never taken" not in ran.out + text
 
 
+@pytest.mark.slow
 @both_engines
 @pytest.mark.parametrize(
     ("option", "value", "reason"),
@@ -108,6 +109,7 @@ def test_a_complete_search_still_warns(quorate: Quorate, engine: str) -> None:
     assert "actions never taken: arrive" in Path("out.json").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_ci(quorate: Quorate) -> None:
     Path("manifest.toml").write_text(MANIFEST, encoding="utf-8")
     project = '[tool.quorate]\nmanifests = ["."]\nmax_states = 10\n'

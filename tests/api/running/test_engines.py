@@ -16,6 +16,7 @@ from quorate.tests.cli.terminal.test_interrupts import interrupted, write_long_s
 from quorate.tests.depth import when_deep
 
 
+@pytest.mark.slow
 def test_a_counterexample_is_a_trace_like_any_other(quorate: Quorate, lock: str) -> None:
     ran = quorate("check", lock, "--flaw", "steal", "--engine", "bmc", "--json", "-")
     found = ran.json
@@ -107,6 +108,7 @@ def test_a_step_out_of_a_reachable_state_is_a_violation(quorate: Quorate, lock: 
     assert [(v["property"], v["kind"]) for v in ran.json["violations"]] == [("exclusive", "always")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
@@ -146,6 +148,7 @@ def test_a_manifest_says_what_is_inductive(quorate: Quorate, tmp_path: Path) -> 
     assert "held (sometimes) is not an invariant" in quorate(*words).err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, *when_deep(signal.SIGTERM)])
 def test_an_interrupt_while_the_solver_works(tmp_path: Path, number: int) -> None:
     write_long_search(tmp_path, SmtSolver.ask)
@@ -196,6 +199,7 @@ class Unborn(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "status", "said"),
     [
@@ -224,6 +228,7 @@ def test_odd_specs(
     assert (ran.status, said in " ".join((ran.out + ran.err).split())) == (status, True)
 
 
+@pytest.mark.slow
 def test_a_failed_proof_is_shown_by_an_instance_of_its_own_size(quorate: Quorate) -> None:
     words = ("check", "two-phase-commit", "--engine", "prove", "--property", "AC1")
     ran = quorate(*words, "--json", "-")
@@ -265,6 +270,7 @@ def test_random_runs_that_find_nothing_prove_nothing(quorate: Quorate, lock: str
     assert not Path(".hypothesis").exists()
 
 
+@pytest.mark.slow
 def test_random_runs_are_taken_by_an_implementation_too(
     quorate: Quorate, lock: str, tmp_path: Path
 ) -> None:

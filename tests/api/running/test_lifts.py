@@ -198,6 +198,7 @@ def test_the_run_follows_the_trace_and_only_flawed_code_follows_the_run(quorate)
     assert [(one.agreed, one.parts) for one in drawn] == [(2, None), (1, 2)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "steps", "status", "told"),
     [
@@ -227,6 +228,7 @@ def test_outcomes(quorate, old, new, steps, status, told):
     assert ran.status == status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "told"),
     [
@@ -246,6 +248,7 @@ def test_a_wrong_lift_is_refused(quorate, old, new, told):
     test_outcomes(quorate, old, new, ENTER, 2, told)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("hidden", "steps", "name", "kind", "told"),
     [
@@ -274,6 +277,7 @@ def test_a_step_that_the_mapping_hides_breaks_no_claim(old, new, last, told):
     assert told in replay.run(loaded, "real/correct").reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "damage",
     [
@@ -303,12 +307,14 @@ def test_a_wrong_manifest_is_refused(quorate, more, told):
     assert told in quorate("list", "specs/room.py").err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", ["paxos", *when_deep("two-phase-commit")])
 def test_the_code_conforms_to_the_built_in_targets(quorate, code):
     ran = quorate("conform", f"{code}-mapped", "--against", code, "--workers", 1)
     assert ran.status == 0, ran.out
 
 
+@pytest.mark.slow
 def test_a_chain_whose_ends_have_records_of_one_name_is_exported(quorate):
     assert quorate("export", "paxos-mapped", "--to", "tla", "--out", "out").status == 0
 
@@ -336,6 +342,7 @@ def test_a_broken_manifest_is_reported_once(quorate, monkeypatch):
     assert quorate("check", "room").err.count("unknown implementation 'reel'") == 1
 
 
+@pytest.mark.slow
 def test_ci_lifts_and_notices_a_change_to_the_code_or_a_mapping(quorate, monkeypatch):
     for name in ("GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY"):
         monkeypatch.delenv(name, raising=False)
@@ -350,6 +357,7 @@ def test_ci_lifts_and_notices_a_change_to_the_code_or_a_mapping(quorate, monkeyp
     assert "no initial state" in quorate("ci").out
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("shared_instances")
 def test_the_manual_shows_what_the_command_prints(quorate, monkeypatch):
     monkeypatch.delenv("COLUMNS")

@@ -130,6 +130,7 @@ def test_a_local_typed_dict_keeps_to_its_bounds(quorate, name: str) -> None:
     assert "Entry.term" in ran.json["reason"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "bmc", "induction"])
 def test_the_strings_that_were_tried_are_listed(quorate, engine: str) -> None:
     found = quorate("check", "limits.py:Names", "--engine", engine, "--json", "-").json

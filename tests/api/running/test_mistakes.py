@@ -86,6 +86,7 @@ def test_wrong_settings_of_a_plain_attribute(quorate, given: str, said: str) -> 
 RUN = '[[runs]]\nname = "r"\nparameters = {}\nviolates = '
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "said"),
     [

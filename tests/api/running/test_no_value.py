@@ -100,6 +100,7 @@ def counter(tmp_path: Path) -> Path:
     return write(tmp_path, "counter.py", COUNTER)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", ["1", "2"])
 @pytest.mark.parametrize("name", PROPERTIES)
 def test_a_property_without_a_value_is_named_with_a_trace_that_shows_it(

@@ -24,6 +24,8 @@ from quorate.tests.cli.specs import edited, write
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
 from quorate.tests.harness.servers.fixtures import database
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["database", "intercepted_once"]
 
 _NAMES = {

@@ -10,6 +10,8 @@ from quorate.language.cpython import failures
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.slow
+
 SPEC = """\
 from quorate.language import *
 

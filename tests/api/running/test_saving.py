@@ -59,6 +59,7 @@ def test_without_instances_a_file_is_called_after_what_is_no_default(lock: str) 
     assert name == "lock.Lock.limit-4.steal.exclusive.itf.json"
 
 
+@pytest.mark.slow
 def test_an_instance_with_many_parameters_is_called_by_its_name() -> None:
     model = registry.find("raft-full")
     name = named(model, "electable", instance="all-options", properties=["electable"])
@@ -121,6 +122,7 @@ UNWRITABLE = {
 EACH_ONCE = [*zip(FORMATS, UNWRITABLE, strict=True), ("json", ".")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lost", "place", "why"),
     [

@@ -17,6 +17,7 @@ def test_the_result_is_the_sum_of_the_seeds(quorate: Quorate, lock: str) -> None
     assert ran.json["command"].endswith("--seed 3 --seeds 3")
 
 
+@pytest.mark.slow
 def test_the_lowest_seed_with_a_violation_gives_the_result(quorate: Quorate, lock: str) -> None:
     check = "check", lock, "--engine", "stateful", "--flaw", "steal", "--json", "-"
     check += "--runs", 1, "--max-depth", 3
@@ -29,6 +30,7 @@ def test_the_lowest_seed_with_a_violation_gives_the_result(quorate: Quorate, loc
     assert any(note.startswith(f"seeds above {first},") for note in ran.json["not_checked"])
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("unhurried_start")
 def test_random_walks_take_seeds_too(quorate: Quorate, lock: str) -> None:
     check = "check", lock, "--engine", "simulate", "--seeds", 2

@@ -98,6 +98,7 @@ def check(quorate, confirming):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "status", "length", "cause"),
     [
@@ -165,6 +166,7 @@ def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [],
     assert quorate("replay", found["violations"][0]["trace"]).status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -185,6 +187,7 @@ step put(): require(not self.x); self.x.append(1)
 claim: len(self.y) < 2"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stored", "status"), [("self.x", 2), ("list(self.x)", 0)])
 def test_a_command_that_needs_compiled_code_refuses_where_it_differs(
     confirming, quorate, stored, status
@@ -199,6 +202,7 @@ def test_a_command_that_needs_compiled_code_refuses_where_it_differs(
         assert (ran.status, "leaves one object in x and y" in ran.err) == (status, bool(status))
 
 
+@pytest.mark.slow
 def test_a_search_of_one_size_is_no_proof(check):
     body = """x: set[Node] = set()
 y: set[Node] = set()
@@ -216,6 +220,7 @@ claim: all(one in self.x for one in self.y)"""
     assert (ran.status, "doubt" in ran.out) == (0, False)
 
 
+@pytest.mark.slow
 def test_infer_proves_only_the_given_size_if_a_larger_one_shares(quorate):
     body = """x: set[Node] = set()
 y: set[Node] = set()
@@ -242,6 +247,7 @@ claim: not self.due"""
     assert list(differences(viewed, {Decimal("1.5"): {(b"b", 1)}}, "due"))
 
 
+@pytest.mark.slow
 def test_cpython_goes_on_where_compiled_code_has_no_room(check):
     body = """path: str = ""
 step down(d: Literal["a", "b"]): require(len(self.path) < 18); self.path += "/" + d
@@ -251,6 +257,7 @@ claim: self.path != "/b" * 9"""
     assert "string" in found["not_compiled"]
 
 
+@pytest.mark.slow
 def test_an_induction_that_fails_is_not_called_confirmed(check):
     body = """d: dict[int | None, int | None] = {}
 n: int = 0
@@ -261,6 +268,7 @@ claim: None not in self.d"""
     assert "it meets a failure" in lines
 
 
+@pytest.mark.slow
 def test_the_verdict_says_how_far_it_is_confirmed(check):
     copied = SHARED.format("list(self.log[b])")
     assert check(copied).out.splitlines()[2] == "confirmed by CPython on all 3 states"
@@ -273,11 +281,13 @@ def test_the_verdict_says_how_far_it_is_confirmed(check):
     assert check(copied, "--confirm", "much").status == 2
 
 
+@pytest.mark.slow
 def test_a_solver_is_overruled_too(check):
     ran = check(SHARED.format("self.log[b]"), "--engine", "bmc", "--max-depth", 4)
     assert (ran.status, ran.out.splitlines()[2][:15]) == (1, "CPython decides")
 
 
+@pytest.mark.slow
 def test_a_counterexample_beyond_the_budget_is_followed(check):
     body = """
     left: int = 40
@@ -304,6 +314,7 @@ def test_a_counterexample_gets_more_time_than_the_sample(check, monkeypatch):
     assert (ran.status, ran.json["doubts"]) == (1, [])
 
 
+@pytest.mark.slow
 def test_a_spec_that_is_not_compiled_serves_every_command_that_needs_no_ir(check, quorate):
     ran = check(REFUSED, "--flaw", "impatient")
     line = ran.out.splitlines()[2]
@@ -335,6 +346,7 @@ def test_a_spec_that_is_not_compiled_serves_every_command_that_needs_no_ir(check
     assert "diverged on spec" in quorate("replay", trace).out
 
 
+@pytest.mark.slow
 def test_ci_does_not_take_a_store_for_the_copy_that_it_has_judged(check, quorate):
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\n')
     manifest = MANIFEST.replace('[flaws]\nimpatient = "made up"\n', "").partition("distinct")[0]
@@ -362,6 +374,7 @@ def test_initial_values_that_share_an_object_are_a_doubt(check):
     assert "another class: b" in check(body, "--confirm", "none").out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize("guard", ["within", "require"])
 def test_a_goal_that_a_bound_may_hide_is_called_so(check, engine, guard):
@@ -376,6 +389,7 @@ def even(self): return self.n % 2 == 0"""
 AS_TUPLE = "xs: list[int] = [1]\nstep go(): self.xs = (1,)\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("more", "words"),
     [
@@ -441,6 +455,7 @@ claim: not self.b
 BRIEFLY = "--confirm", "1e-9"
 
 
+@pytest.mark.slow
 @shallow_cases("", "--engine bmc", "--engine stateful --seeds 2")
 @pytest.mark.parametrize(
     "words",
@@ -468,12 +483,14 @@ def test_a_limit_after_a_sharing_store_is_inconclusive(check):
     assert check(LATE.format("self.a"), *BRIEFLY, "--max-depth", 7).status == 3
 
 
+@pytest.mark.slow
 def test_a_search_that_is_resumed_still_watches_its_stores(check):
     body = LATE.format("self.a")
     assert check(body, *BRIEFLY, "--max-depth", 3, "--checkpoint", "saved").status == 3
     assert check(body, *BRIEFLY, "--resume", "saved").status == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stored", "status"), [("self.a", 1), ("self.a; require(self.b)", 0)])
 def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
     check, monkeypatch, stored, status
@@ -489,6 +506,7 @@ def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
     assert (changed.status, "its code has changed" in " ".join(changed.err.split())) == (2, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stored", ["self.a", "self.a; require(self.b)"])
 def test_a_watched_search_is_resumed_without_a_second_opinion(check, stored):
     body = LATE.format(stored)
@@ -500,6 +518,7 @@ def test_a_watched_search_is_resumed_without_a_second_opinion(check, stored):
     assert all(resumed.json[key] == fresh.json[key] for key in ("distinct_states", "doubts"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stored", ["list(self.a)", "self.a; require(self.b)"])
 def test_there_is_no_doubt_if_no_sharing_store_has_run(check, stored):
     ran = check(LATE.format(stored), *BRIEFLY, "--json", "-")
@@ -539,6 +558,7 @@ def unseen_difference(confirming, monkeypatch):
         monkeypatch.setattr(comparison.CompilerCrossCheck, search, lambda *_: SecondOpinion())
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("unseen_difference")
 @pytest.mark.parametrize("words", [("export", "--to", "tla"), ("review",), ("infer",)], ids=str)
 def test_other_commands_doubt_a_store_that_is_seen_to_run(quorate, words):
@@ -547,6 +567,7 @@ def test_other_commands_doubt_a_store_that_is_seen_to_run(quorate, words):
     assert (ran.status != 2, "after an unsafe store: jobs.py:23" in told) == (True, True), ran
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("unseen_difference")
 @pytest.mark.parametrize("more", [(), ("snap", "put")])
 def test_a_log_has_a_doubt_only_if_it_needs_the_store(quorate, more):
@@ -563,6 +584,7 @@ def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(confir
     assert (ran.status, "Python may share" in ran.out) == (0, True)
 
 
+@pytest.mark.slow
 @shallow_cases("comparison-plain", "search-symmetry")
 @pytest.mark.parametrize("words", [(), ("--symmetry",)], ids=["plain", "symmetry"])
 @pytest.mark.parametrize("ends_first", ["comparison", "search"])

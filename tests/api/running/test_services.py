@@ -12,6 +12,8 @@ from quorate.cli.testing import UnexpectedResult, conformed
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["intercepted_once"]
 
 SERVICES = Path(__file__).with_name("services")

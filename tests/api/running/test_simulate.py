@@ -17,6 +17,7 @@ SIMULATE = ("check", "raft", "--engine", "simulate")
 AGAINST = (*SIMULATE, "--against", "raft")
 
 
+@pytest.mark.slow
 def test_correct_code_is_inconclusive_with_any_number_of_workers(quorate: Quorate) -> None:
     seeds = by_depth(10, 100)
     words = *AGAINST, "--max-depth", "20", "--seeds", seeds, "--json", "-"
@@ -29,6 +30,7 @@ def test_correct_code_is_inconclusive_with_any_number_of_workers(quorate: Quorat
         assert parallel[name] == ran.json[name]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "broken", "most"),
     [
@@ -52,6 +54,7 @@ def test_a_flaw_becomes_a_trace_of_the_spec_that_replays(
     assert "reproduced" in again.out
 
 
+@pytest.mark.slow
 def test_where_the_implementation_parts_from_the_spec_is_said(quorate: Quorate) -> None:
     Path("strange.py").write_text(STRANGE, encoding="utf-8")
     ran = quorate(
@@ -77,6 +80,7 @@ adapter = sessions.InProcess(Session)
 """
 
 
+@pytest.mark.slow
 def test_a_spec_is_walked_through_at_random(quorate: Quorate) -> None:
     ran = quorate(*SIMULATE, "--flaw", "vote_not_persisted", "--json", "-")
     assert ran.status == 1
@@ -97,6 +101,7 @@ class Counter(Spec):
 """
 
 
+@pytest.mark.slow
 def test_a_value_outside_its_bound_is_an_error(quorate: Quorate) -> None:
     Path("counter.py").write_text(COUNTER, encoding="utf-8")
     ran = quorate("check", "counter.py:Counter", "--engine", "simulate", "--json", "-")
@@ -164,6 +169,7 @@ def test_what_is_asked_for_and_not_judged_does_not_hold(quorate: Quorate) -> Non
     assert (ran.status, "a simulation does not judge electable" in ran.out) == (3, True)
 
 
+@pytest.mark.slow
 def test_what_an_implementation_prints_is_no_part_of_the_result(quorate: Quorate) -> None:
     text = ODD.format(method="observe(self, site)", does="print('noise')")
     Path("odd.py").write_text(text, encoding="utf-8")
@@ -181,6 +187,7 @@ def test_messages_to_whoever_is_no_site_go_nowhere(quorate: Quorate) -> None:
     assert ran.json["coverage"]["messages to no site"] > 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("against", [(), ("--against", "raft")])
 def test_the_time_limit_ends_a_long_run(quorate: Quorate, against: tuple[str, ...]) -> None:
     ran = quorate(*SIMULATE, *against, "--max-depth", 10**12, "--time-limit", "0.01")

@@ -47,6 +47,7 @@ def test_the_name_of_an_undecided_property_is_no_interrupt(quorate, spec):
     assert found["second_opinion"] is not None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [(), ("--seeds", "2")])
 @pytest.mark.usefixtures("unhurried_start")
 def test_long_walks_name_the_branches_that_they_missed(quorate, spec, seeds):
@@ -56,6 +57,7 @@ def test_long_walks_name_the_branches_that_they_missed(quorate, spec, seeds):
     assert found["reach"] is None
 
 
+@pytest.mark.slow
 def test_seeds_that_stop_alike_give_one_reason(quorate, spec):
     options = "--engine", "stateful", "--runs", "5", "--seeds", "3"
     reason = quorate("check", spec, *options, "--json", "-").json["reason"]

@@ -42,6 +42,8 @@ from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
 from quorate.tests.meta.repository import imports_of
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["intercepted_once"]
 
 STAGES = ["transitions", "crashes", "overlaps", "larger", "guards"]

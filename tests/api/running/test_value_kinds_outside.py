@@ -10,6 +10,7 @@ import pytest
 
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import write
+from quorate.tests.depth import quick_cases
 
 SPEC = """
 import math
@@ -75,6 +76,7 @@ def validated(quorate: Quorate, state: object) -> int:
     return quorate("validate", "log.ndjson", "--model", "kinds.py").status
 
 
+@quick_cases("rows")
 @pytest.mark.parametrize("name", LOGGED)
 def test_a_log_is_valid_only_with_the_right_value(quorate: Quorate, name: str) -> None:
     right, wrong = LOGGED[name]
@@ -82,6 +84,7 @@ def test_a_log_is_valid_only_with_the_right_value(quorate: Quorate, name: str) -
     assert statuses == [0] * len(right) + [1] * len(wrong)
 
 
+@pytest.mark.slow
 def test_a_trace_is_replayed_on_code_and_is_a_log(quorate: Quorate) -> None:
     write(Path(), "claimed.py", SPEC + CLAIM)
     ran = quorate("check", "claimed.py", "--workers", "1", "--trace-dir", "found")
@@ -126,6 +129,7 @@ class Own(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python", "bmc", "stateful", "swarm"])
 def test_plain_classes_and_members_of_unions_reach_every_tool(quorate: Quorate, engine) -> None:
     write(Path(), "own.py", OWN_CLASSES)

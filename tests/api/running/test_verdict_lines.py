@@ -149,6 +149,7 @@ def test_reports_say_what_an_answer_rests_on(
     assert ("1 without a claim that was judged" in headline([judged])) is told
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", [("stateful", "--runs", "30"), ("simulate",)])
 def test_random_runs_that_find_nothing_are_inconclusive(
     quorate: Quorate, engine: tuple[str, ...], manual_clock
@@ -175,6 +176,7 @@ class Ours(TwoPhaseCommit):
 """
 
 
+@pytest.mark.slow
 def test_what_is_claimed_of_a_model_is_claimed_of_specs_that_extend_it(quorate: Quorate) -> None:
     Path("ours.py").write_text(EXTENDS, encoding="utf-8")
     ours = quorate("check", "ours.py:Ours", "--set", "rms=3", "--json", "-").json

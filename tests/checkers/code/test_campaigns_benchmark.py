@@ -2,11 +2,14 @@
 
 import re
 
+import pytest
+
 from quorate.benchmarks.campaigns.__main__ import main
 from quorate.checkers.code.stages import CampaignStage
 from quorate.tests.depth import by_depth
 
 
+@pytest.mark.slow
 def test_each_stage_has_steps_and_a_ratio(monkeypatch, capfd):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=2,crashes=8,schedules=8,guard_steps=100")
     assert main(["--only", by_depth("counters/memory", "counters/")]) == 0

@@ -107,6 +107,7 @@ def explained_states(history):
                 yield state[0], 0 if open_calls else state[1]
 
 
+@pytest.mark.slow
 @shallow_cases("instantiate")
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 def test_it_agrees_with_a_brute_force_search(make):
@@ -191,6 +192,7 @@ def crashed(shown, *, is_answered=False):
     return history.then(Observation(shown))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("instance", [instantiate(Post), under_cpython(UncompiledPost)], ids=type)
 @pytest.mark.parametrize(
     ("shown", "unanswered", "answered", "excused"),

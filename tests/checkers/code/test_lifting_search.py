@@ -6,6 +6,8 @@ import random
 from collections import Counter
 from itertools import groupby, pairwise
 
+import pytest
+
 from quorate.checkers.code.lifting.search import AbstractStateTargets, LiftingSearch
 from quorate.language.ir.nodes import TrapKind
 from quorate.language.values.labels import Transition, Trap
@@ -62,6 +64,7 @@ def twin(graph):
     return bool(last & graph.ends), sum(map(bool, layers)) - 1, leaves
 
 
+@pytest.mark.slow
 def test_the_search_agrees_with_its_twin():
     seen = Counter()
     for seed in range(2000):

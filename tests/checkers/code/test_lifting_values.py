@@ -7,6 +7,8 @@ from __future__ import annotations
 from collections import OrderedDict
 from dataclasses import dataclass
 
+import pytest
+
 from quorate.checkers.code.lifting.chain import RefinementChain
 from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.language import Node, Nodes, Spec, action, invariant, refines, require
@@ -69,6 +71,7 @@ class Desk(Spec):
         )
 
 
+@pytest.mark.slow
 def test_plain_values_are_followed_while_their_room_grows():
     book = instantiate(Book, {"writers": 2})
     desk = instantiate(Desk, {"clerks": 2})

@@ -82,6 +82,7 @@ def code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> MutationTarget:
     return MutationTarget(("ballot_box",), (stretch,))
 
 
+@pytest.mark.slow
 def test_who_notices_a_mistake_in_code(code: MutationTarget) -> None:
     found: dict[tuple[str, str], MutantVerdict] = {
         (one.place.text, one.mistake): one for one in judge_code_mutants(code)
@@ -111,6 +112,7 @@ def pytest_without_plugins(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("pytest_without_plugins")
 def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Path) -> None:
     file = tmp_path / "test_box.py"
@@ -127,6 +129,7 @@ def test_the_codes_own_tests_notice_a_mistake(code: MutationTarget, tmp_path: Pa
     assert tests.notice("ballot_box", wrong["self.yes.clear()"]) == ""
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("pytest_without_plugins")
 def test_tests_that_fail_by_themselves_are_refused(tmp_path: Path) -> None:
     (tmp_path / "test_box.py").write_text("def test_nothing():\n    assert False\n")
@@ -134,6 +137,7 @@ def test_tests_that_fail_by_themselves_are_refused(tmp_path: Path) -> None:
         MutantUnitTestCheck.of((str(tmp_path),), patience=600)
 
 
+@pytest.mark.slow
 def test_tests_are_asked_where_no_run_notices(
     code: MutationTarget, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -143,6 +147,7 @@ def test_tests_are_asked_where_no_run_notices(
     assert found["self.passed = True"] == ("four",)
 
 
+@pytest.mark.slow
 def test_several_processes_find_what_one_finds(code: MutationTarget) -> None:
     (stretch,) = code.checks
     assert isinstance(stretch, MutantConformanceCheck)
@@ -165,6 +170,7 @@ def test_code_that_has_something_of_a_mistaken_module_is_imported_anew(
     assert "stranger" not in found
 
 
+@pytest.mark.slow
 def test_flaws_register_again_with_the_mutant(code: MutationTarget, tmp_path: Path) -> None:
     (tmp_path / "polling").mkdir()
     (tmp_path / "polling/flaws.py").write_text("import ballot_box as b\nb.Flawed = b.Adapter\n")
@@ -228,6 +234,7 @@ def test_sessions_that_cannot_be_copied_get_forbidden_steps_too(code: MutationTa
     assert stretch.apart() == "steps beyond four"
 
 
+@pytest.mark.slow
 def test_code_that_blocks_on_forbidden_steps_is_mutated_without_them(
     code: MutationTarget, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -244,6 +251,7 @@ def test_code_that_blocks_on_forbidden_steps_is_mutated_without_them(
         released.set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("package", "statement"),
     [("from . import box", "import urn"), *when_deep(("", "import urn.box"))],

@@ -47,6 +47,7 @@ def as_formula(claim):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", by_depth((5, 18, 19, 24), range(128)))
 def test_compiled(seed):
     instance = progress_instance(seed)

@@ -72,6 +72,7 @@ class Ticks(Spec):
         return self.n == self.end
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by_within", [False, True])
 @pytest.mark.parametrize(("end", "stuck"), [(2, True), (3, False)])
 def test_both_bounds_agree_about_deadlocks_and_waits(by_within: bool, end: int, stuck: bool):

@@ -9,6 +9,7 @@ from quorate.benchmarks.measure import explored
 from quorate.tests.depth import shallow_cases
 
 
+@pytest.mark.slow
 @shallow_cases("percolator", "gossip", "lease_cache")
 @pytest.mark.parametrize("name", SMALL)
 def test_a_small_instance_holds_and_has_its_counts(name):

@@ -29,6 +29,7 @@ def steps(semantics, state) -> list:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(int(os.environ.get("QUORATE_SPECS", by_depth(6, 60)))))
 def test_every_step_is_pythons(seed: int) -> None:
     try:

@@ -130,6 +130,7 @@ ENGINES: dict[str, Engine] = {
 both = pytest.mark.parametrize("engine", ENGINES.values(), ids=ENGINES)
 
 
+@pytest.mark.slow
 @both
 @pytest.mark.parametrize(("name", "length"), [("leaves_weakly", 5), ("stays_away", 6)])
 def test_a_fair_loop_may_pass_a_state_twice(engine: Engine, name: str, length: int) -> None:
@@ -144,6 +145,7 @@ def test_a_weak_duty_that_was_learnt_allows_a_loop_that_disables_it() -> None:
     assert found.trace.states == ((0,), (2,), (0,))
 
 
+@pytest.mark.slow
 @both
 def test_a_true_claim_is_inconclusive(engine: Engine) -> None:
     result = engine(instantiate(Hub), ["leaves", "stays_away_at_last"])
@@ -204,6 +206,7 @@ def shortest_lassos(runs: Runs, confirmed: TraceConfirmer) -> dict[str, int]:
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_bmc_finds_exactly_the_short_lassos(seed: int) -> None:
     small = "number: Annotated[int, between(0, 2)]"  # Z3 takes long for remainders of 64 bits
@@ -229,6 +232,7 @@ def refuted_by_random_runs(instance: Instance, runs: int) -> set[str]:
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, 3])
 def test_random_runs_refute_the_claims_that_the_twin_does(seed: int) -> None:
     instance = progress_instance(seed, claims=8)

@@ -91,6 +91,7 @@ def only_mutants_at(monkeypatch: pytest.MonkeyPatch, source: str) -> None:
     monkeypatch.setattr(judging, "mutations", by_depth(chosen, mutations))
 
 
+@pytest.mark.slow
 def test_each_mistake_is_noticed_by_the_one_who_looks() -> None:
     found = judged(4)
     guard = "require(not self.passed and is_quorum(self.said_yes, self.voters))"
@@ -104,6 +105,7 @@ def of_three() -> dict[tuple[str, str], MutantVerdict]:
     return judged(3)
 
 
+@pytest.mark.slow
 def test_half_of_three_is_no_mistake_and_survives(of_three) -> None:
     (one,) = (one for (mistake, _), one in of_three.items() if mistake.startswith("half"))
     assert one.noticed == ()
@@ -140,6 +142,7 @@ def test_a_place_is_told_in_words_that_stay_true_when_lines_move() -> None:
     assert updates == ["self.said_yes.add(voter)", "self.passed = True"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("voters", [2, 3, 4])
 def test_what_changes_nothing_has_the_same_graph(voters: int) -> None:
     instance = instantiate(Ballot, {"voters": voters})
@@ -172,6 +175,7 @@ def test_a_comparison_stops_once_the_mutant_has_more_steps(monkeypatch) -> None:
     assert original < mutant <= original + 4
 
 
+@pytest.mark.slow
 def test_a_mutant_without_a_verdict_survives_and_the_next_is_judged(monkeypatch) -> None:
     monkeypatch.setattr(judging, "DEADLINE", 0)
     monkeypatch.setattr(judging, "explore_compiled", lambda *_, **__: signal.pause())
@@ -180,6 +184,7 @@ def test_a_mutant_without_a_verdict_survives_and_the_next_is_judged(monkeypatch)
     assert all(not one.noticed and "no verdict" in one.hint for one in found)
 
 
+@pytest.mark.slow
 def test_a_mutant_with_very_many_steps_is_counted_first(monkeypatch) -> None:
     monkeypatch.setattr(judging, "WIDE", 1)
     only_mutants_at(monkeypatch, "self.passed = True")

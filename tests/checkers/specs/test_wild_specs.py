@@ -21,7 +21,7 @@ from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.ir.nodes import Property
 from quorate.language.retries import with_capacity
 from quorate.support.errors import UsageError
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.lists import list_source
 from quorate.tests.generated.sources import instance_of
@@ -78,6 +78,7 @@ def assert_agrees(result: CheckResult, found: Found) -> None:
         assert length is None or not runs or min(runs) in (length, length - 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_engines_say_what_python_does(seed: int) -> None:
     try:
@@ -123,6 +124,7 @@ def is_accepted(seed: int) -> bool:
         return False
 
 
+@quick_cases("unbounded")
 @pytest.mark.parametrize(
     "first", [0, 2, 5, 8, 11], ids=["wild", "lists", "unbounded", "dicts", "library"]
 )

@@ -16,6 +16,7 @@ from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.goldens import assert_golden
 from quorate.tests.cli.specs import write
+from quorate.tests.depth import quick_cases
 from quorate.traces.trace import Outcome
 
 SPEC = '''
@@ -128,6 +129,7 @@ def trace(cache: Path, monkeypatch: pytest.MonkeyPatch, quorate: Quorate) -> Pat
     return found
 
 
+@pytest.mark.slow
 def test_a_trace_is_replayed_on_several_versions_in_one_process(
     trace: Path, quorate: Quorate
 ) -> None:
@@ -139,6 +141,7 @@ def test_a_trace_is_replayed_on_several_versions_in_one_process(
     assert (broken.status, "has no attribute 'value'" in broken.out) == (2, True)
 
 
+@pytest.mark.slow
 def test_the_first_bad_and_the_first_good_version_are_named(trace, quorate, request) -> None:
     ran = quorate("bisect", trace, "--package", "tally", "--json", "out.json")
     assert (ran.status, ran.err) == (0, "")
@@ -148,6 +151,7 @@ def test_the_first_bad_and_the_first_good_version_are_named(trace, quorate, requ
     assert told["versions"]["1.0"] == "state_mismatch"
 
 
+@pytest.mark.slow
 def test_versions_known_to_be_good_and_bad_bound_the_search(trace: Path, quorate: Quorate) -> None:
     words = ("bisect", trace, "--package", "tally", "--json", "-")
     told = quorate(*words, "--good", "1.0", "--bad", "1.2").json
@@ -155,6 +159,7 @@ def test_versions_known_to_be_good_and_bad_bound_the_search(trace: Path, quorate
     assert set(told["versions"]) == {"1.0", "1.1", "1.2"}
 
 
+@quick_cases("words3-tally 1.1 is not good: reproduced")
 @pytest.mark.parametrize(
     ("words", "message"),
     [
@@ -171,6 +176,7 @@ def test_wrong_input_gets_one_message(
     assert (ran.status, message in ran.err) == (2, True), ran.err
 
 
+@pytest.mark.slow
 def test_a_trace_without_steps_or_property_leaves_a_doubt(trace: Path, quorate: Quorate) -> None:
     document = json.loads(trace.read_text())
     del document["states"][1:]
@@ -181,12 +187,14 @@ def test_a_trace_without_steps_or_property_leaves_a_doubt(trace: Path, quorate: 
     assert "nothing_replayed" in {doubt["kind"] for doubt in told["doubts"]}
 
 
+@pytest.mark.slow
 def test_no_version_is_cleared_if_none_gave_a_result(trace: Path, quorate: Quorate) -> None:
     write(Path(), "tally_adapter.py", ADAPTER.replace('{"value": self.tally.value}', "{}"))
     ran = quorate("bisect", trace, "--package", "tally")
     assert (ran.status, ran.out.splitlines()[0]) == (3, "inconclusive: no version gave a result")
 
 
+@pytest.mark.slow
 def test_a_version_that_pip_does_not_find_is_named(
     trace: Path, quorate: Quorate, cache: Path
 ) -> None:
@@ -297,6 +305,7 @@ def test_a_release_is_bad_if_it_repeats_a_divergence(trace: Path, quorate: Quora
     assert "state mismatch at step 2, count(), so bad" in ran.out
 
 
+@pytest.mark.slow
 def test_a_release_that_only_leaves_a_counterexample_is_not_good(trace, quorate) -> None:
     trace.unlink()
     write(Path(), "tally_spec.py", SPEC.replace("self.skips and ", ""))

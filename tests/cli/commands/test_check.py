@@ -116,6 +116,7 @@ def test_the_command_shown_does_the_same_again(quorate: Quorate, lock: str) -> N
     assert (first["verdict"], first["parameters"]["mode"]) == ("violated", "GREEDY")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words",
     [
@@ -218,6 +219,7 @@ def test_only_the_properties_asked_for(quorate: Quorate, lock: str) -> None:
     assert "claims not asked for: exclusive" in ran.json["not_checked"]
 
 
+@pytest.mark.slow
 def test_an_instance_of_a_manifest(quorate: Quorate, lock: str, tmp_path: Path) -> None:
     write(tmp_path, "manifest.toml", MANIFEST)
     ran = quorate("check", lock, "--instance", "stolen", "-v")
@@ -246,6 +248,7 @@ def test_an_instance_that_is_not_as_its_manifest_says(
     assert (ran.status, "not as the manifest says" in ran.out) == (3, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("option", "value", "reason"),
     [
@@ -293,6 +296,7 @@ def test_deadlock_is_asked_for_like_a_property(quorate: Quorate, tmp_path: Path)
     assert [(v["kind"], v["length"]) for v in ran.json["violations"]] == [("deadlock", 6)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
@@ -403,6 +407,7 @@ def test_what_is_only_asked_for_is_checked_when_it_is_asked_for(
     assert "did you mean 'held'?" in refused.err
 
 
+@pytest.mark.slow
 def test_symmetry_that_is_not_used_is_said_with_its_line(
     quorate: Quorate, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -14,6 +14,8 @@ from quorate.support.omissions import OmissionKind
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 
+pytestmark = pytest.mark.slow
+
 PROJECT = '[tool.quorate]\nmanifests = ["specs"]\nworkers = 1\n'
 
 

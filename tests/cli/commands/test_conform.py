@@ -70,6 +70,7 @@ def test_an_interrupt_while_the_line_is_sought_keeps_the_verdict(
     assert (ran.status, ran.out.partition(":")[0]) == (1, "diverged")
 
 
+@pytest.mark.slow
 def test_what_diverges_is_saved_and_replayed(quorate: Quorate, lock: str, adapter: str) -> None:
     correct = f"{adapter}/correct"
     ran = quorate("conform", lock, "--flaw", "steal", "--against", correct, "-v")
@@ -84,6 +85,7 @@ def test_what_diverges_is_saved_and_replayed(quorate: Quorate, lock: str, adapte
     assert (spec.status, spec.err) == (0, "")
 
 
+@pytest.mark.slow
 def test_json_says_the_same(quorate: Quorate, lock: str, adapter: str, tmp_path: Path) -> None:
     words = ["conform", lock, "--flaw", "steal", "--set", "clients=3", "--cover", "paths"]
     words += ["--against", f"{adapter}/correct", "--trace-dir", str(tmp_path / "found")]
@@ -101,6 +103,7 @@ def test_json_says_the_same(quorate: Quorate, lock: str, adapter: str, tmp_path:
     assert quorate(*shlex.split(document["command"])[1:]).status == 1
 
 
+@pytest.mark.slow
 def test_a_limit_and_a_broken_adapter(
     quorate: Quorate, lock: str, adapter: str, tmp_path: Path
 ) -> None:
@@ -116,6 +119,7 @@ def test_a_limit_and_a_broken_adapter(
     assert "ZeroDivisionError: division by zero (broken.py:" in broken.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "message"),
     [
@@ -141,6 +145,7 @@ def test_an_implementation_has_to_be_named(quorate: Quorate, lock: str) -> None:
     assert "--against" in ran.err
 
 
+@pytest.mark.slow
 def test_interrupts(tmp_path: Path) -> None:
     """Before anything is driven, and meanwhile: the same object, with what was driven."""
     write(tmp_path, "lock.py", LOCK)
@@ -161,6 +166,7 @@ def test_interrupts(tmp_path: Path) -> None:
     assert json.loads(out).keys() == meanwhile.keys()
 
 
+@pytest.mark.slow
 def test_what_takes_longer_than_a_minute_is_inconclusive(
     quorate: Quorate, lock: str, adapter: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -173,6 +179,7 @@ def test_what_takes_longer_than_a_minute_is_inconclusive(
     assert found.status == 1  # what was found counts
 
 
+@pytest.mark.slow
 def test_what_comes_with_quorate_has_a_small_instance() -> None:
     for manifest in registry.manifests().values():
         model = registry.from_manifest(manifest)
@@ -216,6 +223,7 @@ class Greedy:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "guard", "most", "status"),
     [

@@ -71,6 +71,7 @@ def reviewed(quorate: Quorate, text: str, target: str = "versions.py"):
     return quorate("review", target, "--time-limit", 600, "--json", "-")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "servers", "limit"),
     [
@@ -94,6 +95,7 @@ def test_a_check_at_a_limit_names_runs_that_find_the_bug(quorate, change, server
     assert not ran.json["would_help"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", [str, uncompiled])
 def test_a_review_finds_a_distant_bug_and_lowers_its_sizes(quorate, change) -> None:
     ran = reviewed(quorate, change(WRONG))
@@ -103,6 +105,7 @@ def test_a_review_finds_a_distant_bug_and_lowers_its_sizes(quorate, change) -> N
     assert pasted(quorate, finding["command"]).json["violations"][0]["length"] == 19
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "target", "changes"),
     [
@@ -126,6 +129,7 @@ def test_a_review_stays_where_the_design_is_meant_to_work(quorate, text, target,
     assert [runs["change"] for runs in ran.json["random_runs"] if runs["steps"]] == changes
 
 
+@pytest.mark.slow
 def test_a_declared_range_that_is_too_narrow_for_larger_sizes_is_no_alarm(quorate) -> None:
     ran = reviewed(quorate, SPEC.replace("Node, int]", "Node, Annotated[int, between(0, 4)]]"))
     assert ran.status == 0

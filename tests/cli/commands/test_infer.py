@@ -8,6 +8,8 @@ import pytest
 
 from quorate.tests.cli.conftest import Quorate
 
+pytestmark = pytest.mark.slow
+
 TWO_PHASE = ("infer", "two-phase-commit", "--property", "AC1")
 
 

@@ -33,6 +33,7 @@ def test_a_model_is_written_as_the_page_says(quorate: Quorate) -> None:
     assert "exclusive" in Path("Lease.cfg").read_text()
 
 
+@pytest.mark.slow
 def test_a_refined_spec_comes_with_it_and_what_is_left_out_is_said(quorate: Quorate) -> None:
     ran = quorate("export", "voting", "--to", "tla", "--out", "new/folder")
     assert ran.status == 0
@@ -132,6 +133,7 @@ def test_an_import_keeps_the_name_and_spares_the_file(quorate: Quorate) -> None:
     assert (ran.status, "would be overwritten" in ran.err) == (2, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "told"),
     [
@@ -168,6 +170,7 @@ def test_a_violation_before_the_end_of_a_trace_is_said(quorate: Quorate) -> None
     assert "exclusive is violated after 3 steps, before the end" in ran.out
 
 
+@pytest.mark.slow
 def test_an_export_says_when_a_check_of_the_flaw_has_other_bounds(quorate: Quorate) -> None:
     export = ("export", "raft", "--to", "tla", "--flaw", "vote_not_persisted")
     assert "raft --instance R01-vote-not-persisted" in quorate(*export).err

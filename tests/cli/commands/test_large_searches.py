@@ -10,6 +10,8 @@ import pytest
 
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.slow
+
 WORDS = ["check", "two-phase-commit", "--property", "AC1", "--no-symmetry", "--set"]
 COUNTS = ("verdict", "distinct_states", "generated_states", "levels", "coverage")
 TALLY = """

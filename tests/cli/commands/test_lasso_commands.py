@@ -66,6 +66,7 @@ def test_an_empty_claim_is_no_success(quorate):
     assert "states not reached yet" not in ran.out
 
 
+@pytest.mark.slow
 def test_a_saved_lasso_tells_code_with_the_mistake_from_code_without(quorate):
     found = quorate("check", MODEL, "--instance", "once", "--json", "-").json
     (violation,) = found["violations"]
@@ -76,6 +77,7 @@ def test_a_saved_lasso_tells_code_with_the_mistake_from_code_without(quorate):
         assert [ran.json["traces"][0][key] for key in ("outcome", "code")] == ["reproduced", mark]
 
 
+@pytest.mark.slow
 def test_code_without_a_switch_for_the_flaw_does_not_reproduce_it(quorate):
     resend = "def resend(self): require(not self.gives_up and self.sent); self.flying = True"
     edit("courier.py", "require(not (self.gives_up and self.sent))", "require(not self.sent)")
@@ -87,6 +89,7 @@ def test_code_without_a_switch_for_the_flaw_does_not_reproduce_it(quorate):
     assert (ran.status, ran.out.partition(":")[0]) == (1, "the code does not have this mistake")
 
 
+@pytest.mark.slow
 def test_a_manifest_s_loop_is_compared_although_the_verdict_is_remembered(quorate):
     assert quorate(*CI).status == 0
     assert "cached)" in quorate(*CI, "--junit", "j.xml").out
@@ -97,6 +100,7 @@ def test_a_manifest_s_loop_is_compared_although_the_verdict_is_remembered(quorat
     assert quorate(*CI).status == 2
 
 
+@pytest.mark.slow
 def test_a_remembered_verdict_does_not_outlive_its_fairness(quorate):
     assert quorate(*CI).status == 0
     write(Path(), "weaker.py", COURIER.read_text().replace("= strong_", "= weak_"))
@@ -113,11 +117,13 @@ def test_an_export_says_that_tlc_has_to_run_again(quorate):
     )
 
 
+@pytest.mark.slow
 def test_setting_a_variable_says_how_to_declare_a_parameter(quorate):
     assert "= parameter(...)" in quorate("check", MODEL, "--set", "got=true").err
     assert "= parameter(...)" not in quorate("check", MODEL, "--set", "other=true").err
 
 
+@pytest.mark.slow
 def test_reports_show_the_loop(quorate):
     write(Path(), "courier.py", COURIER.read_text() + "\nCourier.__doc__ = None\n")
     write(Path(), "manifest.toml", MANIFEST + HOPEFUL)
@@ -134,6 +140,7 @@ def test_reports_show_the_loop(quorate):
     assert "A protocol as state variables" not in page  # the docstring of Spec
 
 
+@pytest.mark.slow
 def test_commands_about_finite_runs_say_that_progress_is_not_checked(quorate):
     write(Path(), "log", json.dumps({"event": "send"}))
     for words in (("conform", MODEL, "--against", "code"), ("validate", "log", "--model", MODEL)):
@@ -142,6 +149,7 @@ def test_commands_about_finite_runs_say_that_progress_is_not_checked(quorate):
         assert "which finite runs cannot show: arrives, surely" in ran.out
 
 
+@pytest.mark.slow
 def test_a_claim_of_progress_notices_mutants(quorate):
     edit("courier.py", "@eventually\n", '@eventually(once="quiet")\n')
     mutants = quorate("mutate", MODEL, "--json", "-").json["mutants"]

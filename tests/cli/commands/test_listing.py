@@ -41,6 +41,7 @@ def test_a_pipe_gets_all_of_a_large_model(quorate: Quorate) -> None:
     assert [one.name for one in model.instances if f"  {one.name}  " not in out] == []
 
 
+@pytest.mark.slow
 def test_a_registered_model_is_what_the_whole_list_says_of_it(quorate: Quorate) -> None:
     (one,) = quorate("list", "two-phase-commit", "--json", "-").json["models"]
     every = {model["name"]: model for model in quorate("list", "--json", "-").json["models"]}

@@ -74,6 +74,7 @@ def test_a_reason_says_something(tmp_path: Path) -> None:
 EXPLAINED = [one for one in registry.manifests().values() if one.explained_mutants()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("manifest", EXPLAINED, ids=lambda manifest: manifest.name)
 def test_what_survives_in_our_specs_is_still_written_there(manifest: Manifest) -> None:
     functions = set(_functions(manifest))
@@ -81,6 +82,7 @@ def test_what_survives_in_our_specs_is_still_written_there(manifest: Manifest) -
         assert any(entry.text in text for name, text in functions if name == entry.within), entry
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["ring-leader-election", *when_deep("shared-counter")])
 def test_our_small_specs_have_no_stale_reason(model: str) -> None:
     found = api.mutate(model).evidence.score
@@ -215,6 +217,7 @@ class Switch(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("broken", [False, True])
 def test_a_reached_witness_notices_mutants_without_being_listed(tmp_path: Path, broken: bool):
     file = tmp_path / f"switch_{broken}.py"
@@ -223,6 +226,7 @@ def test_a_reached_witness_notices_mutants_without_being_listed(tmp_path: Path, 
     assert [mutant.noticed for mutant in result.evidence.mutants] == [("witness lit",)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("text", "status"), [("self.on = True", 0), ("self.off = True", 1)])
 def test_a_stale_reason_fails_only_if_its_mutant_is_gone(quorate: Quorate, text: str, status: int):
     Path("switch.py").write_text(SWITCH)

@@ -57,6 +57,7 @@ def save(path: Path, model: str, outcome: Outcome = Outcome.REPRODUCED) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_a_short_pass_says_that_something_was_not_checked(
     quorate: Quorate, stolen: Path, tmp_path: Path
 ) -> None:
@@ -74,6 +75,7 @@ class Limited(Adapter):
     assert "not checked" not in quorate("replay", stolen, "--fixed").out
 
 
+@pytest.mark.slow
 def test_fixed_fails_on_code_that_has_the_mistake(
     quorate: Quorate, stolen: Path, tmp_path: Path
 ) -> None:
@@ -111,6 +113,7 @@ def test_on_the_correct_implementation(quorate: Quorate, stolen: Path) -> None:
     assert ran.json["status"] == 1
 
 
+@pytest.mark.slow
 def test_the_first_line_says_what_is_wrong_with_the_code(
     quorate: Quorate, stolen: Path, lock: str, tmp_path: Path
 ) -> None:
@@ -203,6 +206,7 @@ def test_one_bad_trace_does_not_hide_the_others(
     assert str(broken) in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edit", "complaint"),
     [
@@ -229,6 +233,7 @@ def test_a_damaged_or_foreign_trace(
     assert "Traceback" not in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
@@ -250,6 +255,7 @@ def test_wrong_usage(
     assert "Traceback" not in ran.err
 
 
+@pytest.mark.slow
 def test_what_the_adapter_hides_proves_nothing(quorate: Quorate, stolen: Path) -> None:
     """The second client is not seen, and what correct code refuses is swallowed."""
     hides = ADAPTER.replace("raise StepRefused", "return  # ").replace(
@@ -308,6 +314,7 @@ def test_a_flaw_that_acts_only_in_the_property_proves_nothing(
     assert "has this mistake" not in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("copies", [1, 2])
 def test_a_failure_of_the_code_says_first_that_the_code_was_not_run(
     quorate: Quorate, stolen: Path, copies: int

@@ -28,6 +28,7 @@ def test_a_report_tells_what_is_not_as_expected(quorate: Quorate, lock: str) -> 
     assert "exclusive: expected 3 steps (length = 4), got 2" in page
 
 
+@pytest.mark.slow
 def test_what_cannot_be_loaded_is_on_the_page_too(
     quorate: Quorate, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -40,6 +41,7 @@ def test_what_cannot_be_loaded_is_on_the_page_too(
     assert "Only verdicts are available" in Path("page.html").read_text()
 
 
+@pytest.mark.slow
 def test_on_stdout_there_is_the_page_and_nothing_else(quorate: Quorate, lock: str) -> None:
     folder = Path(lock.partition(":")[0]).parent
     write(folder, "manifest.toml", MANIFEST.replace("length = 3", "length = 4"))
@@ -49,6 +51,7 @@ def test_on_stdout_there_is_the_page_and_nothing_else(quorate: Quorate, lock: st
     assert ran.err.startswith("The design ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "problem"),
     [
@@ -79,6 +82,7 @@ def git(*words: str) -> str:
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 
 
+@pytest.mark.slow
 def test_since_shows_what_a_change_did_and_leaves_the_tree_alone(quorate: Quorate) -> None:
     here = Path()
     manifest = MANIFEST.partition('[[instances]]\nname = "stolen"')[0]
@@ -146,6 +150,7 @@ parameters = { top = 1 }
 """
 
 
+@pytest.mark.slow
 def test_since_shows_a_promise_that_got_weaker_and_still_holds(quorate: Quorate) -> None:
     here = Path()
     write(here, "count.py", COUNT)
@@ -167,6 +172,7 @@ def test_since_shows_a_promise_that_got_weaker_and_still_holds(quorate: Quorate)
     }
 
 
+@pytest.mark.slow
 def test_a_known_problem_is_in_the_verdict(quorate: Quorate) -> None:
     three = 'name = "three"\nparameters = { top = 3 }\nexpected = "violated"\nviolates = "low"'
     write(Path(), "count.py", COUNT)
@@ -205,6 +211,7 @@ class Mail(Spec):
 """
 
 
+@pytest.mark.slow
 def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorate) -> None:
     write(Path(), "mail.py", MAIL)
     instances = '[[instances]]\nname = "a"\nparameters = {}\n'
@@ -224,6 +231,7 @@ def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorat
     assert 'id="mail/without/2"' in ran.out
 
 
+@pytest.mark.slow
 def test_a_spec_without_a_manifest_is_tried_with_its_flaws(quorate: Quorate, lock: str) -> None:
     own = Path(lock.partition(":")[0])
     own.write_text(edited(LOCK, ("    reentrant: bool = parameter(False)\n", "")))
@@ -236,6 +244,7 @@ def test_a_spec_without_a_manifest_is_tried_with_its_flaws(quorate: Quorate, loc
     assert quorate(*command[1].split()).status == 1
 
 
+@pytest.mark.slow
 def test_the_parameter_that_matters_is_told_apart_from_the_others(quorate: Quorate) -> None:
     write(Path(), "mail.py", edited(MAIL, ("    got:", "    stamps: int = parameter(1)\n    got:")))
     manifest = """
@@ -289,6 +298,7 @@ class Quorums(Spec):
 """
 
 
+@pytest.mark.slow
 def test_a_condition_on_the_parameters_is_tried_where_it_is_false(quorate):
     write(Path(), "quorums.py", QUORUMS)
     page = quorate("report", "quorums.py", "--out", "-", "--workers", "1", "--trials", "600").out
@@ -299,6 +309,7 @@ def test_a_condition_on_the_parameters_is_tried_where_it_is_false(quorate):
     assert quorate("check", "quorums.py", "--set", "servers=4").status == 2
 
 
+@pytest.mark.slow
 def test_a_quiet_verdict_has_no_full_stop_before_its_doubts(quorate: Quorate) -> None:
     module = "---- MODULE M ---- VARIABLE x\nInit == x = 0\nNext == x' = x\nZero == x = 0\n===="
     write(Path(), "M.tla", module)

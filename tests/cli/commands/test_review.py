@@ -113,6 +113,7 @@ def found(document):
     return [(one["kind"], one["subject"], *one["instances"]) for one in document["findings"]]
 
 
+@pytest.mark.slow
 def test_all_kinds_of_findings_come_in_order(shop):
     ran = shop("--json", "-")
     assert (ran.status, ran.json["unfinished"]) == (1, [])
@@ -132,6 +133,7 @@ def test_all_kinds_of_findings_come_in_order(shop):
     assert tested["exclusive"] == "the flaw careless"
 
 
+@pytest.mark.slow
 def test_the_text_leads_with_the_empty_claims_and_the_manifest_can_accept_them(shop):
     ran = shop("--instance", "one")
     assert ran.status == 1
@@ -157,6 +159,7 @@ def test_the_report_opens_with_an_empty_claim_and_lists_all_findings(shop, quora
     assert "<code>self.signed</code> is never false<small>shop.py:18" in page
 
 
+@pytest.mark.slow
 def test_explained_guards_and_the_end_of_a_match_are_no_findings(shop):
     arms = """
         match self.served:
@@ -177,6 +180,7 @@ def test_explained_guards_and_the_end_of_a_match_are_no_findings(shop):
     ]
 
 
+@pytest.mark.slow
 def test_a_claim_that_survives_its_known_flaw_is_named(shop):
     Path("shop.py").write_text(SHOP.replace("3 if self.express else 2", "1 if self.express else 2"))
     Path("manifest.toml").write_text(
@@ -186,6 +190,7 @@ def test_a_claim_that_survives_its_known_flaw_is_named(shop):
     assert (ran.status, found(ran.json)[0]) == (0, ("blind", "exclusive", "two"))
 
 
+@pytest.mark.slow
 def test_an_instance_that_fails_is_not_reviewed(shop):
     assert shop("--instance", "careless").status == 2
     Path("shop.py").write_text(SHOP.replace("<= 1", "< 1"))
@@ -289,6 +294,7 @@ def test_neither_a_failing_step_nor_a_claim_without_a_value_hides_a_violation(qu
     assert [one["worth"] for one in ran.json["ratings"]] == ["tested", "tested"]
 
 
+@pytest.mark.slow
 def test_a_spec_that_is_not_compiled_is_reviewed_by_its_flaws_and_premises(shop):
     Path("shop.py").write_text(SHOP.replace("self.served += 1", "self.served += int(eval('1'))"))
     ran = shop("--instance", "two", "--json", "-")
@@ -299,6 +305,7 @@ def test_a_spec_that_is_not_compiled_is_reviewed_by_its_flaws_and_premises(shop)
     assert "not compiled" in ratings["sells"][1]
 
 
+@pytest.mark.slow
 def test_options_are_left_to_the_model_that_brings_them():
     def missing(name, *settings):
         subject = subject_of(find(name))
@@ -343,6 +350,7 @@ class Folded(Spec):
 """
 
 
+@pytest.mark.slow
 def test_a_finding_says_no_more_than_was_seen(quorate):
     Path("folded.py").write_text(FOLDED)
     Path("manifest.toml").write_text("""

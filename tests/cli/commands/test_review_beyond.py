@@ -83,6 +83,7 @@ def answers(ran):
     return {one["change"]: one["answer"] for one in ran.json["nearby"]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bound", by_depth(["1"], ["1", "parameter(1)"]))
 def test_a_violation_with_a_larger_bound_comes_first_and_its_command_shows_it(
     review, quorate, bound
@@ -93,6 +94,7 @@ def test_a_violation_with_a_larger_bound_comes_first_and_its_command_shows_it(
     assert (again.status, "fenced" in again.out) == (1, True)
 
 
+@pytest.mark.slow
 def test_the_report_opens_with_such_a_violation_unless_the_manifest_expects_it(review, quorate):
     Path("spec.py").write_text(HEAD + EPOCHS)
     Path("manifest.toml").write_text(MANIFEST.format("Epochs"))
@@ -104,6 +106,7 @@ def test_the_report_opens_with_such_a_violation_unless_the_manifest_expects_it(r
     assert review(EPOCHS).status == 0
 
 
+@pytest.mark.slow
 def test_no_change_is_said_to_hold_if_a_part_of_it_violates_a_claim(quorate):
     more = """
     nodes: Nodes
@@ -117,18 +120,21 @@ def test_no_change_is_said_to_hold_if_a_part_of_it_violates_a_claim(quorate):
     assert "The claims also hold with\n  nodes=2\n" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bound", by_depth(["LAST"], ["LAST", "1"]))
 def test_a_bound_that_cannot_be_raised_is_named(review, bound):
     ran = review("LAST = 1\n" + EPOCHS.replace("self.max_takeovers", bound))
     assert answers(ran)[f"a higher bound than `self.epoch < {bound}`"] == "not checked"
 
 
+@pytest.mark.slow
 def test_a_size_that_is_ruled_out_is_skipped_for_the_next(review):
     assert answers(review(EPOCHS + ASSUME.format("self.max_takeovers == 1"))) == {}
     ran = review(EPOCHS + ASSUME.format("self.max_takeovers % 2 == 1"))
     assert first(ran) == (1, "larger", "fenced", "max_takeovers=3")
 
 
+@pytest.mark.slow
 def test_an_overflow_is_no_violation_and_hides_none(review):
     ran = review(EPOCHS.replace("epoch: int", "epoch: Annotated[int, between(0, 1)]"))
     assert (ran.status, answers(ran)) == (0, {"max_takeovers=2": "not checked"})
@@ -162,6 +168,7 @@ class Votes(Spec):
 """
 
 
+@pytest.mark.slow
 def test_sizes_are_raised_alone_and_together_and_a_long_search_is_named(review, monkeypatch):
     alone = {"max_votes=2": "holds", "nodes=2": "holds"}
     monkeypatch.setattr(nearby, "_FIRST_SEARCH", 4)
@@ -172,6 +179,7 @@ def test_sizes_are_raised_alone_and_together_and_a_long_search_is_named(review, 
     assert (ran.status, answers(ran)) == (0, alone | {"max_votes=2 nodes=2": "not checked"})
 
 
+@pytest.mark.slow
 def test_a_goal_that_may_lie_beyond_another_bound_is_no_violation(review):
     possible = """
     ticks: int = 0
@@ -213,6 +221,7 @@ class Sharing(Spec):
 """
 
 
+@pytest.mark.slow
 def test_a_list_that_is_shared_only_in_the_larger_instance_is_left_to_cpython(review):
     assert first(review(SHARING)) == (1, "larger", "frozen", "max_entries=2")
 
@@ -251,6 +260,7 @@ class Payment(Spec):
 """
 
 
+@pytest.mark.slow
 def test_faults_that_no_instance_has_are_switched_on_but_other_options_are_not(review):
     ran = review(PAYMENT)
     assert first(ran)[:3] == (1, "fault", "once")
@@ -291,6 +301,7 @@ class Spin(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("released", ["True", "eval('True')", "False"])
 def test_progress_that_needs_a_fair_fault_is_named(review, released):
     ran = review(SPIN.format(released=released))
@@ -326,6 +337,7 @@ KEPT = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("update", "claim"), by_depth(KEPT[:3], KEPT))
 def test_a_claim_that_max_or_min_keeps_true_can_fail(review, update, claim):
     ran = review(TERMS.format(update=update, claim=claim))

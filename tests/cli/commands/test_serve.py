@@ -73,6 +73,7 @@ def test_a_cluster_reports_a_node_that_cannot_start(quorate):
     assert "n1: cannot listen on" in ran.err
 
 
+@pytest.mark.slow
 def test_a_cluster_shows_where_a_users_core_has_raised(quorate, tmp_path):
     _, text = block("file", "tickets.py", ROOT / "docs/serving.md")
     (file := tmp_path / "typo.py").write_text(text.replace("len(records)", "records.size"))

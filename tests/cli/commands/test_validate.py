@@ -76,6 +76,7 @@ def test_a_valid_log_names_the_claims_as_not_checked(quorate: Quorate, lease: li
     assert "exclusive" in str(found["limits"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("log", "text"),
     [
@@ -97,6 +98,7 @@ def test_limits_make_it_inconclusive(quorate: Quorate, lease: list[str]) -> None
     assert "the next event is lock.ndjson:4, lend at client3" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
@@ -185,6 +187,7 @@ class Growing(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("event", "seen", "status"),
     [("see", 1, 0), ("see", 2, 1), ("see", None, 1), ("forget", None, 0), ("forget", 1, 1)],
@@ -209,6 +212,7 @@ def status_after_two_sights(quorate: Quorate, spec: str, seen: object) -> int:
     return quorate("validate", "seen.ndjson", "--model", "growing.py", "--set", "servers=2").status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("seen", "status"),
     [
@@ -229,6 +233,7 @@ def test_state_may_also_give_the_whole_of_such_a_dict(
     assert status_after_two_sights(quorate, GROWING_DICT, seen) == status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_whole", [False, True])
 @pytest.mark.parametrize(("added", "status"), [("server2", 0), ("server1", 1)])
 def test_an_addition_is_verified_in_the_entry_and_in_the_whole(
@@ -264,6 +269,7 @@ class One(Spec):
 NESTED = ": Map[Node, dict[Node, int]] = each({})"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("one", ["1", "eval('1')"])
 @pytest.mark.parametrize(
     ("declared", "change", "group", "wrong", "right"),

@@ -17,6 +17,7 @@ from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.support.errors import UsageError
 from quorate.tests.cli.explore_server.serving import served
 from quorate.tests.cli.specs import LOCK, edited, write
+from quorate.tests.depth import quick_cases
 
 UNCOMPILED = edited(LOCK, ("self.holds[client] = True", "self.holds[client] = bool(vars())"))
 BOTH = pytest.mark.parametrize("spec", [LOCK, UNCOMPILED], ids=["compiled", "cpython"])
@@ -237,6 +238,7 @@ def test_only_its_own_page_is_answered(tmp_path):
             assert status("POST", "/save", Origin=origin) == 403
 
 
+@quick_cases("words2-a trace has its own settings")
 @pytest.mark.parametrize(
     ("words", "problem"),
     [

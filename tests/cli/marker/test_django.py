@@ -13,7 +13,10 @@ from quorate.tests.harness.servers.fixtures import postgres
 
 __all__ = ["postgres"]
 
-pytestmark = pytest.mark.skipif(not find_spec("pytest_django"), reason="needs pytest-django")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(not find_spec("pytest_django"), reason="needs pytest-django"),
+]
 
 OPTIONS = "-p", "pytest_django.plugin", "--ds", "settings_for_tests"
 MODELS = """

@@ -15,6 +15,8 @@ from quorate.cli.marker import hooks
 from quorate.tests.depth import when_deep
 from quorate.tests.harness.servers.fixtures import redis_server
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["redis_server"]
 
 SUITES = Path(__file__).parent / "suites"

@@ -38,6 +38,7 @@ def started(quorate, monkeypatch):
     return ran
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "status"),
     [
@@ -55,6 +56,7 @@ def test_the_project_works(quorate, started, command, status):
         assert quorate(*command.split()).status == status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "line", "command"),
     [
@@ -146,6 +148,7 @@ def test_quorates_own_folder_is_refused(quorate):
 GIT = {"vcs": "git", "commit_id": "1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("recorded", "origin", "address"),
     [

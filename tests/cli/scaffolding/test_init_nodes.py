@@ -15,6 +15,8 @@ from quorate.cli.scaffolding.languages import LANGUAGES
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import by_depth, when_deep
 
+pytestmark = pytest.mark.slow
+
 PROGRAMS = ["javascript", *when_deep("go", "rust", "java")]
 # Each prints a log, and then fails with a text that JSON must escape.
 PANICS = {

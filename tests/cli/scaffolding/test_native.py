@@ -20,6 +20,8 @@ from quorate.tests.cli.specs import write
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.harness.programs.test_steps import SPEC as LOCK
 
+pytestmark = pytest.mark.slow
+
 EXAMPLE = EXAMPLES / "names"
 SERVICES = Path(__file__).with_name("names")
 EVERY = ["go", *when_deep("rust", "java", "typescript")]

@@ -56,6 +56,7 @@ def skeleton(quorate, spec, first_step):
     return Path(f"{Path(spec).stem.lower()}_adapter.py").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_the_network_and_the_crashes_of_a_class_need_no_methods(quorate):
     Path("pyproject.toml").touch()
     shutil.copy(TEMPLATE / "election.py", ".")
@@ -69,6 +70,7 @@ def test_the_network_and_the_crashes_of_a_class_need_no_methods(quorate):
     assert "already has the manifest" in quorate("init", "election.py").err
 
 
+@pytest.mark.slow
 def test_parameters_get_small_values_and_a_crash_gets_its_host(quorate):
     Path("services.py").write_text(SERVICES, encoding="utf-8")
     adapter = skeleton(quorate, "services.py", "start")
@@ -86,6 +88,7 @@ def test_a_service_that_is_named_like_a_set_is_not_one_of_its_members(quorate):
     assert "def consume(self, message: Event):" in adapter
 
 
+@pytest.mark.slow
 def test_a_module_needs_no_kinds(quorate):
     Path("Pings.tla").write_text(MODULE, encoding="utf-8")
     Path("Pings.cfg").write_text("INIT Init NEXT Next CONSTANT Servers = {a, b}", encoding="utf-8")

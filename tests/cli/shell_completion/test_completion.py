@@ -26,6 +26,7 @@ def project(quorate):
     assert not Path("ran").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "words"),
     [
@@ -112,6 +113,7 @@ ASKING = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shell", ASKING)
 def test_a_shell_asks_by_its_script(quorate, shell, monkeypatch, tmp_path):
     if not shutil.which(shell):

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+import pytest
+
 from quorate.cli import manual
 from quorate.cli.commands import (
     bisect,
@@ -63,6 +65,7 @@ MODULES = (
 )
 
 
+@pytest.mark.slow
 def test_every_command_has_its_own_help(quorate: Quorate) -> None:
     modules = {module.__name__.rpartition(".")[2]: module for module in MODULES}
     for name, command in COMMANDS.items():

@@ -75,6 +75,7 @@ def _read_all(terminal: int) -> bytes:
     return said
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", [("list", "odd.py:Odd"), ("check", "odd.py:Odd"), ("ci",), ("replay", "kept")]
 )

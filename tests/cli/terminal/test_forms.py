@@ -19,6 +19,7 @@ from quorate.cli.commands.table import COMMANDS, load_command
 from quorate.tests.cli import specs
 from quorate.tests.cli.goldens import GOLDEN, assert_golden
 from quorate.tests.cli.terminal.project import FILES
+from quorate.tests.depth import quick_cases
 from quorate.tests.docs.test_pages import write
 
 pytestmark = pytest.mark.usefixtures("shared_interception")
@@ -39,6 +40,7 @@ def require_fit(words, printed):
     assert "-v" in words or len(lines) < HEIGHT
 
 
+@quick_cases("translate")
 @pytest.mark.parametrize("name", sorted({one.stem for one in GOLDEN.iterdir()} - ELSEWHERE))
 def test_a_form_of_output(name, quorate, monkeypatch, request):
     monkeypatch.setenv("COLUMNS", str(WIDTH))
@@ -73,6 +75,7 @@ def test_every_command_with_a_verdict_has_a_golden_file():
     assert COMMANDS.keys() - quiet == without_verdict
 
 
+@pytest.mark.slow
 def test_quiet_and_verbose_exclude_each_other_and_do_not_last(quorate):
     ran = quorate("list", "-q", "-v")
     assert (ran.status, "exclude each other" in ran.err) == (2, True)

@@ -19,6 +19,8 @@ from quorate.tests.cli.commands.test_check import COUNTER, KEYS
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.slow
+
 PROGRAM = Path(sys.executable).parent / "quorate"
 SAID = "interrupted: inconclusive\n"
 

@@ -98,6 +98,7 @@ def test_every_command_with_a_model_and_json_is_tried() -> None:
     assert with_spec - {"bisect"} <= CALLS.keys()  # which needs the releases of a package
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "code"),
     [
@@ -139,6 +140,7 @@ IN_USE = {  # the right text, the wrong text, the code and the line
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "engine"),
     [
@@ -192,6 +194,7 @@ def test_a_file_gets_the_errors_in_place_of_an_earlier_result(quorate: Quorate) 
     assert json.loads(Path("out.json").read_text(encoding="utf-8"))["verdict"] == "error"
 
 
+@pytest.mark.slow
 def test_a_wrong_call_is_no_error_in_the_spec(quorate: Quorate) -> None:
     ran = quorate("check", "mine", "--flaw", "none", "--json", "-")
     assert (ran.status, ran.out) == (2, "")

@@ -126,6 +126,7 @@ def test_a_log_has_the_figures_of_a_search(
         until(lambda: said == ["7 states"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("output", "wanted"), [("out.json", True), ("-", False)])
 def test_a_command_says_it_but_never_beside_a_result(
     output: str, wanted: bool, tmp_path: Path

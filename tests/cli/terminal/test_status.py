@@ -126,6 +126,7 @@ def test_a_folder_is_made_only_when_it_is_needed(tmp_path: Path) -> None:
         require_writable(tmp_path / "file" / "b", "--trace-dir", create=True)
 
 
+@pytest.mark.slow
 def test_light_commands_import_nothing_heavy() -> None:
     commands = [["--help"], ["check", "--help"], ["check", "no-such-model"], ["list"]]
     code = (
@@ -176,10 +177,12 @@ def run_unread_here(*words: object) -> tuple[int, bytes]:
     return status, re.sub(r"(?m)^.*\(\d+ s\)\n", "", said.getvalue()).encode()
 
 
+@pytest.mark.slow
 def test_nobody_reads_the_output() -> None:
     assert run_unread("list") == (0, b"")
 
 
+@pytest.mark.slow
 def test_the_answer_does_not_depend_on_who_reads_it(lock: str, tmp_path: Path) -> None:
     saved = tmp_path / "out.json"
     check = ["check", lock, "--set", "clients=3", "--trace-dir", tmp_path]
@@ -208,6 +211,7 @@ def test_no_exception_ends_with_the_status_of_a_violation(error, status, said, c
     assert said in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_nobody_reads_the_help() -> None:
     assert run_unread("--help") == (0, b"")
 
@@ -249,12 +253,14 @@ def check_within(megabytes: int | None, folder: Path, text: str, name: str) -> t
     return ran.returncode, ran.stdout
 
 
+@pytest.mark.slow
 @on_linux
 def test_a_small_spec_holds_in_a_small_address_space(tmp_path: Path) -> None:
     status, said = check_within(600, tmp_path, COUNTERS, "Ring")
     assert (status, "between(0, 4)" in said) == (0, True), said
 
 
+@pytest.mark.slow
 @on_linux
 def test_an_infinite_spec_ends_in_a_small_address_space_and_names_its_variable(
     tmp_path: Path,
@@ -266,6 +272,7 @@ def test_an_infinite_spec_ends_in_a_small_address_space_and_names_its_variable(
     assert "`within(all(x < 3 for x in self.terms))`" in result
 
 
+@pytest.mark.slow
 @on_linux
 @pytest.mark.parametrize(
     ("megabytes", "call", "status"), [(None, "exit(1)", 4), (900, "abort()", 3)]

@@ -57,6 +57,7 @@ def test_option_values_are_named_with_what_is_allowed(
     assert words[0] in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
@@ -124,6 +125,7 @@ def test_a_file_that_raises_what_is_no_exception(quorate: Quorate, tmp_path: Pat
     assert "cannot be imported: Odd: own" in ran.err
 
 
+@pytest.mark.slow
 def test_what_a_spec_prints_stays_off_stdout(tmp_path: Path) -> None:
     write(tmp_path, "lock.py", LOCK + "\nimport os\nprint('loud')\nos.system('echo louder')\n")
     ran = run("$Q check lock.py:Lock --json -", tmp_path)
@@ -173,6 +175,7 @@ def test_a_device_is_no_trace(quorate: Quorate) -> None:
     assert (ran.status, ran.err) == (2, "error: /dev/zero: a device, not a trace\n")
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine has no /dev/full")
 @pytest.mark.parametrize(
     "words", ["list", "check --help", *when_deep("list --json -", "--version")]
@@ -183,6 +186,7 @@ def test_a_full_disk_is_no_bug_of_ours(tmp_path: Path, words: str) -> None:
     assert ran.stderr == "error: cannot write to stdout: No space left on device\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "status"),
     [
@@ -202,6 +206,7 @@ def test_closed_streams_do_not_change_the_status(tmp_path: Path, command: str, s
         assert json.loads((tmp_path / "out.json").read_text())["verdict"] == "violated"
 
 
+@pytest.mark.slow
 def test_a_request_to_end_is_an_interrupt(tmp_path: Path) -> None:
     write(tmp_path, "slow.py", "open('ready', 'w').close()\nimport time\ntime.sleep(60)\n")
     command = [str(PROGRAM), "check", "slow.py:Slow"]
@@ -239,6 +244,7 @@ def test_a_spec_that_is_nested_beyond_all_measure(quorate: Quorate, text: str) -
     assert (ran.status, ran.err.count("\n")) == (2, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("coding", ["utf-8-sig", "utf-16"])
 def test_files_that_were_saved_with_a_mark(quorate: Quorate, lock: str, coding: str) -> None:
     """A spec, its manifest, the project's configuration, a trace and a log; lines end in CRLF."""
@@ -278,6 +284,7 @@ def test_a_mistyped_annotation_is_named_with_its_line(
     assert "door.py:5:5" in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine has no /dev/full")
 def test_a_full_stdout_keeps_the_status_where_a_file_has_the_result(tmp_path: Path) -> None:
     ran = run("$Q list consensus --json out.json >/dev/full", tmp_path)

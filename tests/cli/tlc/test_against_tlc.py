@@ -12,6 +12,7 @@ import pytest
 
 from quorate.benchmarks.tlc import HOW_RECENT, has_recent_jar, java_options
 from quorate.tests.cli.tlc.cases import CASES, SPEC, Case
+from quorate.tests.depth import quick_cases
 
 JAR = os.environ.get("QUORATE_TLC", "")
 with_tlc = pytest.mark.skipif(not has_recent_jar(), reason=HOW_RECENT)
@@ -43,6 +44,7 @@ def matching(pattern: re.Pattern[str], text: str) -> list[str]:
     return [line for line in text.splitlines() if pattern.match(line)]
 
 
+@quick_cases("added postcondition")
 @pytest.mark.parametrize("name", CASES)
 def test_the_status_and_the_line_are_tlcs(name, quorate):
     case = CASES[name]
@@ -54,6 +56,7 @@ def test_the_status_and_the_line_are_tlcs(name, quorate):
     assert sorted(os.listdir()) == ["M.tla", "Other.tla", "Own.cfg"]
 
 
+@pytest.mark.slow
 @with_tlc
 @pytest.mark.parametrize("name", CASES)
 def test_tlc_agrees(name, quorate):
@@ -70,6 +73,7 @@ def test_tlc_agrees(name, quorate):
         assert matching(_TOTALS, ours) == matching(_TOTALS, theirs.stdout)
 
 
+@pytest.mark.slow
 @with_tlc
 @pytest.mark.parametrize(
     "name", [name for name, case in CASES.items() if case.status < 14 and not case.flags]
@@ -121,6 +125,7 @@ FILES = {
 }
 
 
+@pytest.mark.slow
 @with_tlc
 @pytest.mark.parametrize("name", FILES)
 def test_tlc_writes_the_same_file(name, quorate):

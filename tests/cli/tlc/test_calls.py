@@ -57,6 +57,7 @@ def test_a_flag_is_refused_by_name(flags, quorate):
     assert flags.split()[0] in ran.out.splitlines()[0]
 
 
+@pytest.mark.slow
 def test_it_lists_the_omissions_of_check(quorate):
     words = Case(f"{SPEC} CHECK_DEADLOCK FALSE", 0, "").write()
     document = quorate("check", "M.tla", "--cfg", "Own.cfg", "--json", "-").json
@@ -99,6 +100,7 @@ Parity == x % 2
 Low == x < 2"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cfg", "flags", "status"),
     [
@@ -119,6 +121,7 @@ def test_an_endless_spec_ends_as_it_is_asked_to(cfg, flags, status, quorate):
     assert ran.out.count("Invariant Low") == 2 * ("-continue" in flags)
 
 
+@pytest.mark.slow
 def test_a_time_limit_that_leaves_initial_states_unchecked_is_no_pass(quorate):
     body = "EXTENDS Naturals\nVARIABLES x, y\nInit == x \\in 1..99999 /\\ y \\in 1..99999"
     write("A", f"{body}\nNext == UNCHANGED <<x, y>>", "INIT Init NEXT Next")
@@ -142,6 +145,7 @@ def test_compiled_code_names_the_invariant_without_a_value(quorate, monkeypatch)
     assert quorate("tlc", *CASES["undefined invariant"].write()).status == 76
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_gives_the_status_of_a_jvm(number, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -155,6 +159,7 @@ def test_a_signal_gives_the_status_of_a_jvm(number, tmp_path, monkeypatch):
     assert process.returncode == 128 + number
 
 
+@pytest.mark.slow
 def test_a_signal_is_noted_after_hours_of_other_signals(monkeypatch):
     monkeypatch.setattr(tools, "is_quorate_command", lambda: True)
     before = signal.signal(signal.SIGUSR1, lambda *_: None)
@@ -181,6 +186,7 @@ def test_a_module_must_have_the_name_of_its_file(quorate):
     assert (quorate("tlc", "A").status, quorate("tlc", "tla2sany.SANY", "A").status) == (150, 255)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("owners", ["B", "B A", "A B", "C B"])
 def test_a_postcondition_is_that_of_the_named_module(owners, quorate):
     write("A", f"{COUNTER}\nP == TRUE\nI == INSTANCE B", "SPECIFICATION Spec CONSTRAINT Low")
@@ -333,6 +339,7 @@ def test_compiled_code_gives_the_same_trace(quorate, monkeypatch):
     assert plain[plain.index("Error:") : plain.index("The coverage")] in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "prints"), [(5, False), (1, True)])
 def test_a_spec_that_prints_is_compiled(limit, prints, quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COMPILE", "always")

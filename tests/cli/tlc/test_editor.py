@@ -49,6 +49,7 @@ def as_the_editor() -> list[int]:
     return [end.detach() for end in socket.socketpair()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flags", "connect", "age", "waits"),
     [

@@ -34,6 +34,7 @@ def test_it_has_a_version_that_the_editor_accepts(java):
     assert int(re.search(r'version "(\d+)', java("-version").stderr)[1]) >= 8
 
 
+@pytest.mark.slow
 def test_it_serves_tlc(java):
     Path("json.py").write_text("raise SystemExit('the folder of the spec hides a module')")
     ran = java("-Xss4m", "-cp", "tla2tools.jar", "tlc2.TLC", *CASES["invariant"].write())

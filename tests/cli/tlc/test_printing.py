@@ -54,6 +54,7 @@ def searched(cfg, **options):
     return Counter(lines), report.coverage[-1].found is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cfg", CONFIGURATIONS)
 def test_compiled_code_prints_each_line_as_often(cfg, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -64,6 +65,7 @@ def test_compiled_code_prints_each_line_as_often(cfg, tmp_path, monkeypatch):
     assert searched(cfg) == (expected, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cfg", [CONFIGURATIONS[0], CONFIGURATIONS[4]])
 def test_two_searches_in_a_race_print_no_line_twice(cfg, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

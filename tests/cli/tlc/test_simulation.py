@@ -65,6 +65,7 @@ def shares(report):
     return {action.name: steps / report.generated for action, steps, _ in report.coverage[1:]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "more", ["", "CONSTRAINT Low", "ACTION_CONSTRAINT Slowly", "INVARIANT Level"]
 )
@@ -91,6 +92,7 @@ Next == Some \/ LET S == 1..2 IN \E m \in S, n \in S : Each(m + n)
     assert list(shares(report).values()) == pytest.approx(list(expected.values()), abs=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cfg", "kind"),
     [
@@ -111,6 +113,7 @@ def test_a_rare_failure_is_found_with_its_run(cfg, kind, compiled_runs):
     assert len(failure.run.states) > 15
 
 
+@pytest.mark.slow
 def test_a_seed_gives_the_same_run_with_any_number_of_workers():
     cfg = BEHAVIOUR + "INVARIANT Short"
     one, three, other = (
@@ -121,11 +124,13 @@ def test_a_seed_gives_the_same_run_with_any_number_of_workers():
     assert logs(one) == logs(three) != logs(other)
 
 
+@pytest.mark.slow
 def test_a_rare_warning_is_given():
     result = simulate("INIT Init NEXT Typo", 20_000)
     assert any("EXCEPT" in str(omission) for omission in result.omissions)
 
 
+@pytest.mark.slow
 def test_a_rare_line_is_printed_and_costs_only_its_runs(compiled_runs):
     lines = []
     body = WALK + r'Leap == Len(log) = 11 /\ PrintT("leap") /\ Note N == Next \/ Leap'
@@ -135,11 +140,13 @@ def test_a_rare_line_is_printed_and_costs_only_its_runs(compiled_runs):
     assert compiled_runs["handed"] < 2000
 
 
+@pytest.mark.slow
 def test_a_rare_witness_is_reached():
     report = simulate(BEHAVIOUR + "_POSSIBLE Long", 20_000).evidence
     assert not report.unchecked
 
 
+@pytest.mark.slow
 def test_runs_go_on_after_violations_on_request():
     found = []
     cfg = BEHAVIOUR + "INVARIANT Short"
@@ -147,6 +154,7 @@ def test_runs_go_on_after_violations_on_request():
     assert (report.runs, {failure.name for failure in found}) == (20_000, {"Short"})
 
 
+@pytest.mark.slow
 def test_the_evaluator_takes_over_from_a_wrong_translation(monkeypatch):
     decoded = CompiledModule.decoded
 
@@ -181,6 +189,7 @@ def test_a_short_simulation_is_not_compiled(compiled_runs):
     assert (simulate(BEHAVIOUR, 5).evidence.runs, compiled_runs) == (5, {})
 
 
+@pytest.mark.slow
 def test_a_note_says_that_most_runs_print():
     notes = []
     body = WALK.replace("Talks == Short", "Talks == x < 9")

@@ -60,6 +60,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("compiling", ["auto", "always"])
 @pytest.mark.parametrize("name", CASES)
 def test_the_status_and_the_warning(name, compiling, quorate, monkeypatch):
@@ -72,12 +73,14 @@ def test_the_status_and_the_warning(name, compiling, quorate, monkeypatch):
     assert "not compiled" not in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 def test_the_status_of_a_search_that_goes_on(name, quorate):
     CASES[name].write()
     assert quorate("tlc", "-continue", "M").status == CASES[name].when_continued
 
 
+@pytest.mark.slow
 @with_tlc
 @pytest.mark.usefixtures("quorate")
 @pytest.mark.parametrize("name", CASES)
@@ -117,6 +120,7 @@ Next == x' = 2 - x /\ y' = G(x)
     assert (ran.status, warnings_in(ran.out)) == (0, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("unused", ["[f EXCEPT ![x] = 1]", "f[x]"])
 def test_an_argument_that_a_library_does_not_use_gives_no_warning(unused, quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COMPILE", "always")
@@ -157,6 +161,7 @@ def late_doubts(quorate, wrong, *words):
     return [doubt for doubt in ran.json["doubts"] if doubt["kind"] == "module_warning"]
 
 
+@pytest.mark.slow
 def test_a_warning_of_compiled_code_outlasts_the_cache_but_not_a_repair(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     (doubt,) = late_doubts(quorate, 240)
@@ -165,12 +170,14 @@ def test_a_warning_of_compiled_code_outlasts_the_cache_but_not_a_repair(quorate,
     assert not late_doubts(quorate, 999)
 
 
+@pytest.mark.slow
 def test_a_warning_of_compiled_code_outlasts_a_checkpoint(quorate, monkeypatch, tmp_path):
     assert late_doubts(quorate, 240, "--checkpoint", "saved", "--max-depth", "280")
     monkeypatch.setenv("QUORATE_CACHE", str(tmp_path / "empty"))
     assert late_doubts(quorate, 240, "--resume", "saved")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("key", "is_named"), [("IF x = 9999 THEN 3 ELSE 1", True), ("1", False)])
 def test_a_solver_names_the_lines_at_which_it_has_not_looked(key, is_named, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -76,6 +76,7 @@ def have_ended(told):
     return True
 
 
+@pytest.mark.slow
 def test_it_survives_errors_long_runs_its_own_files_and_deleted_ones(quorate):
     write(Path(), "lock.py", LOCK + NOISY)
     save("helper.py", "def (")
@@ -120,6 +121,7 @@ if not pathlib.Path("log.txt").read_text():
 """
 
 
+@pytest.mark.slow
 def test_an_input_that_is_saved_during_the_run_starts_another(quorate):
     write(Path(), "lock.py", LOCK + RACED)
     save("log.txt", "")

@@ -96,6 +96,7 @@ def till(request, tmp_path, monkeypatch):
         yield importlib.import_module("till")
 
 
+@pytest.mark.slow
 def test_calls_count_in_any_thread_or_fork(till):
     drawer = till.Drawer()
     code = till.Drawer.ring.__code__

@@ -13,6 +13,7 @@ from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.harness.evidence.record import StepRecord
 from quorate.harness.evidence.summary import CodeRan
 from quorate.language.cpython_fallback import under_cpython
+from quorate.tests.depth import quick_cases
 from quorate.tests.imports import forgetting
 
 pytestmark = pytest.mark.usefixtures("shared_interception")
@@ -167,6 +168,7 @@ def redeem_of(result):
     return next(one for one in result.evidence.actions if one.action == "redeem")
 
 
+@pytest.mark.slow
 @both_controls
 def test_a_pass_names_the_lines_that_never_ran(tested, control):
     result = tested(control=control)
@@ -189,6 +191,7 @@ def test_code_that_only_project_runs_is_not_tested(tested, control):
     assert (result.agreement, doubted(result)) == (ConformanceVerdict.INCONCLUSIVE, ["redeem"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("task", "redeem", "doubts"),
     [("beat()", PLAY, ["redeem"]), ("poll(self.inbox)", "self.inbox.append(1)", [])],
@@ -208,6 +211,7 @@ def test_a_function_in_the_adapters_file_may_be_the_code_beside_unused_classes(t
     assert result.agreement is ConformanceVerdict.CONFORMS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("make", "redeem", "verdict"),
     [
@@ -228,6 +232,7 @@ def test_an_import_does_not_show_that_the_session_is_no_code(
     assert "redeem" in doubted(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("redeem", "shown", "is_named"),
     [
@@ -250,6 +255,7 @@ def test_a_counter_is_a_copy_although_the_code_starts_it_and_is_given_it(tested)
     assert "keeps its own copy" in left_open(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("keeps", "doubts"), [("self.paid", ["the memory of Till"]), ("0", [])])
 def test_an_object_that_is_kept_only_after_an_interrupted_step_is_named(tested, keeps, doubts):
     result = tested(
@@ -266,6 +272,7 @@ def test_code_may_have_the_methods_project_and_close(with_module):
     assert with_module(source, "shop_more.View().project(self.disk)").files[-1].ran == (2,)
 
 
+@quick_cases("socket-SCHEDULED")
 @both_controls
 @pytest.mark.parametrize(
     "parts",
@@ -321,6 +328,7 @@ def with_module(tested, tmp_path):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "redeem"),
     [
@@ -337,6 +345,7 @@ def test_each_campaign_has_the_lines_of_a_module(with_module, source, redeem):
         assert (evidence.files[-1].ran, evidence.files[-1].missed) == ((1,), (2,))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "redeem", "reason"),
     [
@@ -367,6 +376,7 @@ def test_a_cache_may_answer_for_the_code(tested, tmp_path):
     assert "cache" in result.evidence.unseen
 
 
+@pytest.mark.slow
 def test_a_function_can_be_pickled_by_value(with_module):
     pytest.importorskip("ray")
     assert "another process" in with_module(BY_VALUE).unseen
@@ -382,6 +392,7 @@ def test_a_module_that_is_imported_late_has_its_lines(tested):
     assert (file.ran, file.missed) == ((1,), (2,))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("refuses", "by_adapter"),
     [
@@ -396,6 +407,7 @@ def test_the_record_tells_who_refused(tested, refuses, by_adapter):
     assert (action.refusals, action.adapter_refusals) == (1, by_adapter)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("parts", "doubts"),
     [
@@ -409,6 +421,7 @@ def test_only_a_store_may_outlive_a_crash(tested, parts, doubts):
     assert doubted(tested(**parts)) == doubts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "effect", "doubts"), [("bool = False", "True", []), ("int = 0", "1", ["reboot"])]
 )
@@ -428,6 +441,7 @@ def test_a_misspelt_declaration_is_named(tested):
     assert any("`rebot` in `plays`: did you mean 'reboot'?" in text for text in result.remarks)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("redeem", "shown", "doubts"),
     [
@@ -447,6 +461,7 @@ def test_a_value_from_after_has_to_pass_through_the_code(tested, redeem, shown, 
     assert doubted(tested(redeem, shown=shown)) == doubts
 
 
+@pytest.mark.slow
 @both_controls
 @pytest.mark.parametrize(
     ("redeem", "dropped"),
@@ -462,6 +477,7 @@ def test_an_exception_of_the_code_is_not_dropped(tested, redeem, dropped, contro
     assert doubted(tested(redeem, control=control)) == [f"{x} in Till.redeem" for x in dropped]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("head", "value", "doubts", "is_named"),
     [
@@ -480,6 +496,7 @@ def test_an_indirect_echo_is_doubted_or_named(tested, tmp_path, head, value, dou
     assert (doubted(result), "computes paid" in left_open(result)) == (doubts, is_named)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stage", ["crashes", "overlaps"])
 def test_an_exception_that_is_dropped_in_a_scheduled_case_is_named(tested, stage):
     result = tested(
@@ -491,6 +508,7 @@ def test_an_exception_that_is_dropped_in_a_scheduled_case_is_named(tested, stage
     assert "Late in Till.redeem" in left_open(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("refuses", [False, True])
 def test_a_guard_that_the_adapter_keeps_after_a_crash_is_named(tested, refuses, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=500")
@@ -511,6 +529,7 @@ def test_an_exception_is_seen_after_steps_have_become_routine(tested):
     assert doubted(tested(redeem, spec, shown="self.paid")) == ["Late in Till.redeem"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_hosts", [False, True])
 def test_reboots_become_routine_unless_an_object_may_outlive_its_host(
     tested, monkeypatch, has_hosts
@@ -531,6 +550,7 @@ def test_reboots_become_routine_unless_an_object_may_outlive_its_host(
     assert (watched.count("reboot") == reboots.steps, doubted(result)) == (has_hosts, [])
 
 
+@pytest.mark.slow
 def test_crashes_and_overlaps_are_counted_in_forks(tested):
     result = tested(
         f"await asyncio.sleep(0.1); {CALL}",

@@ -90,6 +90,7 @@ def faults_in(run):
         numbers.append(number)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "faults"),
     [
@@ -126,6 +127,7 @@ class Callers(Beacons):
         return reaction
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("needs", [[], ["order"], ["order", "no_loss"]])
 def test_order_also_holds_between_the_connections_of_two_nodes(needs):
     faults = set()
@@ -136,6 +138,7 @@ def test_order_also_holds_between_the_connections_of_two_nodes(needs):
     assert ("overtaking" in faults) == (not needs)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [{}, {"connections": True}, {"tick": 7, "leases": True}])
 def test_the_steps_of_a_run_repeat_it(options):
     for seed in range(8):

@@ -37,6 +37,7 @@ class Shouter(SocketNode):
         return {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "use",
     [
@@ -49,6 +50,7 @@ def test_the_message_names_grpc_and_the_line(use):
     assert_refused(use)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("method", ["__call__", "with_call", "future"])
 def test_a_channel_from_the_time_of_import_is_refused_at_its_first_call(method, tmp_path):
     with grpc.insecure_channel(f"unix:{tmp_path}/socket") as channel:

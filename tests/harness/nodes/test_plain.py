@@ -119,6 +119,7 @@ def spin(*_):
         pass
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hang", [spin, lambda _: threading.Event().wait()])
 def test_a_call_that_hangs_is_ended(hang, monkeypatch):
     monkeypatch.setattr(hangs, "PATIENCE", 0.1)

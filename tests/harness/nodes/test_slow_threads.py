@@ -66,6 +66,7 @@ def test_a_thread_is_held_as_it_starts_wakes_and_syncs():
     assert states == [{"text": ""}, {"text": ""}, None, {"text": "x"}]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("places", "text"), [(3, ""), (4, ""), (5, "x")])
 def test_a_crash_comes_before_or_after_the_effect_of_a_job(places, text):
     with driven(WithPool) as cluster:

@@ -35,6 +35,7 @@ from quorate.harness.nodes.sockets import life
 from quorate.harness.nodes.sockets.packets import Packet
 from quorate.harness.simulation.steps import CrashPoint
 from quorate.support.errors import UsageError
+from quorate.tests.depth import quick_cases
 from quorate.tests.harness.nodes.by_hand import driven
 
 
@@ -257,6 +258,7 @@ def floods(node):
         socket.socket(type=socket.SOCK_DGRAM).sendto(b"x", node.peer_addresses[0])
 
 
+@pytest.mark.slow
 def test_the_caller_is_left_alone_in_any_thread():
     async def drive():
         chance = random.getstate()
@@ -322,6 +324,7 @@ class TestCluster:
             driver.ask("a")
             assert driver.flush()[-1].state == {"seen": ["ConnectionRefusedError"]}
 
+    @quick_cases("dial")
     @pytest.mark.parametrize(
         "poll",
         [
@@ -506,6 +509,7 @@ class TestCluster:
             assert driver.fire("a").state is None
             assert driver.fire("a").state == {}
 
+    @pytest.mark.slow
     @pytest.mark.parametrize(
         ("members", "message"),
         [
@@ -526,6 +530,7 @@ class TestCluster:
         with pytest.raises(UsageError, match=message), driven(observer_with(**members)) as driver:
             driver.ask("a")
 
+    @pytest.mark.slow
     @pytest.mark.parametrize("method", ["start", "request", "state"])
     def test_an_endless_loop_is_ended(self, method, monkeypatch):
         monkeypatch.setattr(hangs, "PATIENCE", 0.2)

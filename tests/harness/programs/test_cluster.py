@@ -125,6 +125,7 @@ def test_a_folder_lasts_for_one_run():
     assert not folder.parent.exists()
 
 
+@pytest.mark.slow
 def test_runs_share_a_process_but_forks_and_copies_only_the_build(tmp_path):
     def first_state(program):
         cluster = opened(program)
@@ -165,6 +166,7 @@ def test_work_is_begun_by_an_answer_and_ended_by_a_line(echo):
     cluster.close()
 
 
+@pytest.mark.slow
 def test_work_has_numbers():
     with puppet() as program, pytest.raises(UsageError, match='an entry of "work"'):
         deliver(opened(program), {"work": ["disk"]})

@@ -50,6 +50,7 @@ def fault_of(script="", message=None, seconds=60):
     return text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "problem", "written"),
     [
@@ -92,11 +93,13 @@ WRONG_TYPES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("answer", "problem"), sample(WRONG_TYPES, 5))
 def test_a_wrong_type_is_named(answer, problem):
     assert problem in fault_of(message=answer)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", [SLEEPS, "while True: os.write(2, b'x' * 65536)"])
 def test_a_program_that_never_answers_is_given_up(script):
     fault = fault_of(script, seconds=0.2)
@@ -112,6 +115,7 @@ def test_a_program_that_never_reads_is_given_up():
         assert "has not read its input" in message_of(lambda: deliver(cluster, "x" * (2 << 20)))
 
 
+@pytest.mark.slow
 def test_much_error_output_is_no_fault_and_is_not_kept():
     with puppet(start="sys.stderr.write('x' * 20_000_000)") as program:
         cluster = opened(program)
@@ -123,6 +127,7 @@ def test_much_error_output_is_no_fault_and_is_not_kept():
             tracemalloc.stop()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limit", ["MOST_MESSAGES", "MOST_BYTES"])
 def test_endless_sends_end_a_run(monkeypatch, limit):
     monkeypatch.setattr(clusters, limit, 5000)
@@ -137,6 +142,7 @@ def test_a_surplus_answer_that_comes_late_is_noticed_after_the_run():
         assert "more than one line in answer to one" in message_of(opened(program).close)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scripts", "problem"),
     [
@@ -174,6 +180,7 @@ def test_a_program_that_cannot_be_built_or_found(command, options, problem):
     assert problem in message_of(lambda: Program(command, **options).has_nodes())
 
 
+@pytest.mark.slow
 def test_a_death_after_the_last_event_is_an_error_unless_one_has_been_found():
     with puppet(deliver="print({}, flush=True); 1 / 0") as program:
 
@@ -187,11 +194,13 @@ def test_a_death_after_the_last_event_is_an_error_unless_one_has_been_found():
         doomed().close()
 
 
+@pytest.mark.slow
 def test_an_endless_build_is_given_up(monkeypatch):
     monkeypatch.setattr(launcher, "BUILD_SECONDS", 0.2)
     assert "has not ended within" in message_of(Program("true", build="yes").has_nodes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "cause"),
     [
@@ -224,6 +233,7 @@ def test_the_cause_of_a_death_is_found_between_logs_and_frames(cause):
     assert output.panic(0, 2).splitlines()[:2] == [cause, "  innermost"]
 
 
+@pytest.mark.slow
 @only_linux
 @pytest.mark.parametrize("script", ["print('log')", "os._exit(0)"])
 def test_a_fault_ends_all_that_the_program_has_started(tmp_path, script):
@@ -246,6 +256,7 @@ cluster.handle(NodeEvent(EventKind.START, "a", 0))
 """
 
 
+@pytest.mark.slow
 @only_linux
 @pytest.mark.parametrize("ending", [signal.SIGKILL, signal.SIGINT])
 def test_nothing_outlives_quorate(tmp_path, ending):

@@ -12,7 +12,7 @@ from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.harness.programs.driving import HERE, needs_node
 
-pytestmark = needs_node
+pytestmark = [pytest.mark.slow, needs_node]
 SOURCE = HERE / "raft.js"
 
 

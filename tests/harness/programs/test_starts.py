@@ -53,6 +53,7 @@ def test_a_binary_that_is_older_than_a_source_is_a_doubt(tmp_path, age, build, i
     assert ("is older than" in str(tested)) == is_doubted
 
 
+@pytest.mark.slow
 def test_a_start_may_take_long_only_while_the_command_works(monkeypatch):
     monkeypatch.setattr(launcher, "HELLO_SECONDS", 0.2)
     spent = iter(range(1, 10_000))

@@ -15,7 +15,7 @@ from quorate.tests.depth import when_deep
 from quorate.tests.harness.programs.driving import HERE, needs_node, puppet
 
 __all__ = ["own_imports", "quorate"]
-pytestmark = needs_node
+pytestmark = [pytest.mark.slow, needs_node]
 
 SPEC = """
 from dataclasses import dataclass

@@ -16,6 +16,7 @@ from quorate.traces.itf.values import ValueCodec
 TRACES = {path.parent.name: path for path in sorted(CORPUS.rglob("*.itf.json"))}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["two-phase-commit-system", *sample(TRACES, 1)])
 def test_a_state_is_read_as_itself_whichever_state_is_expected(model):
     loaded = load(TRACES[model])

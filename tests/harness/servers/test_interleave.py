@@ -12,7 +12,7 @@ from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.support.omissions import OmissionKind
 from quorate.tests.depth import by_depth, when_deep
 
-pytestmark = pytest.mark.usefixtures("shared_interception")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_interception")]
 psycopg = pytest.importorskip("psycopg")
 
 RUNS = by_depth(8, 20)

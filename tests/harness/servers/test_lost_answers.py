@@ -37,6 +37,7 @@ def conform(request, database, monkeypatch, tmp_path):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("adapter", "method"),
     [
@@ -60,6 +61,7 @@ def test_right_code_gets_no_alarm(conform, adapter, method):
     assert found.evidence.result.faults.lost_answers >= 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("adapter", "method", "words"),
     [
@@ -88,6 +90,7 @@ def test_a_wrong_reaction_is_found_and_repeats(conform, monkeypatch, adapter, me
     assert api.replay(trace, against=f"shop_adapter.py:{adapter}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("adapter", "method", "kind"),
     [
@@ -109,6 +112,7 @@ def test_a_retry_that_answers_as_a_second_call_would_is_doubted(conform, method)
     assert is_doubted == (method == "denies_its_sale")
 
 
+@pytest.mark.slow
 def test_a_plain_divergence_has_the_statements_of_its_step(conform):
     found = conform("Plain", "forgets")
     rows = found.document()["statements"]

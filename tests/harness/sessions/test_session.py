@@ -68,6 +68,7 @@ def follows(session: type[PostSession]) -> bool:
     return check_adapter(adapter, instance.evaluator(), ir=instance.ir, parameters=HARSH) is None
 
 
+@pytest.mark.slow
 def test_random_walks_of_the_spec_agree() -> None:
     assert follows(PostSession)
     assert InProcess(PostSession).control is Control.IN_PROCESS

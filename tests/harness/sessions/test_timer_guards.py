@@ -78,6 +78,7 @@ adapter = Adapter(Session)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cancels", "shields", "verdict"),
     [

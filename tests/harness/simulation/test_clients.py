@@ -15,7 +15,7 @@ from quorate.implementations import multi_paxos, raft
 from quorate.implementations.multi_paxos.adapters.cluster import PaxosClientHistory
 from quorate.implementations.raft.adapters.clients import RaftClientHistory
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 
 __all__ = ["own_imports", "quorate"]
 
@@ -44,6 +44,7 @@ adapter = sessions.InProcess(Session)
 """
 
 
+@quick_cases("sharded-store")
 @pytest.mark.parametrize("name", ["raft", "multi-paxos", "sharded-store"])
 def test_correct_cores_show_their_clients_a_linearizable_history(name: str) -> None:
     model, settings = select_layer(find(name), None, None)
@@ -57,6 +58,7 @@ def test_correct_cores_show_their_clients_a_linearizable_history(name: str) -> N
     assert answers > 5
 
 
+@pytest.mark.slow
 def test_a_command_that_is_applied_twice_is_seen_by_clients_alone(quorate: Quorate) -> None:
     Path("twice.py").write_text(TWICE, encoding="utf-8")
     ran = quorate("check", "raft", "--engine", "simulate", "--against", "twice.py:adapter")
@@ -86,6 +88,7 @@ def test_a_stale_read_is_seen_though_an_earlier_try_was_not_answered() -> None:
     assert check_history(clients.events, clients.model).verdict is Verdict.VIOLATED
 
 
+@pytest.mark.slow
 def test_a_history_that_is_not_judged_is_mentioned(quorate: Quorate) -> None:
     words = "check", "raft", "--engine", "simulate", "--against", "raft", "--seeds", "1"
     assert "clients-see-linearizable" not in quorate(*words).out

@@ -25,6 +25,7 @@ def runs(name, instance, properties=None, **more):
         yield simulate(built, adapter, seed=seed, events=400, faults=Faults(), watch=judge, **more)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [JOINING, *when_deep(("raft", None))])
 def test_every_mistake_is_refused_and_the_run_stays_the_same(model):
     seen = set()

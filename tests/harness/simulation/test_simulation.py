@@ -66,6 +66,7 @@ def first_failing(
     return None
 
 
+@pytest.mark.slow
 @shallow_cases("raft-30-700", "two-phase-commit-system-60-100")
 @pytest.mark.parametrize(
     ("name", "seeds", "events"),
@@ -115,6 +116,7 @@ FLAWED = [(name, flaw) for name in FLAWS for flaw in FLAWS[name]]
 QUICK = {"vote_not_persisted", "ignore_reported", "heuristic_commit", "missing_vote"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "flaw"),
     by_depth([one for one in FLAWED if one[1] in QUICK], FLAWED),
@@ -148,6 +150,7 @@ def logs(seeds: int) -> str:
     )
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_log_byte_by_byte() -> None:
     """In another process too, where sets of strings have another order."""
     seeds = by_depth(2, 3)
@@ -171,6 +174,7 @@ def test_sets_are_written_in_one_order() -> None:
     assert text(frozenset(names)) == "{" + ", ".join(map(repr, names)) + "}"
 
 
+@pytest.mark.slow
 def test_every_fault_occurs() -> None:
     """The runs above would prove little without."""
     instance, adapter = made("raft")
@@ -214,6 +218,7 @@ def test_a_schedule_leads_to_the_same_state_without_the_seed() -> None:
     assert again.session.project() == replay.session.project()
 
 
+@pytest.mark.slow
 def test_what_is_kept_up_is_what_a_projection_shows() -> None:
     """After every step; what an event has not touched is not looked at."""
     instance, adapter = made("raft")

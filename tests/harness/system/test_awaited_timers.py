@@ -11,6 +11,8 @@ from quorate.harness.system import System, host
 from quorate.language import Spec, request, require, timeout
 from quorate.tests.harness.system.outcomes import reason, varied
 
+pytestmark = pytest.mark.slow
+
 
 class Sale(Spec):
     is_paid: bool = False

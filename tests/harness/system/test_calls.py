@@ -7,6 +7,7 @@ import pytest
 
 from quorate.harness.system import System, host
 from quorate.language import Spec, action, crash, drop, request, require, timeout
+from quorate.tests.depth import quick_cases
 from quorate.tests.harness.system.outcomes import reason, varied
 from quorate.tests.harness.system.services import (
     Bank,
@@ -100,10 +101,12 @@ class Adapter(System):
         }
 
 
+@pytest.mark.slow
 def test_right_code_conforms(tested):
     assert reason(tested(Payment, Adapter, stages=["transitions", "crashes", "overlaps"])) == ""
 
 
+@pytest.mark.slow
 def test_a_spawned_task_can_refuse_its_step(tested):
     trusting = varied(Adapter, trusted=("arrive", "answer"))
     assert reason(tested(Payment, trusting, options={"beyond": True})) == ""
@@ -115,11 +118,13 @@ def test_a_retry_after_a_lost_answer_must_not_charge_again(tested):
     assert "charges" in reason(tested(Payment, varied(Adapter, code=ShopWithFreshKeys)))
 
 
+@pytest.mark.slow
 def test_code_without_a_time_limit_cannot_time_out(tested):
     result = tested(Payment, varied(Adapter, code=PatientShop))
     assert "no time limit of asyncio is set around charge('order')" in reason(result)
 
 
+@pytest.mark.slow
 def test_a_time_limit_may_be_set_after_the_calls_task_has_been_made(tested):
     assert reason(tested(Payment, varied(Adapter, code=GatheringShop))) == ""
 
@@ -149,6 +154,7 @@ class SlowWaitingShop(SlowShop):
             return await request
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [SlowShop, SlowGatheringShop, SlowWaitingShop])
 def test_a_time_limit_belongs_to_the_call_that_it_would_cancel(tested, code):
     requests = varied(Adapter, project=lambda self: {"status": self.shop.status})
@@ -248,6 +254,7 @@ class Renewing(Charging):
         return {"status": self.shop.status, "is_renewed": self.shop.is_renewed}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [RenewingShop, ShieldingShop, GroupingShop])
 def test_a_timer_that_lets_the_call_go_on_can_be_fired(tested, code):
     assert reason(tested(Renewal, varied(Renewing, code=code))) == ""
@@ -257,6 +264,7 @@ def test_fire_says_that_it_has_left_a_time_limit_alone(tested):
     assert "left to `time_out`" in reason(tested(Renewal, varied(Renewing, code=HastyShop)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [RenewingShop, ShieldingShop, HastyShop])
 def test_a_call_that_outlasts_its_time_limit_can_be_answered(tested, code):
     def renew(self):
@@ -332,11 +340,13 @@ class Attempting(Charging):
         self.fire(self.shop)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [RetryingShop, RelayingShop])
 def test_a_deadline_that_is_not_the_calls_own_can_be_fired(tested, code):
     assert reason(tested(Attempt, varied(Attempting, code=code))) == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "is_named"), [(TidyShop, True), (CancellingShop, False)])
 def test_a_call_is_not_answered_while_the_code_handles_its_time_out(tested, code, is_named):
     def give_up(self):
@@ -356,6 +366,7 @@ class ForgettingShop(Shop):
         return "failed"
 
 
+@pytest.mark.slow
 def test_the_step_of_a_time_out_may_give_the_late_answer(tested):
     async def give_up(self):
         call = self.calls.first(self.bank)
@@ -426,6 +437,7 @@ class ClosingShop(Shop):
             self.status = "killed"
 
 
+@quick_cases("HedgingShop")
 @pytest.mark.parametrize("code", [InTurnShop, HedgingShop, BoundedShop, ClosingShop])
 def test_a_call_times_out_by_its_nearest_limit(tested, code):
     def give_up(self):
@@ -514,6 +526,7 @@ class Collecting(System):
         return {"is_due": self.shop.is_due, "is_open": any(self.calls.time_limits())}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "code", [Collector, CallbackCollector, GatheringCollector, GroupingCollector]
 )

@@ -11,6 +11,8 @@ from quorate.harness.system import StepRefused, System, host
 from quorate.language import Spec, action, instantiate, invariant, request, require, within
 from quorate.support.limits import NO_DEADLINE
 
+pytestmark = pytest.mark.slow
+
 
 class Register(Spec):
     value: int = 0

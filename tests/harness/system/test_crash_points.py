@@ -55,6 +55,7 @@ def crashed(tested, adapter):
     return tested(Once, adapter, stages=["crashes"])
 
 
+@pytest.mark.slow
 def test_a_thread_that_runs_many_lines_has_not_too_many_points(tested):
     result = crashed(tested, varied(Till, threaded=True, code=services.WordyCounter))
     assert (reason(result), OmissionKind.TOO_MANY_POINTS in doubts(result)) == ("", False)
@@ -77,6 +78,7 @@ class Ledger(System):
         return {"count": self.till.count}
 
 
+@pytest.mark.slow
 def test_a_hidden_half_step_after_many_lines_is_found(tested):
     assert "half done" in reason(crashed(tested, Ledger))
 
@@ -90,6 +92,7 @@ class Clocked(Till):
         return {"count": self.till.count if time.time() >= self.began else -1}
 
 
+@pytest.mark.slow
 def test_the_state_at_a_write_is_read_with_the_clock_of_the_run(tested):
     result = crashed(tested, Clocked)
     assert (reason(result), OmissionKind.UNJUDGED_FAULT in doubts(result)) == ("", False)
@@ -186,6 +189,7 @@ def test_a_wrong_result_in_plain_values_fails(tested):
     assert "it returns [Post(number=1" in reason(tested(Posts, BackwardForum))
 
 
+@pytest.mark.slow
 def test_a_read_of_what_a_crash_undoes_is_among_the_first_cases(tested):
     result = tested(Posts, varied(Forum, code=services.BoardWithDirtyReads), stages=["crashes"])
     assert "Meanwhile read() has run" in reason(result)
@@ -206,6 +210,7 @@ class ForumWithEdits(Forum):
         return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stage", ["crashes", "overlaps"])
 def test_an_order_that_within_leaves_out_is_no_missing_guard(tested, monkeypatch, stage):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=60,schedules=40")
@@ -227,6 +232,7 @@ class SpawningTill(Till):
         return {"count": self.till.count + len(answers)}
 
 
+@pytest.mark.slow
 def test_a_crash_in_a_spawned_request_comes_before_its_answer(tested):
     result = crashed(tested, SpawningTill)
     assert (reason(result), result.faults.crash_points.get("write")) == ("", 1)

@@ -49,6 +49,7 @@ class Tills(System):
         return {"count": self.tills.each(lambda till: till.count)}
 
 
+@pytest.mark.slow
 def test_right_code_conforms_and_the_variables_of_the_library_are_shown(tested):
     result = tested(Counts, Tills, tills=2, stages=["transitions", "crashes"])
     assert reason(result) == ""
@@ -61,6 +62,7 @@ def test_a_restart_keeps_only_the_folder(tested):
     assert "count[till1]" in reason(tested(Counts, varied(Tills, code=ForgetfulCounter), tills=1))
 
 
+@pytest.mark.slow
 def test_a_crash_loses_what_was_not_synced_in_the_folder(tested):
     adapter = varied(Tills, code=UnsyncedCounter)
     assert reason(tested(Counts, adapter, tills=1)) == ""
@@ -73,6 +75,7 @@ def test_a_restart_that_raises_a_listed_exception_has_failed(tested):
     assert (first.label.action, first.outcome) == ("restart_node", Outcome.RAISED)
 
 
+@pytest.mark.slow
 def test_only_the_listed_exceptions_refuse_a_step(tested):
     beyond = {"beyond": True}
     assert reason(tested(Counts, Tills, tills=1, options=beyond)) == ""
@@ -89,6 +92,7 @@ class Configured(Tills):
         self.parameters["tills"].pop()
 
 
+@pytest.mark.slow
 def test_each_run_gets_the_adapters_settings_and_parameters_of_its_own(tested):
     assert reason(tested(Counts, lambda: Configured(Counter), tills=1)) == ""
     assert "count" in reason(tested(Counts, lambda: Configured(ForgetfulCounter), tills=1))
@@ -176,6 +180,7 @@ class Adapter(System):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("shown", "is_named"), [("self.count", True), ("self.till.count", False)])
 def test_an_adapters_own_copy_is_named(tested, tmp_path, monkeypatch, shown, is_named):
     shutil.copy(services.__file__, tmp_path / "till.py")

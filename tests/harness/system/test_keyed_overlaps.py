@@ -1,5 +1,7 @@
 """The cases of a second key come on top of the overlaps that were asked for."""
 
+import pytest
+
 from quorate.harness.system import latency
 from quorate.language import request, within
 from quorate.tests.harness.system.test_keys import Counter, Store, adapter_of
@@ -20,6 +22,7 @@ class SlowStore(Store):
         await super().add(key)
 
 
+@pytest.mark.slow
 def test_they_may_be_more_than_were_left_for_random_delays(tested):
     adapter = adapter_of(SlowStore)
     found = tested(LongCounter, adapter, stages=["overlaps"], options={"schedules": 100})

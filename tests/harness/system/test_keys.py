@@ -92,6 +92,7 @@ def counts(monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=9,crashes=24,schedules=40,guard_steps=0")
 
 
+@pytest.mark.slow
 def test_right_code_passes_with_the_messages_of_each_key_apart(tested):
     found = tested(Counter, adapter_of(Store), stages=None)
     assert (found.groups, found.reasons, found.larger.keys) == ((), (), 3)
@@ -110,6 +111,7 @@ def test_the_thread_of_a_plain_method_knows_its_key(tested):
     assert not tested(Counter, Adapter, stages=["larger"]).groups
 
 
+@pytest.mark.slow
 def test_a_shared_step_is_not_given_to_the_second_key(tested):
     class Swept(Counter):
         @request
@@ -126,6 +128,7 @@ def test_a_shared_step_is_not_given_to_the_second_key(tested):
     assert not [x.first.reason for x in tested(Swept, Adapter, stages=["overlaps"]).groups]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("store", "stage", "words"),
     [

@@ -12,6 +12,7 @@ from quorate.models.environment import (
     FifoNetwork,
     UnorderedNetwork,
 )
+from quorate.tests.depth import quick_cases
 from quorate.tests.harness.system.outcomes import reason, varied
 from quorate.tests.harness.system.services import Peer, Receiver, Sender, SilentSender
 
@@ -165,6 +166,7 @@ CASES = {
 }
 
 
+@quick_cases("named queues")
 @pytest.mark.parametrize(("spec", "adapter", "parameters"), CASES.values(), ids=CASES)
 def test_it_does_as_the_spec_does_and_adds_no_message(tested, spec, adapter, parameters):
     assert reason(tested(spec, adapter, **parameters)) == ""

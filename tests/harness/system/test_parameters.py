@@ -35,6 +35,7 @@ class SellsOneSeat(HasOneSeat):
         self.sold = min(self.parameters["seats"], 1)
 
 
+@pytest.mark.slow
 def test_an_adapter_that_ignores_a_parameter_has_a_fixed_size():
     found = larger(HasOneSeat(), Seats, {"seats": 1})
     assert (found.finding, [x.kind for x in found.omissions]) == (None, [OmissionKind.FIXED_SIZE])

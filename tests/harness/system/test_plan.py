@@ -52,12 +52,14 @@ class Dim(Fitting):
         self.lamp.handle({"number": 0, "secret": "known"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("adapter", "status"), [(Fitting, 3), (Dim, 1)])
 def test_the_random_runs_of_a_check_drive_a_system(adapter, status):
     options = {"parameters": {"users": 1}, "engine": "stateful", "runs": 5, "seed": 1}
     assert api.check(Lamp, against=adapter, **options).status == status
 
 
+@pytest.mark.slow
 def test_methods_get_names_and_choices(tested):
     assert reason(tested(Lamp, Fitting, users=1)) == ""
 

@@ -27,6 +27,7 @@ from quorate.language import (
 )
 from quorate.language.base.kinds import Kind
 from quorate.support.omissions import OmissionKind
+from quorate.tests.depth import quick_cases
 from quorate.tests.harness.system.outcomes import reason, varied
 from quorate.tests.harness.system.services import (
     Cache,
@@ -81,11 +82,13 @@ class Adapter(System):
         }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("changes", [{}, {"code": ThreadedCache, "threaded": True}])
 def test_each_timer_fires_alone_and_the_clock_has_reached_it(tested, changes):
     assert reason(tested(Caches, varied(Adapter, **changes), caches=2)) == ""
 
 
+@pytest.mark.slow
 def test_timers_fire_in_steps_that_overlap(tested):
     options = {"schedules": 30}
     adapter = varied(Adapter, concurrent=True)
@@ -135,6 +138,7 @@ class OneCache(System):
         return {"is_on": self.cache.expires is not None, "is_fresh": self.cache.is_fresh}
 
 
+@pytest.mark.slow
 def test_overlapping_steps_wait_for_the_next_round_of_one_timer(tested):
     assert reason(tested(Started, OneCache, stages=["overlaps"], options={"schedules": 30})) == ""
 
@@ -398,11 +402,13 @@ def race_of(tested, code, spec=Backlog):
     return reason(tested(spec, adapter, stages=["overlaps"], options={"schedules": 150}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [Worker, PausingWorker, GatheringWorker, ThreadedWorker])
 def test_a_worker_that_an_overlap_delays_has_no_race(tested, code):
     assert race_of(tested, code) == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "code",
     [
@@ -418,6 +424,7 @@ def test_a_request_may_end_the_wait_of_a_timer_that_is_firing(tested, code):
     assert race_of(tested, code) == ""
 
 
+@quick_cases("OverwritingAndWaking")
 @pytest.mark.parametrize(
     "code",
     [
@@ -445,6 +452,7 @@ class SecondLook(IdleWorker):
             self.wake.clear()
 
 
+@pytest.mark.slow
 def test_an_adapter_can_allow_a_timer_to_find_nothing_to_do(tested):
     def work(self):
         self.fire(self.worker.work, may_do_nothing=True)
@@ -456,6 +464,7 @@ def test_an_adapter_can_allow_a_timer_to_find_nothing_to_do(tested):
     assert OmissionKind.UNJUDGED_STATE.of("work") in result.left_out
 
 
+@pytest.mark.slow
 def test_a_refusal_counts_only_once_the_work_of_a_request_has_ended(tested):
     assert race_of(tested, LateWorker, NoBacklog) == ""
 
@@ -500,6 +509,7 @@ class QuietSession:
         pass
 
 
+@pytest.mark.slow
 def test_a_session_becomes_quiet_once_an_overlap_lets_its_work_go_on(tested):
     result = tested(Backlog, QuietSession, stages=["overlaps"], options={"schedules": 150})
     assert reason(result) == ""
@@ -515,11 +525,13 @@ class BusySession(QuietSession):
         await super().apply(label, before, after)
 
 
+@pytest.mark.slow
 def test_a_session_may_not_turn_a_step_away_during_another_call(tested):
     result = tested(Backlog, BusySession, stages=["overlaps"], options={"schedules": 150})
     assert "work() (refused or blocked)" in reason(result)
 
 
+@pytest.mark.slow
 def test_a_step_fires_one_of_the_timers_that_a_request_is_setting(tested):
     assert race_of(tested, TimerForEachJob) == ""
 
@@ -537,6 +549,7 @@ class FairCaches(Caches):
         return self.is_fresh[cache]
 
 
+@pytest.mark.slow
 def test_time_passes_for_held_timers_and_a_fired_action_is_automatic(tested):
     result = tested(FairCaches, Adapter, caches=1)
     assert reason(result) == ""
@@ -564,6 +577,7 @@ class WithoutTimers(System):
         return {"has_value": self.cache.expires is not None}
 
 
+@pytest.mark.slow
 def test_a_held_timer_that_the_spec_lacks_is_named(tested):
     doubts = [str(x) for x in tested(Unaware, WithoutTimers).omissions(beyond=False) if x.is_doubt]
     assert any("the code's timers change has_value" in doubt for doubt in doubts), doubts
@@ -591,6 +605,7 @@ class Advancing(WithoutTimers):
         await self.advance(PATIENCE)
 
 
+@pytest.mark.slow
 def test_a_step_that_ends_as_patience_does_is_not_blocked(tested):
     assert reason(tested(Waiting, Advancing, stages=["overlaps"], options={"schedules": 20})) == ""
 
@@ -607,6 +622,7 @@ class Committing(System):
         return {"has_value": self.journal.has_value}
 
 
+@pytest.mark.slow
 def test_a_request_can_wait_for_a_loop_that_polls(tested):
     assert reason(tested(Unaware, Committing)) == ""
 
@@ -648,6 +664,7 @@ class Killing(Caches):
         pass
 
 
+@pytest.mark.slow
 def test_two_hosts_of_one_node_crash_apart(tested):
     assert reason(tested(Killing, TwoOnEach, caches=1)) == ""
 
@@ -705,6 +722,7 @@ class OneSeat(System):
         return {"status": self.seat.status, "is_paid": self.seat.is_paid}
 
 
+@pytest.mark.slow
 def test_a_timer_that_an_earlier_round_has_left_is_found(tested):
     assert reason(tested(Seats, OneSeat)) == ""
     assert "paid_is_sold" in reason(tested(Seats, varied(OneSeat, code=SeatWithStaleTimer)))

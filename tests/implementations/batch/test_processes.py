@@ -46,6 +46,7 @@ def test_a_resumed_job_keeps_its_committed_files(monkeypatch, capsys):
     assert [one.name for one in Path("out").glob("_*")] == ["_SUCCESS"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "damage",
     [
@@ -61,11 +62,13 @@ def test_a_damaged_job_does_not_succeed(damage, monkeypatch):
     assert not Path("out/_SUCCESS").exists()
 
 
+@pytest.mark.slow
 def test_a_frozen_worker_is_replaced(capsys):
     assert status("--hang 1 --kill 1 --silence 3") == 0
     assert "1 workers killed, 1 hung" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_a_job_that_always_raises_is_given_up(monkeypatch, capsys):
     monkeypatch.setitem(JOBS, "wordcount", MapReduceJob(abs, max))
     deaths = by_depth(3, processes.MAX_DEATHS)

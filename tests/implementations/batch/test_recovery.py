@@ -209,6 +209,7 @@ def simulated(seeds, flaws=(), **parameters):
         yield simulate(instance, adapter, seed=seed, events=200, watch=judge, settle=True)
 
 
+@pytest.mark.slow
 def test_simulated_jobs_end(monkeypatch):
     seeds = by_depth(4, 60)
     ended = []
@@ -220,6 +221,7 @@ def test_simulated_jobs_end(monkeypatch):
     assert any(one.sites[MASTER].crashes and one.master().lost for one in done)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "violated"),
     [

@@ -22,6 +22,7 @@ from quorate.runtime.contract import LocalError, ProtocolError, Received
 from quorate.tests.depth import shallow_cases, when_deep
 
 
+@pytest.mark.slow
 @shallow_cases("--set workers=1 -*")
 @pytest.mark.parametrize(
     "options",
@@ -44,6 +45,7 @@ def test_every_edge(options, tmp_path, monkeypatch):
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [
@@ -106,11 +108,13 @@ def run_at_random(seed, flaws=()):
     assert final == {task: one for task, one in master.completed.items() if lineage.is_result(task)}
 
 
+@pytest.mark.slow
 def test_random_jobs_end_with_the_recorded_files():
     for seed in range(100):
         run_at_random(seed)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "flaw", ["every_attempt_commits", "reduce_mixes_attempts", "completed_map_not_reexecuted"]
 )
@@ -165,6 +169,7 @@ def test_splits_have_each_line_once(tmp_path):
         assert keys == [b"a", b"", b"long line", b"b", b"c"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("job", "lines"),
     [

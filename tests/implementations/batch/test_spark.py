@@ -47,6 +47,7 @@ def test_a_map_of_ones_own_can_read_a_single_job_line_by_line(tmp_path):
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "refused"),
     [
@@ -76,6 +77,7 @@ def test_only_a_map_that_has_ended_can_be_lost(numbers, status, tmp_path):
     assert validate(tmp_path / "log").exit_code == status
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     not (find_spec("pyspark") and shutil.which("java")), reason="needs Java and the extra `spark`"
 )

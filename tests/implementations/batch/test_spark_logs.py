@@ -193,6 +193,7 @@ SCENARIOS = {  # a healthy log, a doctored one, and the event that gives it away
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", [list, indexed], ids=["partition IDs", "indices"])
 @pytest.mark.parametrize(("healthy", "doctored", "stuck"), SCENARIOS.values(), ids=SCENARIOS)
 def test_a_healthy_log_is_valid_and_a_doctored_one_is_not(healthy, doctored, stuck, version):
@@ -260,6 +261,7 @@ def numbered(lines):
     return lines
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("healthy", [one[0] for one in SCENARIOS.values()], ids=SCENARIOS)
 def test_a_healthy_log_is_not_rejected_when_a_burst_of_task_events_is_dropped(healthy):
     lines = numbered(healthy)

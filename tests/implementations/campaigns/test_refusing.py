@@ -17,6 +17,7 @@ def count_and_refuse(transaction, state, sender):
         raise RemoteError(sender)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("check", "failure"),
     [

@@ -11,6 +11,7 @@ from quorate.tests.harness.simulation.deployment import Deployment, first_failur
 from quorate.tests.implementations.conforming import check_walks, listed, pair
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "settings"),
     [
@@ -97,6 +98,7 @@ class Gossiping(Deployment):
         return "" if self.fault_free and values == {self.total} else "not converged"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cluster", "flaw"),
     [

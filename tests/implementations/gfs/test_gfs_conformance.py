@@ -14,6 +14,7 @@ from quorate.tests.implementations.conforming import (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "name", "states", "edges"),
     [
@@ -40,6 +41,7 @@ def test_random_walks_with_skewed_clocks():
     check_walks(*pair("gfs", listed("gfs", "skew")), by_depth(1, 60), 60)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("network", "crashes"),
     [("lossy", 2), ("duplicating", 0), *when_deep(("lossy", 0), ("duplicating", 2))],
@@ -49,6 +51,7 @@ def test_random_walks(network, crashes):
     check_walks(*pair("gfs", f"{bounds} {network}=true max_crashes={crashes}"), 3, 150)
 
 
+@pytest.mark.slow
 def test_the_adapter_can_be_simulated():
     assert violation("gfs", seeds=1, servers=3) is None
 

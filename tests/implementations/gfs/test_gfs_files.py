@@ -250,6 +250,7 @@ DAMAGE = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarted", ["", "ab"])
 @pytest.mark.parametrize("damage", DAMAGE)
 def test_two_damaged_replicas_are_repaired_from_the_third(cluster, damage, restarted):

@@ -13,6 +13,8 @@ from quorate.runtime.contract import Clock, Persist
 from quorate.tests.depth import by_depth, shallow_cases
 from quorate.tests.harness.simulation.deployment import Deployment, first_failure, vocabulary
 
+pytestmark = pytest.mark.slow
+
 FAULTS = Faults(loss=0.05, duplicate=0.1, slow=0.05, stale=0.02, crash=1.5, partition=0.5)
 OPTIONS = gfs.GfsOptions(chunk_size=24, lease=600, drift=70, dead_after=400)
 

@@ -9,6 +9,7 @@ from quorate.tests.harness.simulation.deployment import Deployment, vocabulary
 from quorate.tests.implementations.conforming import check_walks, pair, violation
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "settings"),
     [
@@ -29,6 +30,7 @@ def test_three_bullies_follow_the_spec_with_wrong_suspicions():
     check_walks(*pair("bully", "nodes=3 max_incarnation=5 max_mistakes=2"), by_depth(3, 10), 50)
 
 
+@pytest.mark.slow
 def test_five_bullies_agree_if_the_detector_does_not_err():
     assert violation("bully", seeds=3, nodes=5) is None
 

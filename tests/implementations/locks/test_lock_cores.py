@@ -5,10 +5,11 @@ import pytest
 from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.harness.simulation import Faults, simulate
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 from quorate.tests.implementations.conforming import case, check_walks, pair
 
 
+@quick_cases("lock-service")
 @pytest.mark.parametrize(
     ("model", "settings", "flaws"),
     [
@@ -32,11 +33,13 @@ def test_every_edge(model, settings, flaws):
     assert found.transitions.driven == found.transitions.edges
 
 
+@quick_cases("sequencers=false lock_delay=1")
 @pytest.mark.parametrize("more", ["duplicating=true", "sequencers=false lock_delay=1"])
 def test_walks_with_contention_and_drift(more):
     check_walks(*pair("chubby", f"clients=3 lease=8 max_token=5 {more}"), by_depth(3, 8), 100)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flaw", ["", "unlock_by_name"])
 def test_a_simulated_cell_on_raft(flaw):
     instance, adapter = pair("chubby", "clients=3", flaw)

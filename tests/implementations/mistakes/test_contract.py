@@ -47,6 +47,7 @@ def arrivals(run):
     return [step.message.data for step in steps if step.to == "server1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("need", [None, *NetworkGuarantee])
 def test_the_network_keeps_what_is_needed_and_breaks_the_rest(tmp_path, need):
     done = runs(tmp_path, NUMBERED, needs=(need,) if need else ())
@@ -71,6 +72,7 @@ def test_only_sites_crash_that_the_spec_crashes(tmp_path):
     assert {step.site for step in steps if isinstance(step, RestartStep)} == {"server1", "server2"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("accusation", "flaws", "found"),
     [(ValueError, (), RAISES), (ValueError, ("hasty",), None), (None, (), None)],
@@ -93,6 +95,7 @@ def driven(folder, effects, shown=None):
 SENDS = "Send(event.sender, Stored())"
 
 
+@pytest.mark.slow
 def test_a_message_before_its_write_diverges_also_in_a_replay(tmp_path):
     found, instance, adapter = driven(tmp_path, f"{SENDS}, written")
     (group,) = found.groups
@@ -104,11 +107,13 @@ def test_a_message_before_its_write_diverges_also_in_a_replay(tmp_path):
     assert (again.outcome, again.reason) == (Outcome.UNEXPECTED_EFFECT, group.first.reason)
 
 
+@pytest.mark.slow
 def test_a_record_that_changes_nothing_may_come_late(tmp_path):
     found, _, _ = driven(tmp_path, f"written, {SENDS}, written")
     assert (found.agreement, found.faults.crashes > 0) == (ConformanceVerdict.CONFORMS, True)
 
 
+@pytest.mark.slow
 def test_a_state_between_two_records_has_to_be_one_of_the_spec(tmp_path):
     def shown(session):  # the data are erased, and then written
         return {"on_disk": session.each(lambda site: any(e for _, e in site.log.durable()[-1:]))}
@@ -117,6 +122,7 @@ def test_a_state_between_two_records_has_to_be_one_of_the_spec(tmp_path):
     assert "has written part of the step" in found.groups[0].first.reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("asked_for", "overlooked"), [(int, ("str",)), (str, ())])
 def test_effects_that_nobody_looks_at_are_named(tmp_path, asked_for, overlooked):
     def shown(session):

@@ -64,11 +64,13 @@ def found_by(spec: Any, adapter: Any) -> str:
     return "runs" if result.verdict is Verdict.VIOLATED else "nothing"
 
 
+@pytest.mark.slow
 def test_what_is_right_is_found_by_nothing(tmp_path: Path) -> None:
     spec, adapter = loaded(tmp_path)
     assert found_by(spec, adapter) == "nothing"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("way", "mistake"),
     [
@@ -102,6 +104,7 @@ def test_what_is_right_survives_simulation(tmp_path):
     assert not fails_in_simulation(*loaded(tmp_path), seeds=30)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "mistake",
     [m for some in MISTAKES.values() for m in some if m.file == CORE and m.name not in HARMLESS],

@@ -75,6 +75,7 @@ RIGHT = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("style", RIGHT)
 def test_correct_code_passes_in_any_style(tmp_path, style):
     instance, made = built(tmp_path, *RIGHT[style])
@@ -97,6 +98,7 @@ TORN = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("style", TORN)
 def test_a_crash_within_a_step_is_no_false_alarm(tmp_path, style):
     found = conform(*built(tmp_path, *TORN[style]))
@@ -119,6 +121,7 @@ MISUSED = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reason", MISUSED)
 def test_misuse_is_an_error_and_no_verdict(tmp_path, reason):
     instance, made = built(tmp_path, *MISUSED[reason])
@@ -137,12 +140,14 @@ def two_events(first):
     )
 
 
+@pytest.mark.slow
 def test_a_refusal_of_a_later_event_may_change_nothing_either(tmp_path):
     spoils = core(REFUSES, f"self.safe.clear(); {REFUSES}")
     found = conform(*built(tmp_path, *two_events("pass"), spoils), beyond=True)
     assert found.groups[0].first.reason == "it refuses write(), and changes safe all the same"
 
 
+@pytest.mark.slow
 def test_a_step_that_ends_halfway_does_not_count_as_refused(tmp_path):
     found = conform(*built(tmp_path, *two_events("self.safe.clear()")), beyond=True)
     assert found.agreement is ConformanceVerdict.CONFORMS

@@ -108,6 +108,7 @@ def promised(ledger: PaxosLedger) -> object:
     return ledger.max_bal, ledger.votes, ledger.checkpoint, ledger.voting
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", range(len(STEPS)))
 @pytest.mark.parametrize("stored", [False, True])
 @pytest.mark.parametrize("kind", ["memory", "sqlite"])

@@ -18,6 +18,7 @@ def refusals_from_acceptors_only(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(EventValidator, "_check_answer", checked)
 
 
+@pytest.mark.slow
 def test_conformance_finds_a_refusal_taken_for_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
     assert divergences("multi-paxos-system", "multi-paxos") == 0
     refusals_from_acceptors_only(monkeypatch)

@@ -13,6 +13,8 @@ from quorate.runtime.storage import MemoryLog
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(by_depth(5, 60))
 
 

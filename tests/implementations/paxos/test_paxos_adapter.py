@@ -11,6 +11,7 @@ from quorate.implementations.paxos.adapters.system import adapter
 from quorate.traces.trace import Outcome
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaws", "outcome"),
     [(("learner_crosses_ballots",), Outcome.REPRODUCED), ((), Outcome.NOT_REPRODUCED)],

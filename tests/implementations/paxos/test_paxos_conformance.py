@@ -16,7 +16,7 @@ from quorate.checkers.code.conformance import ConformanceVerdict, Divergence, co
 from quorate.harness.replay import follow
 from quorate.implementations import multi_paxos
 from quorate.implementations.multi_paxos.adapter import MultiPaxosSession
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, quick_cases, sample, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -48,11 +48,13 @@ GRAPHS = graphs(
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "settings", "flaws", "states", "edges"), GRAPHS)
 def test_the_cores_take_every_edge(model, settings, flaws, states, edges) -> None:
     assert check_edges(*pair(model, settings, flaws), states, edges).forbidden.attempts == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "states", "edges"),
     [
@@ -70,6 +72,7 @@ def test_the_cores_do_what_the_system_spec_allows_and_nothing_else(settings, sta
     )
 
 
+@pytest.mark.slow
 def test_replicas_do_what_the_spec_allows_and_repeat_promises(monkeypatch) -> None:
     monkeypatch.delattr(MultiPaxosSession, "options")  # This leaves the core's defaults.
     slots, counts = by_depth((1, (69, 45)), (2, (315, 156)))
@@ -81,6 +84,7 @@ def test_replicas_do_what_the_spec_allows_and_repeat_promises(monkeypatch) -> No
     assert all(map(repeats_a_promise, found.divergences))
 
 
+@pytest.mark.slow
 def test_replicas_that_promise_once_do_nothing_beyond_the_spec() -> None:
     small = pair("multi-paxos", f"{LOG} acceptors=1 slots=1")
     assert check_edges(*small, 45, 69, beyond=True).forbidden.attempts > 0
@@ -94,6 +98,7 @@ def test_a_candidate_that_cannot_ask_again_takes_a_higher_ballot() -> None:
     assert replica.leadership.ballot.round == 1
 
 
+@pytest.mark.slow
 def test_a_leader_that_counts_too_few_promises_goes_beyond_the_graph() -> None:
     sizes = "ballots=1 slots=1 phase_1_quorum=3 phase_2_quorum=1"
     small = pair("multi-paxos-flexible", f"{LOG} {sizes}")
@@ -101,6 +106,7 @@ def test_a_leader_that_counts_too_few_promises_goes_beyond_the_graph() -> None:
     assert {one.label.action for one in found.divergences} == {"lead"}
 
 
+@pytest.mark.slow
 def test_with_repeated_promises_replicas_do_nothing_beyond_the_spec() -> None:
     small = pair("multi-paxos-repeats", f"{LOG} acceptors=1 slots=1 promises_again=true")
     assert check_edges(*small, 69, 163, beyond=True).forbidden.attempts > 0
@@ -116,6 +122,7 @@ def repeats_a_promise(found: Divergence) -> bool:
     return found.beyond and again
 
 
+@pytest.mark.slow
 def test_an_acceptor_that_does_not_check_parts_from_the_graph() -> None:
     found = conform(*pair("paxos-system", COPIES), flaws=("accept_without_check",))
     assert 0 < found.transitions.driven < found.transitions.edges
@@ -124,6 +131,7 @@ def test_an_acceptor_that_does_not_check_parts_from_the_graph() -> None:
     assert found.agreement is ConformanceVerdict.DIVERGED
 
 
+@pytest.mark.slow
 def test_a_replica_that_skips_gaps_goes_beyond_the_graph() -> None:
     small = pair("multi-paxos", f"{LOG} acceptors=1 ballots=1")
     assert conform(*small).agreement is ConformanceVerdict.CONFORMS
@@ -141,6 +149,7 @@ WALKS = [
 ]
 
 
+@quick_cases("multi-paxos-disk-loss/correct")
 @pytest.mark.parametrize(("model", "settings", "flaws", "walks", "steps"), WALKS)
 def test_the_cores_follow_random_walks(model, settings, flaws, walks, steps) -> None:
     check_walks(*pair(model, settings, flaws), walks, steps)
@@ -152,6 +161,7 @@ STUCK = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "action"), sample(STUCK, 1))
 def test_where_a_flaw_stops_all_progress_correct_code_goes_on(name: str, action: str) -> None:
     loaded = replay.load(CORPUS / f"{name}.itf.json")

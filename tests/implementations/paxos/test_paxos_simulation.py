@@ -80,6 +80,7 @@ class Paxos(Deployment):
         return ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("acceptors", "options", "faults"),
     [
@@ -122,6 +123,7 @@ KNOWN_SEEDS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flaw", [flaw for flaw in PaxosFlaw if flaw not in RARE | FLEXIBLE])
 def test_the_simulation_finds_flaws(flaw):
     options = PaxosOptions(flaws=frozenset({flaw}), resends=0 if flaw is PaxosFlaw.ACCEPT_GT else 1)

@@ -42,10 +42,12 @@ def run_hypothesis(spec, examples, **given):
     run_state_machine_as_test(machine, settings=chosen)
 
 
+@pytest.mark.slow
 def test_hypothesis_on_the_papers_spec():
     run_hypothesis(PaxosCommit, by_depth(10, 200), rms=2)
 
 
+@pytest.mark.slow
 def test_hypothesis_on_the_system_and_its_cores():
     run_hypothesis(PaxosCommitSystem, by_depth(10, 200), against=adapter, rms=2, **FAULTS)
 
@@ -56,6 +58,7 @@ def test_hypothesis_notices_a_leader_that_waits_for_all_acceptors(monkeypatch):
         run_hypothesis(PaxosCommitSystem, 300, against=adapter, rms=1, leaders=2)
 
 
+@pytest.mark.slow
 def test_the_cores_follow_random_runs_with_losses():
     bounds = "rms=2 acceptors=3 leaders=2 ballots=3 max_leaders_down=1 lossy=true"
     check_walks(*pair("paxos-commit-system", bounds), by_depth(5, 100), 80)

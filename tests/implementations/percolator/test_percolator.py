@@ -29,6 +29,7 @@ SAFETY = ("atomicity", "outcome_is_true", "snapshot_reads", "first_committer_win
 TRANSFER = m.Commit((("a", "3"), ("b", "9")))
 
 
+@pytest.mark.slow
 @shallow_cases("concurrent-prewrites")
 @pytest.mark.parametrize(
     "name", ["concurrent-prewrites", "duplicating", "lossy", "one-row", "safe-while-two-stay-down"]
@@ -39,6 +40,7 @@ def test_the_cores_take_every_step_of_the_spec(name):
     check_edges(instance, code, entry.distinct, entry.generated - 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", ["duplicating=true", "lossy=true clients_crash=true"])
 def test_the_cores_follow_walks_with_three_transactions(faults):
     bounds = f"clients=3 rows=2 blind_writes=true max_crashes=1 {faults}"
@@ -75,11 +77,13 @@ def run_hypothesis(examples, against):
     run_state_machine_as_test(machine, settings=chosen)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("against", [None, adapter], ids=["spec", "cores"])
 def test_hypothesis_finds_no_mistake(against):
     run_hypothesis(by_depth(30, 500), against)
 
 
+@pytest.mark.slow
 def test_hypothesis_finds_a_row_that_takes_a_late_prewrite(monkeypatch):
     monkeypatch.setattr(RowServer, "_rolled_back_since", lambda self, start_ts: False)
     with pytest.raises(UnshrunkFailure, match="lock"):

@@ -18,7 +18,7 @@ from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.ir.nodes import Const, Fairness, Kind, Property, PropertyKind
 from quorate.language.ir.types import BOOL
 from quorate.language.values.labels import Label
-from quorate.tests.depth import by_depth, sample, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, quick_cases, sample, shallow_cases, when_deep
 from quorate.tests.implementations.conforming import (
     case,
     check_edges,
@@ -78,6 +78,7 @@ GRAPHS = graphs(
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "settings", "flaws", "states", "edges"), GRAPHS)
 def test_the_core_takes_every_edge(
     model: str, settings: str, flaws: str, states: int, edges: int
@@ -85,6 +86,7 @@ def test_the_core_takes_every_edge(
     check_edges(*pair(model, settings, flaws), states, edges)
 
 
+@pytest.mark.slow
 def test_with_pre_vote_only_timeouts_exceed_the_bounds() -> None:
     found = conform(*pair("raft-prevote", POLLING), beyond=True)
     assert found.transitions.driven == found.transitions.edges
@@ -115,6 +117,7 @@ def explore(instance: Instance, adapter: Any) -> Iterator[tuple[Named, Any, list
             yield named, session, [transition.label for transition in transitions]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("heartbeats", "outcome"), [("true", Outcome.REPRODUCED), ("false", Outcome.INCONCLUSIVE)]
 )
@@ -143,6 +146,7 @@ def test_the_heartbeat_timer_is_a_step_of_the_spec_for_each_peer(heartbeats, out
     assert ("HEARTBEAT" in result.reason) == (heartbeats == "false")
 
 
+@pytest.mark.slow
 def test_the_core_refuses_every_step_that_the_spec_forbids() -> None:
     """Stricter than `conform(beyond=True)`, which also accepts a step that is silently ignored."""
     settings = f"{TWO} {FAULTS} max_messages=2 heartbeats=true check_quorum=true"
@@ -191,12 +195,14 @@ def one_server():
     return pair("raft", ONE)
 
 
+@pytest.mark.slow
 def test_all_effects_of_the_core_are_compared(one_server):
     found = conform(*one_server)
     assert not found.divergences
     assert not found.comparison.unchecked_effects
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "spoil"), MISTAKES.values(), ids=MISTAKES)
 def test_a_wrong_effect_is_a_divergence(one_server, monkeypatch, kind, spoil):
     handle = RaftCore.handle
@@ -276,6 +282,7 @@ WALKS = [
 ]
 
 
+@quick_cases("raft-snapshots/correct")
 @shallow_cases(
     "raft/four", "raft-sessions/correct", "raft-snapshots/correct", "raft/vote_not_persisted"
 )

@@ -174,6 +174,7 @@ REMOTE: list[Message] = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("message", REMOTE, ids=str)
 @pytest.mark.parametrize("make", [follower, candidate, leader])
 def test_messages_that_say_nothing_possible(make: object, message: Message) -> None:

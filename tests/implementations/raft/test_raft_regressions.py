@@ -39,6 +39,7 @@ def test_nothing_is_found_without_them(check: Any) -> None:
     check()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("bug", "violated"),
     sample([(records_apart, "one_change_pending"), (candidates_wait, SETTLES)], 1),

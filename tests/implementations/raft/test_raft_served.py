@@ -109,6 +109,7 @@ def test_a_member_that_has_founded_a_cluster_by_mistake_says_who_claims_it(tmp_p
         assert new.request("GET", "/health")[0] == 200
 
 
+@pytest.mark.slow
 def test_an_address_for_clients_is_named_as_the_wrong_one_for_a_member(tmp_path):
     with LocalCluster("raft", {"n1": None}, tmp_path, ["--set=request_seconds=1"]) as cluster:
         (node,) = cluster.nodes
@@ -117,6 +118,7 @@ def test_an_address_for_clients_is_named_as_the_wrong_one_for_a_member(tmp_path)
         eventually(lambda: text in str(node.request("POST", "/members", member)[1]))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leads", [True, *when_deep(False)])
 def test_a_removed_node_says_that_it_was_removed(tmp_path, leads):
     with LocalCluster("raft", dict.fromkeys(["n1", "n2"]), tmp_path) as cluster:
@@ -133,6 +135,7 @@ def test_a_removed_node_says_that_it_was_removed(tmp_path, leads):
         assert "removed" not in health(kept)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damaged", [False, True])
 def test_a_folder_of_version_1_is_served_unless_it_is_damaged(tmp_path, damaged):
     (tmp_path / "n1").mkdir()
@@ -160,6 +163,7 @@ def test_no_write_is_taken_that_a_message_cannot_hold(tmp_path):
         assert "need max_message_bytes" in node.output.read_text()
 
 
+@pytest.mark.slow
 def test_a_leader_that_stops_answers_its_open_requests_and_hands_over(tmp_path):
     options = ["--timeout=10", f"--set=request_seconds={PATIENCE}"]
     with LocalCluster("raft", dict.fromkeys(["n1", "n2"]), tmp_path, options) as cluster:

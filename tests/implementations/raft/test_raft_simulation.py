@@ -15,6 +15,8 @@ from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import first_failure
 from quorate.tests.implementations.raft.service import FAULTS, Service
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(by_depth(1, 3))
 
 # Without these, removed servers begin elections for ever (dissertation 4.2.3).

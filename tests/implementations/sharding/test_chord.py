@@ -21,17 +21,20 @@ def test_every_edge():
     check_edges(*pair("chord", "ids=4"), 368, 2937)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("beyond", [False, *when_deep(True)])
 def test_every_edge_with_messages(beyond):
     three = pair("chord-system", listed("chord-system", "three-ids"))
     check_edges(*three, 728, 2527, beyond=beyond)
 
 
+@pytest.mark.slow
 def test_walks_with_copies_and_wrong_doubts():
     walks = by_depth(3, 30)
     check_walks(*pair("chord-system", "ids=5 duplicating=true impatient=true"), walks, 80)
 
 
+@pytest.mark.slow
 def test_a_larger_ring_becomes_ideal_unless_its_lists_are_short():
     assert violation("chord-system", seeds=10, ids=10, length=3) is None
     found = violation("chord-system", "short_lists", seeds=40, ids=6)

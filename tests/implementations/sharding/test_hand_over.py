@@ -8,10 +8,12 @@ from quorate.tests.depth import by_depth
 from quorate.tests.implementations.conforming import check_edges, pair, violation
 
 
+@pytest.mark.slow
 def test_every_edge():
     check_edges(*pair("sharding", "nodes=2 lossy=true"), 612, 2928)
 
 
+@pytest.mark.slow
 def test_five_nodes_in_simulation():
     assert violation("sharding", seeds=by_depth(1, 3), nodes=5) is None
 

@@ -20,6 +20,7 @@ def changes(copies, most):
         yield before, node, ring
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("copies", [1, 3])
 @pytest.mark.parametrize("most", [5, 12, *when_deep(64)])
 def test_the_worst_node_is_within_five_percent(copies, most):

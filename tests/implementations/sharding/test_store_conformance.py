@@ -11,6 +11,8 @@ from quorate.tests.implementations.conforming import (
     violation,
 )
 
+pytestmark = pytest.mark.slow
+
 MODEL = "sharded-store"
 
 

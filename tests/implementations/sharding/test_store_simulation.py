@@ -147,6 +147,7 @@ class Cluster(Deployment):
         return self
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("copies", [1, 2, 3])
 def test_histories_are_linearizable_and_keys_end_on_their_holders(copies):
     seeds = by_depth(2, 60)
@@ -158,6 +159,7 @@ def test_histories_are_linearizable_and_keys_end_on_their_holders(copies):
     assert copies == 1 or (seen[Unknown] and any(run.dead for run in runs))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "known"), [("lookup_during_handover", 14), ("offer_before_view", 18)]
 )

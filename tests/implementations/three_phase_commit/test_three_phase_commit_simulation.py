@@ -102,6 +102,7 @@ def run(seed, participants, crash, **settings):
     return Commit.run(seed, 1 + participants, faults, stay_down=seed % 2, **settings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("participants", [1, 3, *when_deep(2, 4)])
 def test_survivors_decide_alone_and_the_others_agree_once_all_are_back(participants):
     crashed = set()

@@ -22,6 +22,8 @@ from quorate.implementations.two_phase_commit.participant import ParticipantPhas
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.simulation.deployment import ROUGH, Deployment, first_failure, vocabulary
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(by_depth(10, 100))
 CRASH_STOP = {"stay_down": True, "no_votes": 0, "faults": replace(ROUGH, crash=1, within=1)}
 

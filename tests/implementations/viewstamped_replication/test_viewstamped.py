@@ -36,12 +36,14 @@ def executed(replica):
     return replica.log[: replica.commit_number]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [3, *when_deep(4, 5)])
 def test_the_core_follows_long_runs_of_the_spec(replicas):
     bounds = "operations=4 max_view=3 max_crashes=2 max_heartbeats=4 max_transfers=4"
     check_walks(*pair(MODEL, f"replicas={replicas} {bounds}"), by_depth(4, 30), 100)
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore::quorate.checkers.specs.stateful.target.PoorCoverageWarning")
 @pytest.mark.parametrize("against", [None, adapter], ids=["spec", "core"])
 def test_hypothesis_finds_no_violation(against):
@@ -66,6 +68,7 @@ def test_each_flaw_has_a_clean_instance_with_its_bounds():
         assert flawed.violates in clean.properties
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "claim", "given"),
     [

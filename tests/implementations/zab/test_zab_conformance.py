@@ -15,6 +15,8 @@ from quorate.runtime.contract import TimedOut
 from quorate.tests.depth import by_depth, when_deep
 from quorate.tests.implementations.conforming import case, check_edges, check_walks, pair, violation
 
+pytestmark = pytest.mark.slow
+
 WIDE = "max_joins=60 max_transactions=20 max_crashes=9 capacity=41"
 
 

@@ -93,12 +93,14 @@ class Compacting(Ensemble):
             self.installed += author != site.name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("servers", "diff"), [(3, True), (3, False), (5, True)])
 def test_order_and_progress_with_snapshots(servers, diff):
     seeds = by_depth(3, 60)
     assert sum(Compacting.run(seed, servers, FAULTS, diff=diff).installed for seed in range(seeds))
 
 
+@pytest.mark.slow
 @shallow_cases("3-True", "4-False")
 @pytest.mark.parametrize(
     ("servers", "diff"), [(1, True), (2, True), (3, True), (3, False), (4, False), (5, True)]

@@ -30,6 +30,7 @@ def live(folder):
     return folder
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("logs", [recorded, *when_deep(live)])
 def test_the_logs_of_a_cluster_are_valid_if_writes_are_fenced(logs, tmp_path):
     folder = logs(tmp_path)

@@ -19,6 +19,8 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE
 from quorate.tests.depth import by_depth, when_deep
 
+pytestmark = pytest.mark.slow
+
 LIBRARIES = ["etcd", *when_deep("hashicorp")]
 
 

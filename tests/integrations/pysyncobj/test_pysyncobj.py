@@ -14,7 +14,10 @@ from quorate.tests.depth import sample, when_deep
 from quorate.traces import Setting
 
 # The library leaves a file open for the garbage collector when it reads a journal.
-pytestmark = pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning"),
+]
 
 MODEL = registry.find("pysyncobj")
 ADAPTER = MODEL.adapter("pysyncobj")

@@ -65,6 +65,7 @@ def agreed(index: int) -> Received:
     return Received("b", answer)
 
 
+@pytest.mark.slow
 def test_nothing_happens_by_itself() -> None:
     one = server()
     for _ in range(100):
@@ -88,6 +89,7 @@ def test_a_command_is_sent_when_the_period_ends_and_committed_by_a_majority() ->
     assert one.known("raftCommitIndex") == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("event", [ElectionTimeout(), Replicate(), Command()])
 def test_what_cannot_be_is_refused_and_changes_nothing(event: Event) -> None:
     one = leader() if isinstance(event, ElectionTimeout) else server()
@@ -122,6 +124,7 @@ def test_a_copy_goes_its_own_way() -> None:
     assert (len(twin.log or ()), len(one.log or ())) == (2, 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("batch", "sizes"), [(0, [5]), (2, [2, 2, 1]), (3, [3, 2])])
 def test_a_message_holds_so_many_commands(batch: int, sizes: list[int]) -> None:
     one = SyncObjServer("a", ("a", "b"), {}, batch)

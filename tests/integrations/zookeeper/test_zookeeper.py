@@ -44,6 +44,7 @@ def live(log):
     return [json.loads(line) for line in log.read_text().splitlines()]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("run", [recorded, *when_deep(live)])
 def test_the_run_of_an_ensemble_is_valid_and_complete(run, tmp_path):
     events = run(tmp_path / "run.ndjson")
@@ -83,6 +84,7 @@ DOCTORED = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("which", "change", "stuck"), sample(DOCTORED.values(), 5), ids=sample(DOCTORED, 5)
 )
@@ -137,6 +139,7 @@ def timed(events):
     return [one | {"time": time} for time, one in enumerate(events)]
 
 
+@pytest.mark.slow
 def test_a_snapshot_may_be_long():
     assert judged(timed(writing(MANY + 1))).verdict is Verdict.VALID
 

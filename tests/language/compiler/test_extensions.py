@@ -68,10 +68,12 @@ def home(handler):
     return next((name for name in NAMES if inside.startswith(f"{name}.")), None)
 
 
+@pytest.mark.slow
 def test_the_core_translates_every_built_in_model():
     assert output_of(MODELS.format(names=sample(manifests(), 3))) == ["[]"]
 
 
+@pytest.mark.slow
 def test_an_extension_is_imported_when_a_spec_uses_it():
     steps = "self.xs.append(1)", "heapq.heappush(self.xs, 1)"
     script = "from quorate.tests.generated.sources import instance_of\n"
@@ -79,6 +81,7 @@ def test_an_extension_is_imported_when_a_spec_uses_it():
     assert output_of(script) == ["[]", "['library', 'library.heaps']"]
 
 
+@pytest.mark.slow
 def test_a_translation_loads_nothing_of_the_plain_engine():
     script = "from quorate.language import instantiate\n"
     script += "from quorate.models.atomic_commit.two_phase import TwoPhaseCommit\n"
@@ -124,6 +127,7 @@ def test_an_extension_is_missing_if_its_folder_is():
     assert not registry.load("no_folder.heaps")
 
 
+@pytest.mark.slow
 def test_an_operator_loads_the_extension_that_claims_it_and_no_other():
     steps = "self.x = self.x * 2", "self.x = self.x ^ 1", "self.xs = 2 * self.xs"
     script = "from quorate.tests.generated.sources import instance_of\n"

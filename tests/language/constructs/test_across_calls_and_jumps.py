@@ -37,6 +37,7 @@ def test_a_helper_may_exhaust_an_iterator_that_can_fail(helper: str) -> None:
     assert_twin_agrees(instance(PASSING, helper))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "helper",
     [
@@ -95,6 +96,7 @@ def test_a_second_name_outlives_a_replacement_that_leaves_the_loop(body: str) ->
     assert_twin_agrees(instance(ROW + body, REPLACING % "return"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -129,6 +131,7 @@ SHAPES = [
 ]
 
 
+@pytest.mark.slow
 def test_generated_loops_that_compile_do_what_plain_python_does() -> None:
     chance = random.Random(0)
     compiled = 0

@@ -23,6 +23,7 @@ def made(body):
     return instance_of(HEAD + MEMBERS + ACTION.format(0, indent(body, " " * 8)), 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "cut", [":e", "e:", "e:3", "1:e", "::e", "e::-1", ":e:-1", "e:e:i - 2", ":-i or None"]
 )

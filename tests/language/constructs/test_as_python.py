@@ -63,6 +63,7 @@ def instance(body: str, before: str = "") -> Instance:
     return instance_of(SOURCE.format(body=indent(body, " " * 8), before=before), 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "right"),
     [
@@ -154,6 +155,7 @@ def test_a_declaration_that_would_be_ignored_is_refused(before: str, reason: str
         instance("pass", before)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [

@@ -150,6 +150,7 @@ REFUSED = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("source", [FULL, EMPTY], ids=["values", "none"])
 @pytest.mark.parametrize(
     "bodies", [OPTIONAL, RECORDS, REMOVED], ids=["optional", "records", "removed"]
@@ -165,6 +166,7 @@ def test_a_step_gives_the_result_of_python_or_traps_where_it_raises(
         assert result == plainly(source, body), body
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", REFUSED)
 def test_a_change_that_a_loop_or_a_second_name_would_miss_is_refused(body: str) -> None:
     with pytest.raises(SpecErrors, match="Q203"):

@@ -8,6 +8,7 @@ import pytest
 
 from quorate.language import Instance, SpecErrors
 from quorate.language.ir.verifier import verify
+from quorate.tests.depth import quick_cases
 from quorate.tests.generated.sources import instance_of
 
 SOURCE = """
@@ -204,6 +205,7 @@ def outcomes(body: str) -> list:
     return [step.target for step in steps]
 
 
+@quick_cases("body101")
 @pytest.mark.parametrize("body", BODIES)
 def test_a_step_does_what_it_does_to_a_plain_object(body: str) -> None:
     scope = {"__name__": __name__}
@@ -271,6 +273,7 @@ def test_a_parameter_that_is_stored_to_keeps_its_value_in_the_label() -> None:
     assert {str(s.label): s.target[0] for s in steps} == {"go(1)": 1, "go(2)": 12, "go(3)": 13}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "reason"),
     [

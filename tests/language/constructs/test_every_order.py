@@ -11,7 +11,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import SpecErrors
 from quorate.language.symmetry.order_dependence import dependences
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 from quorate.tests.generated.orders import assert_as_every_order, order_body, translated
 from quorate.tests.generated.plain_lists import instance
 
@@ -55,6 +55,7 @@ LOOPS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", LOOPS)
 def test_a_loop_ends_as_all_its_orders_do(body: str) -> None:
     assert_as_every_order([body])
@@ -64,6 +65,7 @@ KEEPS_THE_ORDER = 84
 """The one seed whose loop is refused: it appends to a variable in the order of a set."""
 
 
+@quick_cases("1")
 @pytest.mark.parametrize("seed", sorted(set(range(by_depth(15, 200))) - {KEEPS_THE_ORDER}))
 def test_no_generated_loop_hides_an_order(seed: int) -> None:
     assert_as_every_order([order_body(random.Random(seed).randrange)], exact=False)

@@ -235,6 +235,7 @@ def flawed(body: str, members: str = "") -> Instance:
     return instance_of(head + "\n" + ACTION.format(0, indent(body, " " * 8)), 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [

@@ -177,6 +177,7 @@ REFUSED = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("declared", "body"), ACCEPTED)
 def test_a_step_does_what_plain_python_does(declared: str, body: str) -> None:
     made = spec(declared, body, classes=CLASSES)

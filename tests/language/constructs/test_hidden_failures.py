@@ -35,6 +35,7 @@ def failing(body: str) -> dict[str, str]:
     return {str(one.label): one.target.message for one in steps if hasattr(one.target, "message")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", SEARCHES)
 def test_a_search_over_a_set_fails_if_it_does_in_some_order(body: str) -> None:
     orders = [

@@ -133,6 +133,7 @@ class Stored(Spec):
             self.last = First()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [1, 2])
 def test_what_was_stored_is_known_not_to_be_none(nodes: int) -> None:
     instance = instantiate(Stored, {"nodes": nodes})

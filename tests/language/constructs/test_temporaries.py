@@ -26,7 +26,7 @@ from quorate.language import (
     invariant,
     require,
 )
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import quick_cases, when_deep
 
 Small = Annotated[int, between(0, 3)]
 Signed = Annotated[int, between(-3, 3)]
@@ -199,6 +199,7 @@ class Steady(Spec):
 SPECS = (Loop, Display, Grow, Hinted, Longer, Within, Often, Everywhere, Steady)
 
 
+@quick_cases("Within-search")
 @pytest.mark.parametrize("engine", [explore, search, prove])
 @pytest.mark.parametrize("spec", SPECS)
 def test_a_temporary_has_no_bound(spec: type[Spec], engine: Callable[..., CheckResult]) -> None:

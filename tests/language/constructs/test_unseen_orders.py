@@ -11,6 +11,8 @@ from quorate.language import SpecErrors
 from quorate.tests.generated.orders import assert_as_every_order, translated
 from quorate.tests.generated.sources import instance_of
 
+pytestmark = pytest.mark.slow
+
 PAIRS = "for a, b in combinations(ANY(self.ss), 2)"
 ROWS = "[x + k for x in ANY(self.ss)] for k in (0, i)"
 DICT = "d = {x: x + i for x in self.ss}\n"

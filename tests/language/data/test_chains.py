@@ -58,6 +58,7 @@ def test_steps_on_chains_are_those_of_cpython() -> None:
         assert comparable([*ours.successors(state)]) == comparable([*theirs.successors(state)])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(20, 60)))
 def test_generated_steps_on_chains_are_those_of_cpython(seed: int) -> None:
     made = instance(step(random.Random(seed).randrange))

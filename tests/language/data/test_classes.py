@@ -33,6 +33,7 @@ class Generated(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "reason"),
     [
@@ -112,6 +113,7 @@ def test_print_computes_its_values(body: str) -> None:
     assert_as_python([body])
 
 
+@pytest.mark.slow
 def test_a_nested_collection_keeps_its_class() -> None:
     count = by_depth(20, 1500)
     accepted = 0

@@ -114,6 +114,7 @@ def test_dicts_keep_symmetry_unless_the_order_may_show(old: str, new: str, symme
     assert (not dependences(instance_of(CLOCKS.replace(old, new)).ir)) is symmetric
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(tlc.tlc_command() is None, reason=tlc.HOW)
 @pytest.mark.parametrize("source", [CLOCKS, JOBS.replace("= {}", "= each(None)")], ids=range(2))
 def test_tlc_counts_the_same(source: str) -> None:

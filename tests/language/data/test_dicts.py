@@ -175,6 +175,7 @@ def frozen(value: Any) -> Any:
     return tuple(map(frozen, value)) if isinstance(value, list) else value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", BODIES.strip().splitlines())
 def test_both_encodings_compute_what_python_does(body: str) -> None:
     for key in ("Small", "int") if any(f"${name}" in body for name in VARIABLES) else ("int",):

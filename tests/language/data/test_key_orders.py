@@ -58,6 +58,7 @@ def spec(body: str) -> Instance:
     return instance_of("from collections import Counter" + HEAD + MORE + action, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", DEFINED)
 def test_a_defined_order_is_pythons(body: str) -> None:
     assert_twin_agrees(spec(body))

@@ -28,6 +28,7 @@ def test_a_value_is_that_of_plain_python(value: str) -> None:
     assert_as_python([f"self.out = {value}"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_change_is_the_same_in_the_state_in_a_local_and_by_a_second_name(change: str) -> None:
     name = change.split("$")[1][:2]
@@ -37,11 +38,13 @@ def test_a_change_is_the_same_in_the_state_in_a_local_and_by_a_second_name(chang
     assert_as_python([change.replace("$", "self."), *forms])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", SHARING)
 def test_locals_and_loops_do_what_plain_python_does(body: str) -> None:
     assert_as_python([body])
 
 
+@pytest.mark.slow
 def test_generated_sharing_is_followed_or_refused() -> None:
     followed = 0
     tried = int(os.environ.get("QUORATE_SPECS", by_depth(12, 120)))

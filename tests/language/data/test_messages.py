@@ -27,6 +27,7 @@ CASES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("table", "declared", "body"), CASES)
 def test_a_step_does_what_plain_python_does(table: ModuleType, declared: str, body: str) -> None:
     assert_kind_agrees(spec(declared, body, classes=table.CLASSES))
@@ -51,6 +52,7 @@ def test_payloads_of_several_steps_share_one_type() -> None:
     assert accepted >= by_depth(2, 8)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("table", "declared", "body", "code"),
     [(table, *case) for table in TABLES for case in table.REFUSED],

@@ -8,7 +8,7 @@ import random
 import pytest
 
 from quorate.language import SpecErrors
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 from quorate.tests.generated.objects import assert_twin_agrees, instance, object_body
 
 FOLLOWED = [
@@ -126,6 +126,7 @@ REFUSED = [
 ]
 
 
+@quick_cases("body64")
 @pytest.mark.parametrize("body", FOLLOWED)
 def test_an_object_is_followed(body: str) -> None:
     assert_twin_agrees(instance([body]))
@@ -137,6 +138,7 @@ def test_an_object_that_may_be_elsewhere_is_refused(body: str) -> None:
         instance([body])
 
 
+@pytest.mark.slow
 def test_generated_steps_are_followed_or_refused() -> None:
     followed = 0
     tried = int(os.environ.get("QUORATE_SPECS", by_depth(10, 100)))

@@ -17,6 +17,7 @@ from quorate.checkers.specs.symbolic.bmc import search
 from quorate.language import Instance, SpecErrors
 from quorate.language.ir.text.printer import print_ir
 from quorate.language.ir.verifier import verify
+from quorate.tests.depth import quick_cases
 from quorate.tests.generated.sources import instance_of
 from quorate.tests.language.ir.parser import parse_ir
 from quorate.traces.formatting import show
@@ -240,6 +241,7 @@ def instance(bodies: list[str]) -> Instance:
     return instance_of(SOURCE + "".join(steps), 1)
 
 
+@quick_cases("strings")
 @pytest.mark.parametrize("table", TABLES)
 def test_every_engine_computes_what_plain_python_does(table: str) -> None:
     made = instance(TABLES[table])

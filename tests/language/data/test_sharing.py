@@ -60,6 +60,7 @@ def test_a_step_that_would_differ_from_python_is_refused(reason: str, body: str)
         instance([body])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [

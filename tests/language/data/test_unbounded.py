@@ -61,6 +61,7 @@ ARITHMETIC = [
 ]  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["int", "Annotated[int, between(-9, 8)]"])
 @pytest.mark.parametrize("text", ARITHMETIC)
 def test_arithmetic_is_that_of_python(text: str, kind: str) -> None:
@@ -71,6 +72,7 @@ def test_arithmetic_is_that_of_python(text: str, kind: str) -> None:
         assert step.target[0] == eval(text, {"a": a, "b": b})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("a", "text", "told"),
     [
@@ -106,6 +108,7 @@ table: dict[int, int] = {3: 1, -8: 2}
 pairs: set[tuple[int, int]] = {(1, 2), (1, 3), (4, 4)}"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("parameters", "guards", "steps"),
     [
@@ -149,6 +152,7 @@ def test_a_guard_gives_the_values_of_a_parameter(parameters, guards, steps) -> N
 GROWS = "log: list[int] = []", "require(len(self.log) < 6)\nself.log.append(len(self.log))"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", [explore, bmc.search, induction.prove, search, walk])
 def test_a_violation_beyond_the_first_room_is_found(engine) -> None:
     result = engine(instance(*GROWS, claim="len(self.log) < 6"))
@@ -166,6 +170,7 @@ def test_growth_without_end_is_inconclusive(engine, monkeypatch) -> None:
     assert result.reason.startswith("log grows to 5 elements")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("state", "body", "states"),
     [

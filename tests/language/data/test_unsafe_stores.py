@@ -11,7 +11,7 @@ from quorate.language.ir.capacity import OutOfCapacity
 from quorate.language.retries import with_capacity
 from quorate.language.values.labels import Trap
 from quorate.tests.checkers.specs.cpython.specs import source
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 from quorate.tests.generated.sources import loaded
 
 BEFORE = """
@@ -159,11 +159,13 @@ def unsafe(body):
         return list(instantiate(spec, {"nodes": 2}).shape.unsafe)
 
 
+@quick_cases("body45", "body58")
 @pytest.mark.parametrize("body", UNSAFE_SPECS)
 def test_a_store_that_may_share_or_convert_is_listed(body):
     assert unsafe(body)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", HARMLESS_SPECS)
 def test_a_harmless_store_is_not_listed(body):
     assert unsafe(body) == []
@@ -186,6 +188,7 @@ def test_the_advised_copy_makes_a_store_harmless(declarations, target, value):
     assert unsafe(f"{declarations}{GO}{target} = {advised}") == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("taken", "store", "traps"),
     [
@@ -268,6 +271,7 @@ def shares_in_python(text, n, m):
     return len(set(map(id, lists))) < len(lists)
 
 
+@pytest.mark.slow
 def test_a_step_that_leaves_a_list_in_two_places_traps():
     trapped = clean = 0
     for body in map(random_step, range(by_depth(40, 1500))):

@@ -11,7 +11,7 @@ from typing import NamedTuple
 import pytest
 
 from quorate import api
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 
 VALUES = range(3)
 EDGES = list(itertools.permutations(VALUES, 2))
@@ -167,6 +167,7 @@ class Generator:
         return Formula(texts.get(form, f"{form}({a.text})"), truths[form])
 
 
+@quick_cases("0")
 @pytest.mark.parametrize("seed", range(by_depth(6, 120)))
 def test_verdicts_are_those_of_all_short_lassos(tmp_path, seed):
     generator = Generator(seed)

@@ -193,6 +193,7 @@ class Few(Spec):
         self.bag = bag
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("spec", "states"), [(Equal, None), (Few, (1 + 3) * (1 + 6))])
 def test_all_engines_try_the_same_values(spec: type[Spec], states: int | None) -> None:
     instance = instantiate(spec)
@@ -257,6 +258,7 @@ class LessThenIn(Divided):
         self.x = 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "verdict"),
     [

@@ -79,6 +79,7 @@ def check(tmp_path):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize(
     ("formula", "verdict"),
@@ -107,6 +108,7 @@ def test_safety_is_refuted_by_a_finite_run(check, engine):
     assert "`holds(client1)` is false in state 3" in violation.trace.meta.note
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formula", "message"),
     [
@@ -172,6 +174,7 @@ def test_a_missing_import_is_named(tmp_path):
         api.check(str(path))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["bmc", "stateful", "swarm"])
 @pytest.mark.usefixtures("unhurried_start")
 def test_other_engines_name_the_formula(check, engine):
@@ -253,6 +256,7 @@ def test_a_review_does_not_take_a_formula_for_empty(tmp_path):
     assert follows_from_types(instance, *instance.ir.properties, seconds=60) is False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 def test_a_formula_that_is_too_large_leaves_the_rest_checked(check, engine):
     more = """

@@ -186,6 +186,7 @@ def test_a_variable_gets_its_type_and_steps_as_in_cpython(
     require_agreement(made)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(20, 200)))
 def test_inference_finds_the_type_that_a_spec_was_generated_from(seed: int) -> None:
     hint, initial, step = variable(random.Random(seed).randrange)

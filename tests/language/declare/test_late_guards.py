@@ -91,6 +91,7 @@ def twin(body, parameters="m: Ping"):
     return outcome(checked(source(body, parameters, "Annotated[int, between(0, 1)]"), 1))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "parameters"),
     [
@@ -130,6 +131,7 @@ def test_both_engines_find_the_states_of_the_twin(body, parameters):
     assert compiled_states(source(*given)) == states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -152,6 +154,7 @@ def test_a_guard_that_may_admit_other_values_names_none(body):
         instance_of(source(body + NOTE), 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "verdict"),
     [
@@ -174,6 +177,7 @@ def test_a_failure_before_the_first_use_of_the_message_counts_without_one():
     assert outcome(checked(text, 1))[0] == "error"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "ahead",
     [
@@ -196,6 +200,7 @@ def test_code_that_needs_no_message_is_not_hidden_by_the_guard(ahead):
     assert found == expected or found[0] == expected[0] != "holds"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "ahead",
     [
@@ -240,6 +245,7 @@ PLACES = [  # with True where the spec has to compile
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spare", by_depth([0], [0, 1]))
 @pytest.mark.parametrize("failing", by_depth(FAILING[:1], FAILING))
 @pytest.mark.parametrize(("place", "compiles"), PLACES)

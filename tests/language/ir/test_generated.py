@@ -41,6 +41,7 @@ def found_in_seeds() -> Counter[object]:
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("family", [Op, Fold, Change, PropertyKind])
 def test_every_member_occurs(family: type[Enum]) -> None:
     # CHECK and its traps are generated as source, by `jumps.py`; claims by `progress.py`.
@@ -69,6 +70,7 @@ def explored(spec: SpecIR) -> tuple[int, TrapKind | None]:
     return found.distinct, None if found.trap is None else found.trap.kind
 
 
+@pytest.mark.slow
 def test_many_specs_run_and_traps_of_every_kind_are_met() -> None:
     results = [explored(random_spec(seed)) for seed in range(by_depth(150, 300))]
     assert sum(states > 1 for states, _ in results) > 2 / 3 * len(results)

@@ -38,6 +38,7 @@ CANONICAL = """\
 """
 
 
+@pytest.mark.slow
 @given(specs())
 @settings(max_examples=by_depth(20, 60))
 def test_generated_specs_are_read_back_as_they_were(spec: SpecIR) -> None:
@@ -47,6 +48,7 @@ def test_generated_specs_are_read_back_as_they_were(spec: SpecIR) -> None:
     assert print_ir(again) == text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_specs_of_seeds_are_read_back_as_they_were(seed: int) -> None:
     spec = random_spec(seed)
@@ -117,6 +119,7 @@ def test_errors_say_where(text: str, line: int, column: int, part: str) -> None:
     assert part in str(caught.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(2, 5)))
 def test_damaged_text_is_refused_or_read_but_never_crashes(seed: int) -> None:
     text = print_ir(random_spec(seed))

@@ -93,12 +93,14 @@ def with_property(**changes: object) -> SpecIR:
     return replace(BASE, properties=(replace(item, **changes),))  # type: ignore[arg-type]
 
 
+@pytest.mark.slow
 @given(specs())
 @settings(max_examples=60)
 def test_generated_specs_pass(spec: SpecIR) -> None:
     assert verify(spec) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_specs_of_seeds_pass(seed: int) -> None:
     assert verify(random_spec(seed)) == []

@@ -8,6 +8,7 @@ from quorate.tests.depth import when_deep
 from quorate.tests.language.process import everyday, specs, test_states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "spec",
     [

@@ -52,6 +52,7 @@ def translated_runs(semantics, state, seen, order=()):
     return {(order, (*state[seen],))}.union(*later)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CHANGES)
 def test_every_order_of_steps_ends_as_in_python(name, tmp_path):
     source, other, more = CHANGES[name]

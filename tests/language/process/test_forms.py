@@ -7,6 +7,7 @@ import pytest
 from quorate.language import SpecErrors, instantiate
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.process.unwinding import unwinding
+from quorate.tests.depth import quick_cases
 from quorate.tests.language.process.coroutines import FAILS, both_graphs
 from quorate.tests.language.process.generated import loaded
 
@@ -203,6 +204,7 @@ def example(folder, body, other="", more=""):
     return loaded(HEAD + indent("\n".join(methods), "    ") + "\n", folder).Example
 
 
+@quick_cases("a deque is rotated", "a method is named like the view of a dict")
 @pytest.mark.parametrize("name", FORMS)
 def test_a_form_steps_as_its_coroutine(name, tmp_path):
     *parts, is_compiled = FORMS[name]
@@ -219,6 +221,7 @@ def test_a_form_steps_as_its_coroutine(name, tmp_path):
             instantiate(spec)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("other", "fails"), [("self.plan.add(0)", True), ("pass", False)])
 def test_a_change_under_an_authors_iterator_is_not_guessed(other, fails, tmp_path):
     spec = example(tmp_path, f"for n in self.plan:{VISIT}", other, "plan = Ordered([1, 2])")
@@ -230,6 +233,7 @@ def test_a_change_under_an_authors_iterator_is_not_guessed(other, fails, tmp_pat
 LOCK_OF = "locks = {}\ndef lock_of(self, key)%s:\n    return self.locks.setdefault(key, Lock())"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("head", "more"),
     [
@@ -253,6 +257,7 @@ def test_a_manager_of_an_unknown_class_asks_for_an_annotation(tmp_path):
         instantiate(example(tmp_path, f"async with self.lock_of(1):{LOCKED}", more=LOCK_OF % ""))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "head",
     [
@@ -267,6 +272,7 @@ def test_a_loop_over_what_nothing_changes_keeps_only_the_rest(head, tmp_path):
     assert under_cpython(spec, {}).processes[0].locals == ("n", "n_left")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("failure", ["raise Busy", "self.log[7] = 1", "assert self.count == 5"])
 def test_an_uncaught_exception_runs_each_finally(failure, tmp_path):
     body = f"async with self.lock:\n  try:\n    {failure}\n  finally:\n    await point()\n    self.count = 1"

@@ -8,6 +8,7 @@ from quorate.language import SpecErrors, instantiate
 from quorate.language.base.failures import UNDECLARED, UNFOLLOWED
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.process.unwinding import unwinding
+from quorate.tests.depth import quick_cases
 from quorate.tests.language.process.coroutines import both_graphs
 from quorate.tests.language.process.generated import loaded
 from quorate.tests.language.process.test_undone_changes import failures
@@ -279,6 +280,7 @@ def example(folder, body, other="", more="", above="", below=""):
     return loaded(source, folder).Example
 
 
+@quick_cases("a tuple or a new list", "through another manager")
 @pytest.mark.parametrize("name", CASES)
 def test_the_steps_are_those_of_the_coroutines(name, tmp_path):
     real, translated = both_graphs(under_cpython(example(tmp_path, *CASES[name]), {}))
@@ -308,6 +310,7 @@ OTHER_SOURCES = {
 }
 
 
+@quick_cases("a result in place of a tuple")
 @pytest.mark.parametrize("name", OTHER_SOURCES)
 def test_a_loop_over_another_class_than_the_declared_one_needs_its_iterator(name, tmp_path):
     spec = example(tmp_path, *OTHER_SOURCES[name])

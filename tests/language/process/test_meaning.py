@@ -9,6 +9,8 @@ from quorate.tests.language.process import elsewhere, specs
 from quorate.tests.language.process.coroutines import FAILS, both_graphs
 from quorate.tests.language.process.generated import generated_source, loaded
 
+pytestmark = pytest.mark.slow
+
 WRITTEN = [
     specs.Loops,
     specs.Expressions,

@@ -14,6 +14,8 @@ from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.tests.depth import when_deep
 from quorate.tests.language.process.locks import Bakery, FastMutex, Peterson
 
+pytestmark = pytest.mark.slow
+
 # Distinct states, generated states and depth, as TLC 2.15 counts them on the files in `pluscal/`.
 SMALL = [
     (Peterson, {}, (58, 117, 12)),

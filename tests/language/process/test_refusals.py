@@ -112,6 +112,7 @@ def test_a_process_is_refused(body, tmp_path):
     require_refusal(*example(body, tmp_path))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", SHARING, ids=lambda one: re.search("# (.*)", one)[1])
 def test_a_local_that_shares_an_object_is_left_to_cpython(body, tmp_path):
     spec, lines = example(body, tmp_path)
@@ -140,6 +141,7 @@ def test_a_process_in_a_plain_mixin_is_refused(tmp_path):
     require_refusal(loaded(source, tmp_path).Example, source.splitlines())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", ACCEPTED)
 def test_copies_and_snapshots_are_compiled(body, tmp_path):
     assert instantiate(example(body, tmp_path)[0]).compiled

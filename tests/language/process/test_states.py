@@ -130,6 +130,7 @@ class Crashes(Writers[Server]):
     servers: Nodes[Server] = parameter(1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crash_stop", [False, True])
 def test_a_crash_restarts_or_ends_the_processes_of_its_node(crash_stop):
     states, found = searched(Crashes, crash_stop=crash_stop)

@@ -11,6 +11,8 @@ from quorate.language.values.labels import Trap
 from quorate.tests.depth import sample
 from quorate.tests.language.process.test_forms import example
 
+pytestmark = pytest.mark.slow
+
 RING = "it: deque[int] = deque([1, 2])"
 TABLE = "it: OrderedDict[int, int] = OrderedDict({1: 1, 2: 2})"
 EACH = "it: dict[bool, deque[int]] = {False: deque([1, 2]), True: deque([1, 2])}"

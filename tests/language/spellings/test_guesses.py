@@ -246,6 +246,7 @@ class Returned(Spec):
         return self.side
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("result", ["leader", "LEADER"])
 def test_the_result_of_a_program_has_it_too(result):
     found = of_program(Returned, state={"side": result})
@@ -268,6 +269,7 @@ class Imported(Spec):
         self.link = Link.OUT
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "item", "is_guess"),
     [

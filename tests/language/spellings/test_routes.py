@@ -12,6 +12,7 @@ from quorate.harness.programs import Program
 from quorate.language import Map, Node, UsageError, each, invariant, witness
 from quorate.support.omissions import OmissionKind
 from quorate.support.results import Status
+from quorate.tests.depth import quick_cases
 from quorate.tests.language.spellings.spelled_specs import (
     FILLED,
     INITIAL,
@@ -124,6 +125,7 @@ def guesses(result):
 ROUTES = [in_log, in_report, in_history, in_answer, in_program, in_import]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("turn", range(len(FILLED)))
 @pytest.mark.parametrize("route", ROUTES)
 def test_every_spelling_is_read_without_a_doubt(route, turn, tmp_path):
@@ -132,6 +134,7 @@ def test_every_spelling_is_read_without_a_doubt(route, turn, tmp_path):
     assert not guesses(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("route", ROUTES[:-1])
 @pytest.mark.parametrize("other", [{"role": "Follower"}, {"leader": 1.0, "vote": [2, True]}])
 def test_the_spelling_of_another_value_fails(route, other, tmp_path):
@@ -143,6 +146,7 @@ def test_an_import_with_another_value_names_it(tmp_path):
         in_import(FILLED[0] | {"role": 10}, tmp_path)
 
 
+@quick_cases("terms-x-in_program")
 @pytest.mark.parametrize("route", [in_log, in_report, in_history, in_program, in_import])
 @pytest.mark.parametrize(
     ("name", "item"),
@@ -176,6 +180,7 @@ def twisted_import(side, folder):
     return imported(Twist, [{"side": "A"}, {"side": side}], folder)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("route", "exact", "reading"),
     [

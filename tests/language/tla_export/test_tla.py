@@ -39,7 +39,7 @@ from quorate.language import Node as Member
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.support.errors import UsageError
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_search import reference_search
@@ -336,6 +336,7 @@ def exported(name: str) -> TlaModule:
     return write_module(ir, TlcChecks(()))
 
 
+@quick_cases("multi-paxos")
 @pytest.mark.parametrize("name", MODELS)
 def test_the_syntax_is_right(name: str) -> None:
     made = exported(name)
@@ -343,6 +344,7 @@ def test_the_syntax_is_right(name: str) -> None:
         assert syntax_errors(one.text) == []
 
 
+@pytest.mark.slow
 def test_a_module_is_the_same_in_every_process(tmp_path: Path) -> None:
     """Python gives texts other hashes, and sets another order, in each."""
     code = "from quorate.cli.main import main; main()"
@@ -370,6 +372,7 @@ def test_wrong_syntax_is_noticed() -> None:
     assert syntax_errors(text.replace("Cardinality(", "Cardinality", 1))
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(tlc.tlc_command() is None, reason=tlc.HOW)
 @pytest.mark.parametrize("name", [*MODELS, "two-phase-commit", "transaction-commit"])
 def test_tlc_counts_the_same(name: str) -> None:
@@ -383,6 +386,7 @@ def test_tlc_counts_the_same(name: str) -> None:
             assert tlc.counted_by_tlc(made, command, 600) == ours, settings.entry
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(tlc.tlc_command() is None, reason=tlc.HOW)
 def test_tlc_counts_the_same_for_anything() -> None:
     command = tlc.tlc_command()

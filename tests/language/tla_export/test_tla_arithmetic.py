@@ -41,6 +41,8 @@ from quorate.language.values.labels import Trapped
 from quorate.language.values.universe import Universe
 from quorate.tests.generated.ir.expressions import natural
 
+pytestmark = pytest.mark.slow
+
 # -- expressions ----------------------------------------------------------------------------------
 
 SMALL = IntType(-9, 9)

@@ -129,6 +129,7 @@ def test_only_the_same_verdict_counts_as_agreement() -> None:
         compared("Error: Invariant TypeOK is violated.")
 
 
+@pytest.mark.slow
 @needs_tlc
 @pytest.mark.parametrize("seed", range(by_depth(1, 24)))
 def test_tlc_judges_generated_claims_as_the_twin_does(seed: int) -> None:

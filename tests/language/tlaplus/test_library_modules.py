@@ -14,6 +14,7 @@ def written(folder, extended, body=""):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", module_paths())
 def test_a_module_can_be_extended_without_a_setting(name, tmp_path):
     assert not read_module(written(tmp_path, name)).constants

@@ -38,6 +38,7 @@ def test_the_old_tlc_gets_an_option_for_deadlock(comment, expected):
     assert options == expected
 
 
+@pytest.mark.slow
 def test_a_count_that_differs_from_the_manifest_fails(tmp_path, capsys):
     folder = tmp_path / "specifications" / "flip"
     folder.mkdir(parents=True)
@@ -69,6 +70,7 @@ def test_a_finding_in_levels_that_tlc_has_passed_is_not_timed(ours):
     assert row.is_comparable == (ours is Outcome.INCONCLUSIVE)
 
 
+@pytest.mark.slow
 def test_only_models_with_a_verdict_of_tlc_are_counted(tmp_path, capsys, monkeypatch):
     folder = tmp_path / "Flip"
     folder.mkdir()

@@ -72,6 +72,7 @@ def test_the_list_has_no_model_twice_and_few_from_each_repository():
     assert max(Counter(entry.repository for entry in entries).values()) <= 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", ["", "a folder/"])
 def test_files_come_from_the_pinned_commit(tmp_path, folder):
     clone = tmp_path / "me/count"
@@ -98,6 +99,7 @@ def test_each_missing_clone_and_commit_gets_one_command(tmp_path, capsys):
     assert shlex.split(clone, comments=True)[-2:] == [address, str(tmp_path / "you/other")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "message"),
     [
@@ -114,6 +116,7 @@ def test_a_wrong_entry_is_refused(tmp_path, commit, change, message):
         inputs.extracted(inputs.read(path), tmp_path, tmp_path / "out")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("quorate_as_tlc")
 def test_a_group_of_the_list_is_searched_as_its_authors_do(tmp_path, commit, capsys):
     named = {"commit": commit, "group": "named", "deadlock": False}
@@ -164,6 +167,7 @@ def test_a_simulation_that_fails_has_no_rate(status, output, lengths, failure):
     assert failure in Simulation.of(Call(status, output, 1, []), Call(0, "", 1, lengths)).failure
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("quorate_as_tlc")
 def test_a_refused_simulation_fails_the_benchmark(tmp_path, commit, capsys):
     path = listed(tmp_path, {"commit": commit, "group": "simulated", "cfg": "Steps.tla"})
@@ -171,6 +175,7 @@ def test_a_refused_simulation_fails_the_benchmark(tmp_path, commit, capsys):
     assert "NOT COMPARED: TLC: " in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("commit")
 @pytest.mark.parametrize(("depth", "steps"), [(2, 2), (9, 3)])
 @pytest.mark.parametrize(

@@ -57,6 +57,7 @@ class Talk(Spec):
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "count"),
     [

@@ -286,6 +286,7 @@ class PingPong(BoundedNetwork[Ping | Pong]):
         return self.answered == self.clients
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("room", [1, 2, 3])
 def test_what_happens_without_copies_happens_with_them(room: int) -> None:
     once = search(PingPong, clients=2, max_messages=room)
@@ -338,6 +339,7 @@ def test_a_channel_that_overflows_is_out_of_bounds() -> None:
     assert search(Ordered, nodes=2, capacity=1).trap is not None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("parameters", "reached"),
     [

@@ -8,6 +8,7 @@ import pytest
 from quorate.language import Spec, UsageError, instantiate
 from quorate.language.ir.walk import state_read
 from quorate.models import environment
+from quorate.tests.depth import quick_cases
 from quorate.tests.models.environment.test_parts import reachable
 
 HEAD = """
@@ -82,6 +83,7 @@ def graph(instance):
     return len(states), sorted(step.label.action.removeprefix("it_") for step in steps)
 
 
+@quick_cases("HashRing")
 @pytest.mark.parametrize("name", MIXINS)
 def test_a_part_has_the_graph_of_its_mixin(load, name):
     arguments, settings, calls = USES[name]

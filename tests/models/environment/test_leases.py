@@ -51,6 +51,7 @@ class Renewing(Leases):
         return all(self.promised[n] > 0 for n in self.nodes if self.trusted[n] > 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("lease", "drift"), [(2, 1), (4, 2)])
 @pytest.mark.parametrize("excess", [0, 1])
 def test_trust_ends_in_time_but_would_not_with_one_tick_more(lease, drift, excess):

@@ -100,6 +100,7 @@ def reachable(instance):
     return states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "settings", "count"),
     [

@@ -49,6 +49,7 @@ class Placed(Spec):
         self.holders = self.ring.preference_list(self.position, self.members)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("servers", "virtual", "layouts"), [(2, 2, 24), (3, 1, 6)])
 def test_the_nearest_members_hold_a_key_in_every_layout(servers, virtual, layouts):
     found = states(Placed, servers=servers, ring_virtual_nodes=virtual, layouts=layouts)

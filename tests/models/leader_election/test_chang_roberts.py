@@ -9,6 +9,7 @@ from quorate.checkers.specs.explorer import explore
 MODEL = registry.find("chang-roberts")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "states"), [(3, 137), (4, 823), (5, 5_455), (6, 40_261)])
 def test_the_bare_ring_has_the_known_counts(size, states):
     entry = MODEL.instance(f"bare-{size}")

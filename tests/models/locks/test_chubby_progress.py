@@ -11,6 +11,8 @@ from quorate.language.tla_export.module import TlcChecks, write_module
 from quorate.models.locks.chubby import Chubby
 from quorate.models.locks.service import LockClient
 
+pytestmark = pytest.mark.slow
+
 SIZES = {"clients": 2, "max_messages": 8, "lease": 1, "drift": 0, "lock_delay": 1, "writing": False}
 
 

@@ -65,6 +65,7 @@ BROKEN = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("flaw", BROKEN)
 def test_a_flaw_breaks_the_property(flaw: str) -> None:
     instance = build(MODEL, {"nodes": 3, "epochs": 4}, (flaw,))

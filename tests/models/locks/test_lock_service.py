@@ -137,6 +137,7 @@ BROKEN: list[tuple[type[LockService], str, set[str]]] = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("wrong", "flaw", "broken"), BROKEN)
 def test_a_wrong_service_breaks_the_property(
     wrong: type[LockService], flaw: str, broken: set[str]

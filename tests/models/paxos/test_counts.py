@@ -10,6 +10,8 @@ from quorate.checkers.specs.explorer import explore
 from quorate.tests.depth import sample
 from quorate.tests.reference_search import always_possible, reference_search
 
+pytestmark = pytest.mark.slow
+
 # Flaws in bounds that the reference search takes no time for.
 SYSTEM = {"learners": 1, "tells_learners": False, "duplicating": True, "max_crashes": 0}
 SMALL: list[tuple[str, str, str, dict[str, int | bool]]] = [

@@ -46,6 +46,7 @@ def sized(name, acceptors, first, second, **more):
     return build(model, {**model.instances[0].parameters, **sizes, **more}, ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "sizes", by_depth([(3, 2, 1), (3, 3, 1), (3, 1, 2), (3, 1, 3)], all_sizes(4)), ids=str
 )
@@ -102,6 +103,7 @@ def test_a_core_starts_exactly_when_the_quorums_meet(core, options):
             core("a", "abc", options(phase_1_quorum=size, allows_disjoint=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "instance", "counts", "flaw"),
     [
@@ -115,11 +117,13 @@ def test_the_cores_take_every_edge_unless_they_count_majorities(name, instance, 
     assert conform(*small, flaws=(flaw,)).divergences
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CODE)
 def test_a_simulated_cluster_is_safe_and_settles(name):
     assert violation(name, seeds=by_depth(1, 20)) is None
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore::quorate.checkers.specs.stateful.target.PoorCoverageWarning")
 @pytest.mark.parametrize("name", AGREEMENT)
 def test_hypothesis_runs_the_spec_and_its_core(name):

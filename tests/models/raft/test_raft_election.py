@@ -13,6 +13,7 @@ from quorate.checkers.specs.explorer import explore
 from quorate.language import Node, deliver, instantiate, require
 from quorate.language.base.failures import ActionDisabled
 from quorate.models.raft.election import Leader, RaftElection, Term, Vote
+from quorate.tests.depth import quick_cases
 
 MODEL = registry.find("raft-election")
 VOTES = registry.find("raft-votes")
@@ -87,6 +88,7 @@ BROKEN: list[tuple[type[RaftElection], str, dict[str, int], set[str]]] = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("wrong", "flaw", "parameters", "broken"), BROKEN)
 def test_wrong_elections_break_the_property(
     wrong: type[RaftElection], flaw: str, parameters: dict[str, int], broken: set[str]
@@ -111,6 +113,7 @@ def test_the_history_of_votes_adds_no_states_where_there_is_one_term() -> None:
     assert counts == (raft.distinct, raft.generated, raft.depth)
 
 
+@quick_cases("vote_not_recorded-bounds1")
 @pytest.mark.parametrize(
     ("flaw", "bounds"),
     [

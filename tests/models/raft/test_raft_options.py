@@ -54,6 +54,7 @@ ON: dict[str, dict[str, Setting]] = {
 """Each option switched on, with what it needs."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("option", "given", "complaint"),
     [

@@ -35,6 +35,7 @@ def test_flaws_of_different_layers_combine_under_the_correct_overrides() -> None
     assert (spec.voted_for[a], spec.commit_index[a]) == (None, 1)
 
 
+@pytest.mark.slow
 def test_a_log_may_name_an_action_that_only_a_flaw_enables() -> None:
     """The correct spec rejects the step, instead of reporting a misspelt name."""
     correct = build(registry.find("raft-membership"), {"servers": 2, "values": 1}, ())

@@ -43,6 +43,7 @@ def test_a_write_during_a_transfer_is_to_be_retried() -> None:
     assert not of_kind(core.handle(Call(2, ClientRequest(b"x"))), Refusal)
 
 
+@pytest.mark.slow
 @shallow_cases("leader-steps-down-*")
 @pytest.mark.parametrize(
     ("name", "states", "edges"),
@@ -57,6 +58,7 @@ def test_the_core_takes_every_edge(name: str, states: int, edges: int) -> None:
     check_edges(*pair("raft-transfer", listed("raft-transfer", name)), states, edges)
 
 
+@pytest.mark.slow
 @shallow_cases("transfer_outlives_leader")
 @pytest.mark.parametrize(
     "flaws",
@@ -90,6 +92,7 @@ def run_hypothesis(examples: int) -> None:
     run_state_machine_as_test(machine, settings=chosen)
 
 
+@pytest.mark.slow
 def test_hypothesis_finds_no_mistake_in_spec_or_core() -> None:
     run_hypothesis(by_depth(30, 500))
 

@@ -167,6 +167,7 @@ def test_malformed_bytes_are_a_remote_error(data):
         c.MessageCodec(Mixed).decode(data)
 
 
+@pytest.mark.slow
 def test_the_cores_need_only_the_standard_library():
     modules = {kind.__module__ for one in SYSTEMS.values() for kind, _, _ in one.sites.values()}
     program = f"""

@@ -112,6 +112,7 @@ def test_the_systems_have_every_core():
     assert found - bases == set(SITES)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_one_driver_runs_and_recovers_each_system(name):
     system = SYSTEMS[name]
@@ -154,6 +155,7 @@ def test_start_comes_first_and_once(site):
     assert json.loads(json.dumps(core.report())) == core.report()
 
 
+@pytest.mark.slow
 @every_core
 def test_time_does_not_go_back(site):
     core = running(site)
@@ -163,6 +165,7 @@ def test_time_does_not_go_back(site):
             core.handle(c.Clock(wrong))
 
 
+@pytest.mark.slow
 @every_core
 def test_an_unknown_option_is_refused(site):
     system, name = SITES[site]
@@ -171,6 +174,7 @@ def test_an_unknown_option_is_refused(site):
         kind.open(c.NodeSetup(name, nodes, {**options, "typo": 1}))
 
 
+@pytest.mark.slow
 @every_core
 def test_every_message_makes_the_round_trip(site):
     interface = running(site).interface
@@ -182,6 +186,7 @@ def test_every_message_makes_the_round_trip(site):
                 interface.codec.encode(wrong)
 
 
+@pytest.mark.slow
 @every_core
 def test_damaged_bytes_are_a_message_or_a_remote_error(site):
     interface = running(site).interface
@@ -193,6 +198,7 @@ def test_damaged_bytes_are_a_message_or_a_remote_error(site):
             interface.codec.encode(interface.codec.decode(data[:at] + patch + data[at + 1 :]))
 
 
+@pytest.mark.slow
 @every_core
 def test_an_ill_typed_request_is_refused_and_changes_nothing(site):
     core = running(site)
@@ -210,6 +216,7 @@ def test_an_ill_typed_request_is_refused_and_changes_nothing(site):
     assert pickle.dumps(core) == before
 
 
+@pytest.mark.slow
 @every_core
 def test_a_wrong_message_is_a_remote_error_and_changes_nothing(site):
     core = running(site)

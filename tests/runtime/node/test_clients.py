@@ -103,6 +103,7 @@ def test_a_pipeline_is_answered_in_order_up_to_its_first_fault(node):
         assert statuses(link) == [200, 400, 200, 400]
 
 
+@pytest.mark.slow
 def test_slow_clients_keep_nobody_out(node):
     with ExitStack() as stack:
         regular = stack.enter_context(connect(node))

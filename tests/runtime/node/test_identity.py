@@ -115,6 +115,7 @@ def test_a_peer_without_a_greeting_is_refused():
         greetings.from_metadata({"from": "b", "to": "a"})
 
 
+@pytest.mark.slow
 def test_a_wrong_request_for_a_member_is_refused_and_ends_nobody(tmp_path):
     east, west = (LocalCluster("raft", {"n1": None}, tmp_path / x) for x in ("east", "west"))
     with east, west, LocalCluster("raft", {"n2": None}, tmp_path, ["--set=join=true"]) as third:
@@ -131,6 +132,7 @@ def test_a_wrong_request_for_a_member_is_refused_and_ends_nobody(tmp_path):
         assert health(spare)["cluster"] == health(own)["cluster"] != health(other)["cluster"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "protocol",
     ["counters", *when_deep("raft", "zab", "multi-paxos", "locks", "gfs", "sharding")],
@@ -154,6 +156,7 @@ def test_an_old_folder_is_refused_by_a_cluster_of_the_same_names_and_addresses(p
         cluster.__exit__()
 
 
+@pytest.mark.slow
 def test_a_node_that_its_peers_refuse_is_not_healthy(tmp_path):
     cluster = LocalCluster("counters", dict.fromkeys(("n1", "n2", "n3")), tmp_path)
     n1, _, stranger = cluster.nodes
@@ -164,6 +167,7 @@ def test_a_node_that_its_peers_refuse_is_not_healthy(tmp_path):
         assert eventually(lambda: health(n1).get("refusals") and health(n1))["ready"]
 
 
+@pytest.mark.slow
 def test_a_shard_that_reaches_no_whole_arc_is_not_healthy(tmp_path):
     with LocalCluster("sharding", dict.fromkeys(("n1", "n2")), tmp_path) as cluster:
         n1, n2 = cluster.nodes
@@ -183,6 +187,7 @@ def greet_with_empty_folder(node, sender, names):
         next(method(iter(()), metadata=said, timeout=PATIENCE))
 
 
+@pytest.mark.slow
 def test_nodes_that_lost_their_folders_together_return_to_their_cluster(tmp_path):
     """The node with the data is slow to answer, so the empty ones hear of each other first."""
     names = dict.fromkeys(("n1", "n2", "n3"))
@@ -208,6 +213,7 @@ def test_nodes_that_lost_their_folders_together_return_to_their_cluster(tmp_path
             assert health(node)["cluster"] == health(kept)["cluster"]
 
 
+@pytest.mark.slow
 def test_a_wrong_address_is_refused_although_the_new_member_has_dialled_in(tmp_path):
     with LocalCluster("raft", {"n1": None}, tmp_path) as cluster:
         (leader,) = cluster.nodes

@@ -26,6 +26,7 @@ def canonical(text):
     return exact_json(msgspec.Raw(text), sort=True)
 
 
+@pytest.mark.slow
 @given(st.floats(allow_nan=False, allow_infinity=False))
 def test_a_float_is_spelled_as_in_older_folders(number):
     assert canonical(repr(number)) == msgspec.json.encode(number)
@@ -39,6 +40,7 @@ def test_a_number_has_one_spelling_which_is_no_integer(digits, exponent):
     assert not text.isdigit()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", "sharding", *when_deep("zab", "multi-paxos")])
 def test_a_store_keeps_numbers_exactly(protocol, tmp_path):
     with LocalCluster(protocol, {"n1": None}, tmp_path) as cluster:
@@ -78,6 +80,7 @@ def test_locks_have_limits(tmp_path):
         assert statuses("PUT", "c", "d") == [200, 413]
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from("abcdefg"), st.booleans(), st.booleans()), min_size=9))
 def test_tokens_grow_although_free_locks_are_forgotten(steps):
     cell = LockDatabase(keep=1)

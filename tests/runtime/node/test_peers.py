@@ -61,6 +61,7 @@ def frame(*messages):
     return msgspec.msgpack.encode((0, [("", "", msgspec.msgpack.encode(one)) for one in messages]))
 
 
+@pytest.mark.slow
 def test_a_users_core_is_served_as_it_is(cluster):
     before = [health(node)["notes"] for node in cluster]
     assert answer(cluster[0], "POST", "/call/Note", {"text": "hi"}) == (200, {"result": None})
@@ -103,6 +104,7 @@ def test_bad_frames_and_messages_change_nothing(cluster, folder):
     assert health(node)["notes"] == before
 
 
+@pytest.mark.slow
 def test_a_stalled_peer_holds_nobody_up_and_its_queue_is_bounded(cluster):
     sender, other, stalled = cluster
     before = health(other)["notes"]
@@ -130,6 +132,7 @@ def test_a_core_that_raises_stops_its_node_and_recovers(cluster):
     eventually(lambda: all(health(node)["peers"].values()))
 
 
+@pytest.mark.slow
 def test_a_node_that_has_lost_its_data_comes_back_only_if_told_to(cluster):
     witness, other, node = cluster
     for one in cluster:

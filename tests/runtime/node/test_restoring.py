@@ -160,6 +160,7 @@ def test_a_damaged_mark_is_forgotten_and_never_misread(tmp_path):
             assert PeerMarks(path).get("n2", "folder") in (None, (7, 4))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "role"),
     [
@@ -267,6 +268,7 @@ def test_up_to_half_of_the_nodes_rejoin_together(protocol, size, tmp_path):
         assert {health(node)["keys"] for node in lost} == {len(store.told)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_empty", [True, *when_deep(False)])
 def test_an_older_copy_cannot_accuse_a_peer_that_has_rejoined_since(is_empty, tmp_path):
     with Store("raft", tmp_path, size=2) as store:
@@ -298,6 +300,7 @@ def test_an_older_copy_cannot_accuse_a_peer_that_has_rejoined_since(is_empty, tm
         assert_ends(sound)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", by_depth(["raft"], ["raft", "sharding", "gfs"]))
 def test_the_latest_folders_still_count_after_others_have_waited_to_rejoin(protocol, tmp_path):
     def waits(node):
@@ -330,6 +333,7 @@ def test_the_latest_folders_still_count_after_others_have_waited_to_rejoin(proto
         store.assert_whole(witness)
 
 
+@pytest.mark.slow
 def test_a_folder_with_outdated_members_is_replaced_under_a_new_name(tmp_path):
     joining = LocalCluster("raft", {"n4": None}, tmp_path, ["--set=join=true"])
     with Store("raft", tmp_path) as store, joining:
@@ -350,6 +354,7 @@ def test_a_folder_with_outdated_members_is_replaced_under_a_new_name(tmp_path):
         store.assert_whole(new)
 
 
+@pytest.mark.slow
 def test_an_empty_folder_that_an_ignorant_peer_took_in_ends_when_a_witness_returns(tmp_path):
     store = Store("raft", tmp_path, "--timeout=1")
     holder, behind, emptied = store.nodes
@@ -382,6 +387,7 @@ def test_one_witness_of_an_emptied_folder_takes_the_node_out_of_service(tmp_path
         assert [master.request("GET", path)[0] for path in ("/health", "/files/a")] == [503, 503]
 
 
+@pytest.mark.slow
 def test_a_restored_counter_cannot_outgrow_its_mark_and_returns_empty(tmp_path):
     with Store("counters", tmp_path, size=2) as store:
         store.wait_until_met()
@@ -402,6 +408,7 @@ def test_a_restored_counter_cannot_outgrow_its_mark_and_returns_empty(tmp_path):
         eventually(lambda: health(node).get("value") == 100)
 
 
+@pytest.mark.slow
 def test_lost_data_takes_a_restored_follower_back_and_it_catches_up(tmp_path):
     with Store("raft", tmp_path, "--timeout=2", size=2) as store:
         store.wait_until_met()
@@ -415,6 +422,7 @@ def test_lost_data_takes_a_restored_follower_back_and_it_catches_up(tmp_path):
         eventually(lambda: health(node).get("keys") == len(store.told))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "is_paused"),
     by_depth([("raft", True)], [(name, how) for name in STORES for how in (False, True)]),

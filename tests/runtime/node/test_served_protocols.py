@@ -12,7 +12,7 @@ from typer.testing import CliRunner
 
 from quorate.cli.commands.table import app
 from quorate.runtime.node.cluster import LocalCluster
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import quick_cases, when_deep
 from quorate.tests.runtime.node.nodes import answer, eventually, health, leader_of
 
 
@@ -122,6 +122,7 @@ CASES = [
 ]
 
 
+@quick_cases("sharded-store", "gossip-counter")
 @pytest.mark.parametrize(
     ("scenario", "protocol", "options", "model", "change"), CASES, ids=[one[3] for one in CASES]
 )
@@ -157,6 +158,7 @@ def append(n1, *_):
     ok(n1, "POST", "/files/f", {"data": "x"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenario", "protocol", "size", "flaw", "model"),
     [
@@ -184,6 +186,7 @@ def test_the_log_of_another_protocol_is_refused(model, tmp_path):
     assert found.exit_code == 2, found.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["locks", *when_deep("gfs", "sharding", "counters")])
 def test_an_unknown_flaw_is_refused(protocol, tmp_path):
     (node,) = LocalCluster(protocol, {"n1": None}, tmp_path, ["--flaw=typo"]).nodes

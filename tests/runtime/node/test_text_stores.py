@@ -46,6 +46,7 @@ def survived(request, tmp_path_factory):
     return request.param, seen, [json.loads(one) for one in texts if one.endswith("\n")], third
 
 
+@pytest.mark.slow
 def test_values_and_sessions_outlive_leaders_and_snapshots(survived):
     _, seen, _, _ = survived
     assert seen["first"] == seen["again"] == (200, {"ok": True})

@@ -62,6 +62,7 @@ def failures(node):
     return " ".join(health(node).get("failed_handshakes", ()))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("certificate", "at_good", "at_bad"),
     [

@@ -17,7 +17,7 @@ from quorate.implementations.paxos import Ballot
 from quorate.runtime.contract import ProtocolError, Received, Send
 from quorate.runtime.node.request import HttpRequest
 from quorate.runtime.storage import file
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 from quorate.tests.runtime.node.fuzzing import FuzzedCluster, fuzz
 
 SNAPSHOTS = {"snapshot_every": "5"}
@@ -45,6 +45,7 @@ UNREADABLE = [
 ]
 
 
+@quick_cases("leader-election-settings0")
 @pytest.mark.parametrize(("protocol", "settings"), SERVED)
 def test_damaged_requests_and_messages_end_no_node(protocol, settings, tmp_path, monkeypatch):
     monkeypatch.setattr(file, "sync", lambda _, **__: None)

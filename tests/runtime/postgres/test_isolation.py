@@ -46,6 +46,7 @@ def interleaved(port, level, first, inner, rest):
     return check_history(history, isolation="serializable")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("level", "read_skew", "write_skew"),
     [
@@ -78,6 +79,7 @@ def test_a_commit_without_an_answer_is_unknown(port):
         client.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("level", "faults", "shown", "never"),
     [

@@ -11,6 +11,7 @@ from quorate.support.limits import Deadline
 from quorate.tests.depth import when_deep
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not programs(), reason="PostgreSQL is not installed")
 @pytest.mark.parametrize("protocol", ["two-phase-commit", *when_deep("three-phase-commit")])
 def test_transfers_keep_their_sum(protocol, tmp_path):

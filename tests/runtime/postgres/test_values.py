@@ -228,6 +228,7 @@ REFUSALS = [
 ]
 
 
+@pytest.mark.slow
 def test_a_refusal_has_its_reason_and_only_a_passing_one_is_a_503(server, nodes):
     for statement, expected, words in REFUSALS:
         status, reason = post(nodes, statement)
@@ -243,6 +244,7 @@ def peak_megabytes(node):
     return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) >> 10
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="needs /proc")
 def test_large_answers_are_refused_before_they_are_read(nodes):
     before = peak_megabytes(nodes["utf"])
@@ -269,6 +271,7 @@ def test_a_transaction_that_sets_a_role_commits(server, nodes):
     eventually(lambda: server.run("utf", "SELECT words FROM notes") == ["tenant"])
 
 
+@pytest.mark.slow
 def test_a_node_is_not_ready_while_it_cannot_finish_a_transaction(server, nodes):
     node = nodes["utf"]
     log = health(node)["log"]
@@ -340,6 +343,7 @@ def test_a_server_may_turn_a_connection_down_in_any_language(state, passing):
     assert refusal(address, 60).passing
 
 
+@pytest.mark.slow
 def test_a_transaction_cannot_lift_its_limits(server):
     lift = (
         "SELECT set_config('lock_timeout', '0', true), set_config('statement_timeout', '0', true)"

@@ -135,6 +135,7 @@ def failing(monkeypatch: pytest.MonkeyPatch) -> type[Failing]:
     return Failing
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", [sqlite3.OperationalError, MemoryError])
 @pytest.mark.parametrize("how", ["", "rolls_back", "carries_out"])
 def test_an_error_in_any_statement(

@@ -30,6 +30,7 @@ def reopened(path):
         return log.entries()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(2, 30)))
 def test_it_agrees_with_the_log_in_memory_across_crashes(tmp_path, seed):
     random = Random(seed)

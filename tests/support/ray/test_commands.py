@@ -52,6 +52,7 @@ def same_on_the_cluster(*words):
     return there
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("absolute", [True, *when_deep(False)])
 @on_two_nodes
 def test_ci_gives_the_same_verdicts_traces_and_places(absolute):
@@ -70,6 +71,7 @@ def test_ci_gives_the_same_verdicts_traces_and_places(absolute):
     assert "specs/lock.py" in places
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "status"),
     [
@@ -84,6 +86,7 @@ def test_workers_get_the_files_of_a_module(words, status):
         assert same_on_the_cluster(*words.split())[0] == status
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_ci_replays_a_trace_that_cannot_be_saved():
     with project():
@@ -107,6 +110,7 @@ def test_ci_finds_built_in_models_in_the_installation_of_the_worker():
     assert (status, len(document["instances"])) == (0, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "status"), [(("--against", "real"), 3), *when_deep((("--flaw", "steal"), 1))]
 )
@@ -120,6 +124,7 @@ def test_stateful_searches_the_same_with_each_seed(words, status):
     assert len(traces) == 1 if status == 1 else document["reach"]["runs"] == 2 * runs
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "words", "status"),
     [

@@ -91,6 +91,7 @@ def test_the_loss_of_the_head_is_an_error_and_no_verdict():
     assert ended.error.last_line.endswith("is gone")
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_a_new_driver_joins_in_silence_and_needs_the_token(tmp_path):
     def driver(**environment):
@@ -159,6 +160,7 @@ def test_a_machine_with_this_quorate_is_accepted(monkeypatch):
     assert answers == [version()]
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_a_machine_without_this_quorate_is_refused_by_name(tmp_path):
     sources = tmp_path / "quorate/support/ray/connection.py"

@@ -57,6 +57,7 @@ def is_loopback(text):
     return (getattr(address, "ipv4_mapped", None) or address).is_loopback
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [signal.SIGTERM, *when_deep(signal.SIGINT, signal.SIGKILL, 0)])
 @alone
 def test_only_loopback_is_contacted_and_nothing_is_left(ending, tmp_path):

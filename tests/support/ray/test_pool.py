@@ -35,6 +35,7 @@ from quorate.tests.support.ray.tasks import (
 )
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_results_and_failures_are_those_of_a_local_pool():
     def ends(pool):
@@ -51,6 +52,7 @@ def test_results_and_failures_are_those_of_a_local_pool():
         assert [type(one.error) for one in late] == [LimitReached] * 4
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lost_nodes", [0, *when_deep(1)])
 @on_two_nodes
 def test_all_cores_work_and_endless_tasks_go_on(tmp_path, lost_nodes):
@@ -83,6 +85,7 @@ def test_tasks_end_with_their_run_and_those_in_the_queue_never_begin(tmp_path):
     assert len(list(tmp_path.iterdir())) == 3
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_an_interrupt_waits_for_a_task_with_a_finding(tmp_path):
     from ray.experimental.internal_kv import _internal_kv_list
@@ -98,6 +101,7 @@ def test_an_interrupt_waits_for_a_task_with_a_finding(tmp_path):
         assert (raised.value.values, _internal_kv_list("quorate-")) == (["its trace"], [])
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_the_task_of_a_lost_worker_is_done_again_but_not_for_ever(tmp_path):
     cases = [("worker", 1), ("process", 1), ("process", 99)]
@@ -126,6 +130,7 @@ def test_sources_and_tracked_files_travel_and_are_removed_afterwards():
     until(lambda: not os.path.exists(mirror))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scales", [True, *when_deep(False)])
 @alone
 def test_a_cluster_without_cores_is_asked_for_one(scales):

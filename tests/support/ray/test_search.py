@@ -77,11 +77,13 @@ def test_fast_instances(actors):
         _compare(names=names[start : start + 25], actors=actors, killed=False)
 
 
+@pytest.mark.slow
 def test_an_actor_is_killed_on_the_way():
     first = by_depth("two-phase-commit/rms-5-symmetric", "zab/two-servers")
     _compare(names=fast_instances(first)[::10], actors=2, killed=True)
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_a_spec_that_only_the_driver_can_see():
     folder = private_folder()

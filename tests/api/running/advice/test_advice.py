@@ -35,6 +35,7 @@ def test_unfinished_searches_are_compared_at_one_depth() -> None:
     assert list(told) == ["--set n=2 has only 8 states in all"]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("long")
 def test_a_log_has_the_forecast_and_the_result_has_not(quorate: Quorate) -> None:
     ran = quorate(*COMMIT, "--json", "out.json")

@@ -14,7 +14,7 @@ from quorate.checkers.specs.explorer.bfs import search
 from quorate.checkers.specs.symbolic.infer import strengthening
 from quorate.checkers.specs.symbolic.infer.clauses import ClauseTemplate
 from quorate.tests.cli.conftest import Quorate, Ran
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import quick_cases, when_deep
 
 HEAD = """
 from collections import Counter, OrderedDict, defaultdict
@@ -105,6 +105,7 @@ def growing(cases: list[tuple[str, str]], last_line: str = "") -> str:
     return "\n".join([*lines, "@invariant", "def fine(self) -> bool:", "    return True", ""])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize("as_constraint", [False, *when_deep(True)])
 def test_a_proposed_limit_ends_the_search(quorate, monkeypatch, engine, as_constraint):
@@ -152,6 +153,7 @@ def not_over(self) -> bool:
 LISTED = "[self.level[t] for t in self.tanks if t != tank] + [self.level[tank]]"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "advised"),
     [
@@ -178,6 +180,7 @@ def test_a_stopped_search_is_resumed(quorate: Quorate) -> None:
     assert quorate(*words, *shlex.split(found("run this check with (.*)", stopped))).status == 0
 
 
+@pytest.mark.slow
 def test_the_properties_named_for_partial_order_allow_it(quorate: Quorate) -> None:
     claim = "@always_possible()\ndef full(self) -> bool:\n    return self.lowest == 3\n"
     words = "check", write(TANKS + claim), "--partial-order"
@@ -264,6 +267,7 @@ def pasted(quorate: Quorate, body: str, inferred: Ran) -> Ran:
     return typed(quorate, re.sub(r"model\d+\.py", model, found("then check: (.*)", inferred)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["prove", *when_deep("induction")])
 def test_a_failed_proof_leads_to_invariants_that_finish_it(quorate: Quorate, engine: str) -> None:
     failed = quorate("check", write(GATE), "--engine", engine)
@@ -296,6 +300,7 @@ def good(self) -> bool:
 """
 
 
+@pytest.mark.slow
 def test_infer_tries_longer_clauses_or_names_them(quorate: Quorate) -> None:
     model = write(FLAGS)
     short = quorate("infer", model, "--literals", 3)
@@ -331,6 +336,7 @@ def voted(self) -> bool:
 """
 
 
+@pytest.mark.slow
 def test_a_guard_beyond_the_logic_is_named_with_the_engine_that_takes_it(quorate: Quorate) -> None:
     model = write(THIRDS)
     failed = quorate("check", model, "--engine", "prove")
@@ -348,6 +354,7 @@ def announce(self) -> None:
 """With `announced` in the claim, it is a lemma that fails in the proof for any size."""
 
 
+@quick_cases("body0")
 @pytest.mark.parametrize(
     "body", [THIRDS, THIRDS.replace("not self.won", "not self.announced") + ANNOUNCED]
 )
@@ -364,6 +371,7 @@ def test_a_refused_proof_names_an_engine_that_accepts_it(quorate: Quorate) -> No
     assert quorate("check", model, *found(r"; (--engine \w+) may", refused).split()).status == 0
 
 
+@pytest.mark.slow
 def test_prove_looks_for_an_untaken_action_in_a_larger_instance(quorate: Quorate) -> None:
     model = write(
         THIRDS.replace("3 * len(self.votes) > 2 * len(self.nodes)", "len(self.votes) > 2")
@@ -376,6 +384,7 @@ def test_prove_looks_for_an_untaken_action_in_a_larger_instance(quorate: Quorate
 # --- Commands that a result prints ---
 
 
+@pytest.mark.slow
 def test_the_commands_of_a_counterexample_repeat_it(quorate: Quorate) -> None:
     ran = quorate("check", write(TANKS.replace("<= 3", "<= 1")), "--set", "tanks=2", "-v")
     assert typed(quorate, found("^check again: (.*)", ran)).out.startswith(ran.out.split("\n")[0])
@@ -392,6 +401,7 @@ def test_the_remedies_of_limits_close_them(quorate: Quorate) -> None:
 # --- A review ---
 
 
+@pytest.mark.slow
 def test_a_guard_that_review_calls_never_false_can_be_an_assertion(quorate: Quorate) -> None:
     guard = "require(self.lowest < 4)"
     body = TANKS.replace("    self.lowest = ", f"    {guard}\n    self.lowest = ")

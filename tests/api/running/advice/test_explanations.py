@@ -17,6 +17,7 @@ from quorate.api.running.smaller.modules import sizes_of
 from quorate.checkers.specs.explorer import SearchProgress
 from quorate.checkers.specs.explorer.jit import background
 from quorate.support.limits import Deadline
+from quorate.tests.depth import quick_cases
 
 ELECTION = Path(__file__).parent.parent / "reducing"
 
@@ -85,6 +86,7 @@ def followed(quorate, check):
     return quorate(*shlex.split(check["command"])[1:], "--max-states", 5000, "--json", "-").json
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "history", "nodes"),
     [
@@ -107,6 +109,7 @@ def test_the_election_gets_the_same_advice_in_both_languages(
     assert followed(quorate, check)["distinct_states"] == 334
 
 
+@pytest.mark.slow
 def test_a_part_that_grows_is_named_with_its_action_and_gets_a_constraint(quorate, explained):
     module = write_module(
         "VARIABLES node, sent",
@@ -129,6 +132,7 @@ def test_a_part_that_grows_is_named_with_its_action_and_gets_a_constraint(quorat
     assert all(again["coverage"].values())
 
 
+@pytest.mark.slow
 def test_needless_steps_on_the_way_to_an_action_do_not_widen_the_constraint(explained):
     copying = [f"Copy{number}" for number in range(9)]
     phases = " @@ ".join(f'"{one}" :> "{two}"' for one, two in pairwise("abcdefghijklmnop"))
@@ -162,6 +166,7 @@ COUNTERS = (
 )
 
 
+@pytest.mark.slow
 def test_the_smaller_instance_keeps_the_assumptions_and_the_actions(quorate, explained):
     cfg = "CONSTANTS Size = 9 Top = 30 INVARIANT Fine"
     explanation, _ = explained(write_module(*COUNTERS, "ASSUME Size % 2 = 1", cfg=cfg))
@@ -173,6 +178,7 @@ def test_the_smaller_instance_keeps_the_assumptions_and_the_actions(quorate, exp
     assert all(again["coverage"].values())
 
 
+@pytest.mark.slow
 def test_an_instance_that_loses_an_action_says_so_and_is_not_the_only_advice(explained):
     lines = [line.replace("x[n] = 3", "x[n] = 3 /\\ Size > 7") for line in COUNTERS]
     cfg = "CONSTANTS Size = 9 Top = 30 INVARIANT Fine"
@@ -183,6 +189,7 @@ def test_an_instance_that_loses_an_action_says_so_and_is_not_the_only_advice(exp
     assert "--set Size=8" in larger["command"]
 
 
+@pytest.mark.slow
 def test_an_action_that_only_the_search_has_taken_is_missed_too(explained, monkeypatch):
     candidates = smaller.UnfinishedCheck.candidates
 
@@ -197,6 +204,7 @@ def test_an_action_that_only_the_search_has_taken_is_missed_too(explained, monke
     assert (ended["never_taken"], larger["states"]) == (["Clear"], None)
 
 
+@pytest.mark.slow
 def test_a_violation_in_a_smaller_instance_is_named(explained):
     lines = [line.replace("x[n] >= 0", "x[n] < Top") for line in COUNTERS]
     cfg = "CONSTANTS Size = 9 Top = 30 INVARIANT Fine"
@@ -205,6 +213,7 @@ def test_a_violation_in_a_smaller_instance_is_named(explained):
     assert "it fails Fine" in out
 
 
+@pytest.mark.slow
 def test_a_history_does_not_excuse_a_variable_with_a_longer_name(explained):
     module = write_module(
         "VARIABLES log, logIndex",
@@ -235,6 +244,7 @@ def test_a_second_constraint_gets_a_name_of_its_own(explained):
     assert (check["constraint"]["M.cfg"], check["states"]) == ("CONSTRAINT SmallSearch1", 3)
 
 
+@pytest.mark.slow
 def test_a_violation_that_reducing_reaches_is_preferred_to_a_constraint(explained):
     module = write_module(
         "VARIABLES now, log",
@@ -305,6 +315,7 @@ violates = "low"
 """
 
 
+@quick_cases("flaws0")
 @pytest.mark.parametrize("flaws", [[], ["--flaw", "jump"]])
 def test_a_trial_has_the_claims_of_its_command(quorate, explained, flaws):
     Path("counter.py").write_text(WITNESSED, encoding="utf-8")
@@ -332,6 +343,7 @@ def test_only_sizes_are_lowered(quorate):
     }
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("patient")
 def test_another_process_does_the_work(quorate):
     module = write_module(*COUNTERS, cfg="CONSTANTS Size = 1 Top = 4 INVARIANT Fine")
@@ -340,6 +352,7 @@ def test_another_process_does_the_work(quorate):
     assert "it was seen to end after 4 states" in ran.out
 
 
+@pytest.mark.slow
 def test_a_search_without_advice_says_so(explained, monkeypatch):
     monkeypatch.setattr(smaller.UnfinishedCheck, "candidates", lambda *_: None)
     explanation, out = explained(write_module(*COUNTERS, cfg="CONSTANTS Size = 9 Top = 30"))

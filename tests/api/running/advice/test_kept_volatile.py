@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from quorate import api
+from quorate.tests.depth import quick_cases
 
 SPEC = """
 from quorate.language import *
@@ -169,18 +170,21 @@ def told(quorate, spec: str, *options: str) -> str:
     return " ".join(ran.out.split())
 
 
+@quick_cases("a set-python", "a recovery adds to an entry-python")
 @pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize("case", KEPT)
 def test_check_names_the_variable(quorate, case, engine):
     assert NAMED in told(quorate, KEPT[case], "--engine", engine)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 @pytest.mark.parametrize("case", RIGHT)
 def test_check_is_silent_on_a_right_spec(quorate, case, engine):
     assert "volatile" not in told(quorate, RIGHT[case], "--engine", engine)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["python", "induction"])
 @pytest.mark.parametrize("crashes", [0, 1])
 def test_other_engines_name_it_if_nodes_crash(quorate, engine, crashes):
@@ -206,6 +210,7 @@ def test_a_solver_tells_each_crash_by_its_own_bound(quorate):
     assert NAMED in told(quorate, other, "--engine", "induction")
 
 
+@pytest.mark.slow
 def test_infer_names_it(quorate):
     Path("store.py").write_text(SPEC)
     assert NAMED in " ".join(quorate("infer", "store.py:Store").out.split())
@@ -230,6 +235,7 @@ def write_project(spec: str) -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_cached_verdict_follows_edits(quorate):
     for spec, name in (
         (SPEC.replace("volatile(set())", "set()"), None),
@@ -243,6 +249,7 @@ def test_a_cached_verdict_follows_edits(quorate):
         assert f"the volatile `{name}`" in out if name else "the volatile" not in out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", ["a set", "not compiled"])
 def test_a_strict_ci_and_the_report_name_it_and_pass(quorate, case):
     write_project(KEPT[case])

@@ -45,6 +45,7 @@ provenance = "counted"
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 def test_check_says_that_a_flaw_breaks_nothing(quorate, engine):
     command = "check", write(VERSIONS), "--engine", engine
@@ -58,6 +59,7 @@ def test_check_says_that_a_flaw_breaks_nothing(quorate, engine):
     assert "breaks nothing" not in raised.out + quorate(*command).out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("most", "is_harmless"), [(3, True), *when_deep((5, False))])
 def test_review_says_that_a_flaw_breaks_nothing(quorate, most, is_harmless):
     ran = quorate("review", write(VERSIONS), "--set", f"max_version={most}")
@@ -66,6 +68,7 @@ def test_review_says_that_a_flaw_breaks_nothing(quorate, most, is_harmless):
     assert ("a bound leaves out: more versions (max_version=3)" in ran.out) is is_harmless
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("distinct", "status", "is_noted"), [(10, 0, False), (22, 0, True), (21, 1, False)]
 )
@@ -134,6 +137,7 @@ def tick(self) -> None:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(
     ("guard", "growing"),
@@ -149,6 +153,7 @@ def test_no_bound_is_proposed_for_what_has_one(quorate, engine, guard, growing):
     assert ran.json["growing"] == growing
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_bound_admits_witnesses_and_saved_counterexamples(quorate, monkeypatch, engine):
     spec = write("""
@@ -209,6 +214,7 @@ def test_review_calls_no_flaw_harmless_that_a_check_would_not(quorate):
     assert re.findall(r"(\w+) breaks nothing", quorate("review", spec).out) == ["idle"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("items", "rounds"), [("self.stored", 1), ("local", 3)])
 def test_only_a_stored_seq_gives_a_loop_a_snapshot(quorate, engine, items, rounds):

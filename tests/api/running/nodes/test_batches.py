@@ -21,6 +21,7 @@ def conform(project, code, *words):
     return project("conform", "tally", "--against", code, *words, "--json", "-")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", ["Right", "Races", "Lies"])
 def test_the_result_does_not_depend_on_the_workers(project, code):
     results = []
@@ -32,6 +33,7 @@ def test_the_result_does_not_depend_on_the_workers(project, code):
     assert (results[0]["runs"], bool(results[0]["failures"])) == (10, code != "Right")
 
 
+@pytest.mark.slow
 def test_workers_take_the_later_batches(project):
     assert conform(project, "faults.py:NotesProcess", "--runs", 10, "--workers", 2).status == 0
     assert len(list(Path().glob("*.pid"))) == 3
@@ -55,12 +57,14 @@ def test_a_gap_of_one_batch_stays_and_what_another_has_reached_is_no_gap():
     )
 
 
+@pytest.mark.slow
 def test_the_small_pass_says_so(project):
     found = conform(project, "glue.py:Right", "--runs", 9, "--quick").json
     assert (found["runs"], found["tried"].startswith("a small pass of 3 runs")) == (3, True)
     assert "the runs after the small pass" in [limit["subject"] for limit in found["limits"]]
 
 
+@pytest.mark.slow
 def test_a_soak_ends_only_with_its_time(project, manual_clock, monkeypatch):
     seeds = []
     running = NodeSearch._running

@@ -17,6 +17,8 @@ from quorate.checkers.code.nodes import tester
 from quorate.harness.nodes.timing import MEASURED_STEPS
 from quorate.tests.api.running.nodes.conftest import extend_manifest
 
+pytestmark = pytest.mark.slow
+
 
 def conform(project, code, *words):
     return project("conform", "tally", "--against", f"glue.py:{code}", *words)

@@ -30,6 +30,7 @@ def with_options(node_class, **options):
     return type("Server", (node_class,), {"options": {**node_class.options, **options}})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("restarts", "expected"), [(True, True), (False, False)])
 def test_a_restart_of_all_needs_restarts(restarts, expected):
     node_class = with_options(RaftNode, restarts=restarts)

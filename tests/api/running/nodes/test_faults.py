@@ -19,6 +19,7 @@ def conform(project, code, servers, runs=16):
     return project("conform", "tally", "--against", code, *words, "--json", "-")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("right", "wrong"),
     [
@@ -39,11 +40,13 @@ def test_after_a_failed_write_a_node_may_stop_but_not_acknowledge(project, right
     assert project("replay", failure["trace"], "--against", right).status == 0
 
 
+@pytest.mark.slow
 def test_a_commit_that_fails_is_rolled_back_as_sqlite_would(project):
     ran = conform(project, "faults.py:RefusesInSqlite", 1, runs=4)
     assert (ran.status, "failed writes" in ran.json["happened"]) == (0, True), ran
 
 
+@pytest.mark.slow
 def test_writes_fail_only_on_request(project):
     source = Path("faults.py").read_text().replace('"failing_writes": True', '"prints": False')
     Path("faults.py").write_text(source)

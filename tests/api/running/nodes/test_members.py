@@ -28,6 +28,7 @@ def conform(quorate):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("switches", ["members", "members,skip,answer-changes"])
 def test_right_changes_pass(conform, switches):
     ran = conform(switches, "--runs", by_depth(8, 200))
@@ -36,6 +37,7 @@ def test_right_changes_pass(conform, switches):
     assert "change_committed" in ran.json["reached"]
 
 
+@pytest.mark.slow
 def test_overlapping_changes_are_found(conform):
     ran = conform("members,skip,overlapping-changes", "--runs", 100, "--fail-fast")
     assert ran.status == 1
@@ -43,6 +45,7 @@ def test_overlapping_changes_are_found(conform):
     assert "one_change_pending" not in ran.json["judged"]
 
 
+@pytest.mark.slow
 def test_newcomers_join(conform):
     ran = conform("members", "--runs", 8, "--set", "servers=4", "--set", "newcomers=1")
     assert ran.status == 0

@@ -49,6 +49,7 @@ def test_a_message_to_oneself_is_passed_over(quorate, monkeypatch):
     assert (status, steered["is_reproduced"]) == (1, True)
 
 
+@pytest.mark.slow
 def test_a_message_that_the_code_does_without_is_passed_over(quorate):
     one = '"yes", from |-> m.to, to |-> m.from]'
     three = r'k, from |-> m.to, to |-> m.from] : k \in {"seen", "stored", "yes"}'
@@ -68,6 +69,7 @@ def test_larger_numbers_stand_for_the_specs_while_they_compare_alike():
         assert likeness.is_renumbered("ballot") is is_alike
 
 
+@pytest.mark.slow
 def test_code_that_is_not_led_to_the_flaw_is_not_cleared(quorate):
     change("program.py", '!= "leader":', '!= "leader" and me != "s3":')
     status, steered = replayed(quorate)

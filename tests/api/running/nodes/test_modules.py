@@ -12,7 +12,7 @@ from quorate.tests.depth import sample
 
 __all__ = ["own_imports", "quorate"]
 
-pytestmark = pytest.mark.usefixtures("shared_interception")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_interception")]
 NEVER_LEADS = """
 [[instances]]
 name = "never-leads"

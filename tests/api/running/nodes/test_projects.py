@@ -64,6 +64,7 @@ def entry(code, more=""):
     return f'\n[[implementations]]\nname = "{code.lower()}"\nadapter = "glue:{code}"\n{more}\n'
 
 
+@pytest.mark.slow
 def test_every_output_has_the_failure_and_the_doubts(project):
     extend_manifest(entry("Right") + entry("Overwrites"))
     forms = ["json", "junit", "sarif", "markdown"]
@@ -81,6 +82,7 @@ def test_every_output_has_the_failure_and_the_doubts(project):
     assert api.replay(report, against="overwrites").outcome == "reproduced"
 
 
+@pytest.mark.slow
 def test_known_bugs_and_counterexamples_are_compared_with_the_manifest(project):
     known = 'expected = "diverges"\nbecause = "it is known"'
     extend_manifest(FLAWED + entry("Right", known) + entry("Expires", known) + entry("Panics"))
@@ -95,6 +97,7 @@ def test_known_bugs_and_counterexamples_are_compared_with_the_manifest(project):
     }
 
 
+@pytest.mark.slow
 def test_a_program_is_never_cached_and_runs_only_if_it_is_named(project):
     extend_manifest(PROGRAM)
     Path("source").write_text("1")
@@ -108,6 +111,7 @@ def test_a_program_is_never_cached_and_runs_only_if_it_is_named(project):
     assert Path("builds").read_text() == "\n"
 
 
+@pytest.mark.slow
 def test_code_is_attached_to_a_built_in_model(project):
     own = Path(__file__).parents[2] / "judging" / "own-raft"
     shutil.copy(own / "nodes.py", "glue.py")
@@ -143,6 +147,7 @@ def test_a_wrong_manifest_gets_one_message(project, text, words):
     assert (ran.status, words in ran.err) == (2, True), ran
 
 
+@pytest.mark.slow
 def test_the_fixtures_take_nodes(project, check_code, replay_corpus, tmp_path):
     glue = Path("glue.py").absolute()
     assert check_code("tally", against=f"{glue}:Right", runs=3).runs == 3
@@ -170,6 +175,7 @@ def test_the_report_shows_the_run_of_the_code_for_a_failed_replay(project):
     assert 'data-truth=""' not in page  # The stepper would show no state for such a row.
 
 
+@pytest.mark.slow
 def test_a_broken_claim_names_the_code_of_the_last_step(project):
     extend_manifest(entry("Overwrites"))
     tracer = sys.gettrace()
@@ -182,6 +188,7 @@ def test_a_broken_claim_names_the_code_of_the_last_step(project):
     assert sys.gettrace() is tracer
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "verdicts"),
     [
@@ -207,6 +214,7 @@ def test_without_instances_the_claims_have_the_verdicts_on_the_code(project, cod
     assert f"mine  {code.lower()} " in project("ci").out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("define", "sleep"), [("def", "time.sleep"), ("async def", "await asyncio.sleep")]
 )
@@ -218,12 +226,14 @@ def test_a_node_with_sockets_names_the_function_that_has_woken(project, define, 
     assert (sys.gettrace(), threading.gettrace(), time.sleep) == before
 
 
+@pytest.mark.slow
 def test_an_exception_that_a_node_never_retrieves_is_a_doubt(project):
     ran = project("conform", "tally", "--against", "glue:DropsAJob", "--runs", 3, "--json", "-")
     doubts = {doubt["kind"]: doubt["subject"] for doubt in json.loads(ran.out)["doubts"]}
     assert doubts["stored_exception"].startswith("RuntimeError (glue.py:")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["ci", "conform tally"])
 def test_a_pass_names_only_the_claims_that_were_not_judged(project, command):
     extend_manifest(entry("Right"))
@@ -241,6 +251,7 @@ def test_a_replay_counts_the_claims_and_not_the_undrawn_steps(project):
     assert re.search(r"judged: \d+ claims", said)
 
 
+@pytest.mark.slow
 def test_the_report_has_all_sizes_of_the_cluster(project):
     extend_manifest(entry("Right"))
     (job,) = (job for job in api.ci().evidence if job.engine == "conform")
@@ -248,6 +259,7 @@ def test_the_report_has_all_sizes_of_the_cluster(project):
     assert _of_nodes(job, replace(job.evidence, sizes=(2, 3, 5))).instance == "2 to 5 nodes"
 
 
+@pytest.mark.slow
 def test_released_members_that_no_output_reads_still_work(project):
     Path("sleeper.py").write_text(SLEEPER.format(define="def", sleep="time.sleep"))
     summary = api.conform("tally", against="sleeper.py:Sleeper").evidence.summary

@@ -3,6 +3,8 @@
 import json
 from pathlib import Path
 
+import pytest
+
 OVERTAKING = [
     {"kind": "request", "node": "server1", "request": {"id": 1, "action": "add", "arguments": {}}},
     {"kind": "deliver", "node": "server2", "peer": "server1", "origin": [1, 0]},
@@ -13,6 +15,7 @@ OVERTAKING = [
 """The end of the first connection never arrives, as is usual after shrinking."""
 
 
+@pytest.mark.slow
 def test_connections_overtake_each_other_only_in_a_file_of_an_earlier_release(project):
     def replayed():
         file.write_text(json.dumps(saved))

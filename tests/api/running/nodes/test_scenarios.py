@@ -19,6 +19,8 @@ from quorate.support.limits import NO_DEADLINE
 from quorate.tests.api.running.nodes.conftest import extend_manifest
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
+pytestmark = pytest.mark.slow
+
 TEMPLATE = ROOT / "cli/scaffolding/template/nodes/python-full"
 COPIES = count()
 ANSWERS = "clients-see-linearizable"

@@ -11,6 +11,7 @@ from quorate.tests.depth import when_deep
 from quorate.traces.trace import Trace, TraceMeta
 
 
+@pytest.mark.slow
 def test_colocated_roles_grow_together(monkeypatch):
     monkeypatch.setattr(PaxosNode, "options", {"colocated": True})
     plan = planned(find("paxos-system"), "code", PaxosNode.system())
@@ -26,6 +27,7 @@ def test_a_cluster_gets_no_size_that_the_spec_rules_out(acceptors, changes):
     assert plan.sizes_for(Trace((), ((),), (), meta)) == changes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant", ["backup", *when_deep("system")])
 def test_a_coordinator_does_not_wait_for_a_node_that_the_trace_lacks(quorate, variant):
     trace = CORPUS / f"two-phase-commit-{variant}" / "C06-decision-not-forced.itf.json"

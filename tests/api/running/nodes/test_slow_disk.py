@@ -11,6 +11,8 @@ from quorate.harness.nodes import Compacted, PlainNode
 from quorate.harness.nodes.simulator import SLOW_WORK
 from quorate.tests.depth import by_depth, when_deep
 
+pytestmark = pytest.mark.slow
+
 HERE = Path(__file__).parent
 TEMPLATE = HERE.parents[3] / "cli/scaffolding/template/nodes/python"
 

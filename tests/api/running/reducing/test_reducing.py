@@ -241,6 +241,7 @@ def stamped(tmp_path):
     return search
 
 
+@pytest.mark.slow
 def test_the_unread_fields_of_a_class_make_no_search_endless(stamped):
     result = stamped().result
     assert result.search.reduction.left_out == ("Server.seen", "Server.stamp", "Vote.sent_at")
@@ -248,6 +249,7 @@ def test_the_unread_fields_of_a_class_make_no_search_endless(stamped):
     assert result.properties["voted"].name == "REACHED"
 
 
+@pytest.mark.slow
 def test_a_counterexample_has_the_unread_fields(stamped):
     report = stamped(most=3)
     (violation,) = report.result.violations
@@ -257,6 +259,7 @@ def test_a_counterexample_has_the_unread_fields(stamped):
     assert '"sent_at"' in report.saved["low"].read_text()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guard", "left_out"),
     [
@@ -275,6 +278,7 @@ def test_a_run_that_fails_in_an_unread_field_is_no_counterexample(stamped):
     assert result.search.reduction.left_out == ()
 
 
+@pytest.mark.slow
 def test_a_bound_on_a_set_tells_its_records_apart(stamped):
     result = stamped(votes="Annotated[set[Vote], at_most(4)]").result
     assert [violation.kind for violation in result.violations] == ["bounds"]

@@ -5,7 +5,7 @@ import pytest
 from quorate.api import check
 from quorate.api.running.follow_ups import reducing
 from quorate.tests.api.running.reducing.generated import write_class, write_module
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 
 
 def searched(path, parameters=None, **options):
@@ -27,12 +27,14 @@ def assert_same_answer(reduced, full):
         assert reduced.distinct_states <= full.distinct_states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(14, 2000)))
 def test_a_module_keeps_its_verdict_and_its_shortest_counterexample(tmp_path, seed):
     path = write_module(tmp_path, seed)
     assert_same_answer(searched(path, reduce=True), searched(path))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2000, 2000 + by_depth(5, 400)))
 def test_each_claim_keeps_its_verdict_in_a_search_of_its_own(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(reducing, "TRIAL_STATES", 1)
@@ -47,6 +49,7 @@ def test_each_claim_keeps_its_verdict_in_a_search_of_its_own(tmp_path, seed, mon
             )
 
 
+@quick_cases("3002")
 @pytest.mark.parametrize("seed", range(3000, 3000 + by_depth(3, 150)))
 def test_compiled_code_has_the_reduced_states_of_the_evaluator(tmp_path, seed, monkeypatch):
     path = write_module(tmp_path, seed)
@@ -59,6 +62,7 @@ def test_compiled_code_has_the_reduced_states_of_the_evaluator(tmp_path, seed, m
     assert plain.violations or compiled.distinct_states == plain.distinct_states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(4, 450)))
 def test_a_class_keeps_its_verdict_and_its_shortest_counterexample(tmp_path, seed):
     path = write_class(tmp_path, seed)

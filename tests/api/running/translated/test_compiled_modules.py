@@ -27,7 +27,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.support.ray import connection
 from quorate.tests.checkers.specs.explorer.store.small import squeeze
 from quorate.tests.checkers.specs.explorer.store.test_parts import Hosts
-from quorate.tests.depth import by_depth, sample, when_deep
+from quorate.tests.depth import by_depth, quick_cases, sample, when_deep
 from quorate.tests.language.tlaplus.generated import specs
 from quorate.tests.support.ray.isolated import on_two_nodes
 
@@ -184,6 +184,7 @@ def test_types_widen_once_and_are_remembered(tmp_path, monkeypatch, translations
     assert translations.call_count == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_large", [False, True])
 def test_the_opinion_on_wider_types_runs_beside_their_search(is_large, tmp_path, monkeypatch):
     if is_large:  # Such a search keeps its states and its workers while the types grow.
@@ -278,6 +279,7 @@ MISTRANSLATIONS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sample(MISTRANSLATIONS, 3))
 def test_the_evaluator_overrules_a_wrong_translation(name, tmp_path, monkeypatch):
     statements, spoil = MISTRANSLATIONS[name]
@@ -300,6 +302,7 @@ def test_a_right_translation_is_confirmed_everywhere(tmp_path):
     assert result.compilation.second_opinion.states == result.distinct_states
 
 
+@quick_cases("9-True")
 @pytest.mark.parametrize(("most", "is_wrong"), [(200_000, False), (200_000, True), (9, True)])
 def test_many_initial_states_are_compared_without_a_list(most, is_wrong, tmp_path, monkeypatch):
     text = "---- MODULE Many ----\nEXTENDS Naturals\nVARIABLE x\nInit == x \\in {}..{}\n"
@@ -337,6 +340,7 @@ def test_workers_and_disk(tmp_path, monkeypatch):
     assert result.resources.disk_bytes
 
 
+@pytest.mark.slow
 def test_an_edit_keeps_the_hints_as_long_as_the_states_fit(tmp_path, monkeypatch, translations):
     compiled = choice.OutlineCheck._compiled
 
@@ -383,6 +387,7 @@ def test_a_cluster(team, tmp_path, monkeypatch):
     assert require_agreement(queue(tmp_path), cluster="local", actors=2).resources.exchanged_bytes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options",
     [

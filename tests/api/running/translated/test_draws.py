@@ -43,6 +43,7 @@ def replayed(quorate, ran):
     return quorate("replay", ran.json["violations"][0]["trace"]).status
 
 
+@pytest.mark.slow
 def test_a_rare_fault_happens_in_a_simulation_and_a_seed_repeats_it(quorate):
     write(DISK)
 
@@ -61,6 +62,7 @@ def test_the_trace_of_a_random_run_has_its_draws(quorate):
     assert (ran.status, replayed(quorate, ran)) == (1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("start", "later", "claim"),
     [
@@ -109,6 +111,7 @@ def test_draws_within_a_deep_recursion_replay(quorate):
     assert replayed(quorate, quorate("check", "M.tla", "--json", "-")) == 0
 
 
+@pytest.mark.slow
 def test_a_random_run_that_ends_in_a_false_assertion_replays(quorate):
     write(DISK.replace("lost' = (page", 'Assert(FALSE, "crash") /\\ lost\' = (page'))
     ran = quorate("check", "M.tla", "--engine", "swarm", "--json", "-")

@@ -101,6 +101,7 @@ def test_a_counterexample_to_induction_is_a_table(proved):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("statement", ["INVARIANTS One Nobody", "INVARIANT One PROPERTY Keeps"])
 def test_a_false_claim_is_violated(proved, statement):
     (violation,) = proved(TOKEN, NODES + statement).violations
@@ -202,6 +203,7 @@ Inv == surplus = 0"""
     assert proved(body, "INVARIANT Inv").verdict.value == "holds"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("step", "verdict", "evidence"),
     [
@@ -227,6 +229,7 @@ def test_a_search_decides_on_deadlock_if_the_solver_gives_up(proved, monkeypatch
     assert proved(body, "INVARIANT Inv").verdict.value == "holds"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("statement", ["CONSTRAINT Small", "ACTION_CONSTRAINT Stays"])
 def test_the_step_out_of_a_constraint_is_checked(proved, statement):
     body = counter("x' = x + 1", r"x \in 0..3") + "\nSmall == x < 3\nStays == x' < 3\nIn == Small"
@@ -259,6 +262,7 @@ def test_a_module_without_an_initial_state_is_refused(proved):
         proved(counter("x' = x", "FALSE", start=r"x \in 0..1 /\ x > 1"), "INVARIANT Inv")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["swarm", "stateful", "simulate"])
 @pytest.mark.parametrize(("statement", "status"), [("", 3), (STOPS, 0)])
 def test_random_runs_pass_no_configuration_that_asks_for_deadlocks(
@@ -312,6 +316,7 @@ def test_a_proof_over_a_wide_choice_says_that_no_search_confirms_it(proved):
     assert any(omission.kind is OmissionKind.UNCONFIRMED for omission in result.omissions)
 
 
+@pytest.mark.slow
 @shallow_cases("bmc-*", "induction-constant")
 @pytest.mark.parametrize(
     ("start", "step"),
@@ -332,6 +337,7 @@ def test_a_chosen_number_need_not_be_in_the_next_state(proved, engine, start, st
     assert result.verdict.value == "violated"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("start", "step", "status"),
     [

@@ -35,6 +35,7 @@ def kinds(document, key):
     return [omission["kind"] for omission in document[key]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formula", [r"[][Flip]_x /\ WF_x(Flip)", r"[]Bit /\ []<>One"])
 def test_a_manifest_may_name_a_property_whose_part_is_violated(check, quorate, formula):
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')

@@ -69,6 +69,7 @@ def test_the_evaluator_does_not_wait_for_the_compiler(tmp_path, monkeypatch):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("claim", ["INVARIANT Few", "INVARIANT Fails", "PROPERTY Drains Stays"])
 def test_the_answer_of_compiled_code_comes_back(claim, tmp_path, patient):
     path = queue(tmp_path, claim)
@@ -77,6 +78,7 @@ def test_the_answer_of_compiled_code_comes_back(claim, tmp_path, patient):
     assert facts(result) == facts(checked(path, engine="python"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("failure", "words"),
     [
@@ -106,6 +108,7 @@ def test_the_evaluator_finishes_without_a_fork(tmp_path, monkeypatch):
     assert "no more processes" in result.compilation.refusal
 
 
+@pytest.mark.slow
 def test_compiled_code_finishes_if_the_evaluator_has_no_memory(tmp_path, monkeypatch):
     monkeypatch.setattr(Pilot, "is_long", out_of_memory)
     result = checked(queue(tmp_path), confirm="none")
@@ -183,6 +186,7 @@ def test_the_time_limit_ends_a_pause(tmp_path, monkeypatch, patient):
     assert checked(queue(tmp_path), time_limit=0.2).reason == "the limit of 0.2 seconds was reached"
 
 
+@pytest.mark.slow
 def test_the_answer_ends_a_long_evaluation(tmp_path, monkeypatch):
     def evaluate(*_):
         while os.getpid() == parent:
@@ -203,6 +207,7 @@ def spin(*_, **__):
             pass
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "phase"),
     [
@@ -364,6 +369,7 @@ class Slow(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("unhurried_start")
 def test_the_time_limit_ends_compiled_code_with_slow_steps(tmp_path):
     (tmp_path / "slow.py").write_text(SLOW_STEPS)
@@ -372,6 +378,7 @@ def test_the_time_limit_ends_compiled_code_with_slow_steps(tmp_path):
     assert result.distinct_states < 1000
 
 
+@pytest.mark.slow
 def test_compiled_code_finds_initial_states_for_which_the_evaluator_needs_long(
     tmp_path, monkeypatch
 ):
@@ -389,6 +396,7 @@ def test_compiled_code_finds_initial_states_for_which_the_evaluator_needs_long(
     assert result.compilation.second_opinion.lacks_starts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("confirm", "expected"), [(None, [0.3]), (0.1, [])])
 def test_only_the_default_opinion_is_shortened(confirm, expected, tmp_path, monkeypatch):
     times = []

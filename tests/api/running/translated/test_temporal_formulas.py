@@ -122,6 +122,7 @@ def test_a_conjunct_that_waits_at_a_constraint_is_a_doubt(check, claim):
     assert "unassumed_formula" in [doubt["kind"] for doubt in document["doubts"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("conjunct", "formula"),
     [
@@ -144,6 +145,7 @@ def test_the_start_of_a_refinement_is_judged_in_many_states(check, monkeypatch, 
     assert check(definitions, "Wide PROPERTY P", **engine).document()["verdict"] == verdict
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("strength", "verdict"), [("SF", "holds"), ("WF", "violated")])
 def test_atoms_and_conditions_may_fill_several_words(check, strength, verdict):
     definitions = rf"""Go(i) == x = 0 /\ x' = i /\ laps' = 0

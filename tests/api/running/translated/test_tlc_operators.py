@@ -152,6 +152,7 @@ def test_a_number_that_is_cut_is_named(check):
     assert "a.json (with numbers cut" in subjects(ran)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formula", "message"),
     [
@@ -194,6 +195,7 @@ def test_no_value_of_the_environment_is_printed(check, monkeypatch, formula):
     assert "hush" not in ran.out + ran.err
 
 
+@pytest.mark.slow
 def test_the_caches_know_what_was_read(quorate, check, monkeypatch):
     body = RING + 'I == x < JsonDeserialize("most.json") + atoi(IOEnv.MORE)'
     Path("most.json").write_text("4")
@@ -283,6 +285,7 @@ TRACKED = "ASSUME TLCSet(1, 0)  T == IF x > TLCGet(1) THEN TLCSet(1, x) ELSE TRU
 TRACKED += "P == TLCGet(1) < 3"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "cfg", "words", "status"),
     [
@@ -300,6 +303,7 @@ def test_a_postcondition_needs_the_claims_that_set_registers(check, text, cfg, w
     assert ("sets a register" in " ".join(ran.out.split())) is (status == 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
     [
@@ -362,6 +366,7 @@ def test_a_violation_says_that_it_rests_on_one_draw(check):
     assert "another --seed" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("compiling", ["auto", "always"])
 @pytest.mark.parametrize(
     ("definitions", "statements", "cause"),
@@ -427,6 +432,7 @@ def test_the_clock_stands_still_where_it_would_decide(check):
     assert "always 0" in subjects(ran)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "formula",
     [
@@ -442,6 +448,7 @@ def test_an_assumption_can_ask_tlc(check, formula):
     assert check(f"{RING}ASSUME {formula}", "CHECK_DEADLOCK FALSE").status == 0
 
 
+@pytest.mark.slow
 def test_an_alias_is_in_json_and_in_a_report(quorate, check):
     text = "I == x < 2  A == [sum |-> TLCGetAndSet(1, +, x + 1, 70)]"
     ran = check(RING + text, "INVARIANT I ALIAS A", "--json", "-")
@@ -519,6 +526,7 @@ def test_rare_forms_that_tlc_reads(check, text, cfg):
     assert check(RING + text, f"INVARIANT I {cfg}").status == 0
 
 
+@pytest.mark.slow
 def test_a_formula_with_hundreds_of_instances_is_compiled(check, monkeypatch):
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     body = RING + r"P == \A v \in 1..400 : [](x = v - OFFSET => [](x = v - OFFSET))"

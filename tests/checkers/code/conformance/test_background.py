@@ -128,6 +128,7 @@ RAISING = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", RAISING)
 def test_background_work_that_raises_fails_the_run(kind, patient):
     adapter = doing(RAISING[kind])
@@ -164,6 +165,7 @@ def test_a_task_on_the_adapters_own_loop_is_watched():
     assert conform(RAFFLE, Own(then)).groups[0].first.outcome is Outcome.RAISED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("turns", range(5))
 def test_an_exception_that_is_handled_is_no_failure_wherever_the_step_ends(turns):
     async def supervise():
@@ -219,6 +221,7 @@ def test_a_thread_of_a_closed_session_is_not_blamed_on_the_next():
     assert second.raised() == ""
 
 
+@pytest.mark.slow
 def test_a_dead_task_is_blamed_for_the_call_that_waits_for_it():
     async def then(desk, player):
         desk.work = asyncio.create_task(failing())
@@ -263,6 +266,7 @@ async def second_winner(desk, player):
     desk.work = asyncio.create_task(later())
 
 
+@pytest.mark.slow
 def test_a_write_after_the_last_step_diverges_unless_the_spec_has_steps_for_time():
     class Timed(Raffle):
         @timeout

@@ -106,6 +106,7 @@ def conformed(quorate, name):
     return ran.status, " ".join(ran.out.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "code",
     [
@@ -126,6 +127,7 @@ def test_two_commits_without_an_await_are_not_atomic(quorate, code):
     assert quorate("replay", "quorate-traces", "--against", "books.py:Right").status == 0
 
 
+@pytest.mark.slow
 def test_what_outlives_the_crash_is_not_interrupted_but_named(quorate):
     Path("books.py").write_text(BOOKS.replace("CODE", "self.kept.add_both()"))
     status, said = conformed(quorate, "Adapter")
@@ -144,6 +146,7 @@ CREDIT = "add('credit')"
 COMMIT = "db.commit()"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "first",
     [
@@ -158,6 +161,7 @@ def test_a_crash_at_an_await_rolls_the_transaction_back(quorate, first):
     assert (status, "doubt" in said) == (0, False), said
 
 
+@pytest.mark.slow
 def test_an_empty_transaction_may_stay_open(quorate):
     begin = "db.in_transaction or self.own.db.execute('begin')"
     code = awaiting(begin, DEBIT, CREDIT, COMMIT, BEGIN)
@@ -174,6 +178,7 @@ def test_a_second_step_must_not_commit_half_of_the_first(quorate):
     assert (status, "no order of the two steps gives" in said) == (1, True), said
 
 
+@pytest.mark.slow
 def test_the_release_of_an_inner_savepoint_is_no_commit(quorate):
     begin = "db.in_transaction or self.own.db.execute('begin')"
     code = awaiting(begin, "db.execute('savepoint a')", "add_both()", "db.execute('release a')")
@@ -189,12 +194,14 @@ def test_a_crash_rolls_back_what_the_step_would_have_rolled_back(quorate):
     assert (status, "doubt" in said) == (0, False), said
 
 
+@pytest.mark.slow
 def test_a_plain_function_that_commits_twice_is_named(quorate):
     Path("books.py").write_text(BOOKS.replace("await self.node.post()", "add_both(self.db)"))
     status, said = conformed(quorate, "Adapter")
     assert (status, "between the writes: add_both" in said) == (0, True), said
 
 
+@pytest.mark.slow
 def test_a_plain_function_that_does_not_commit_is_named(quorate):
     text = BOOKS.replace("await self.node.post()", "add_both(self.db)")
     Path("books.py").write_text(text.replace("isolation_level=None, ", ""))
@@ -206,6 +213,7 @@ def block(*lines):
     return "\n        ".join(lines)
 
 
+@pytest.mark.slow
 def test_code_that_catches_the_crash_and_returns_has_not_answered(quorate):
     code = block("try: self.own.add_at_once()", "except: return False")
     Path("books.py").write_text(BOOKS.replace('"CODE"', '""').replace("CODE", code))
@@ -213,6 +221,7 @@ def test_code_that_catches_the_crash_and_returns_has_not_answered(quorate):
     assert (status, "doubt" in said) == (0, False), said
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "doubt"),
     [
@@ -255,6 +264,7 @@ async def in_a_thread(node):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("whose", ["peer", "thread"])
 def test_a_transaction_that_cannot_be_rolled_back_is_a_doubt(quorate, whose):
     if whose == "peer":
@@ -412,6 +422,7 @@ def left_by_crash(work, level, fatal):
     return None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("work", "level", "states"),
     [

@@ -96,6 +96,7 @@ class Copied(Building):
         return copied
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [Building, Copied])
 @pytest.mark.parametrize(
     ("cover", "wanted"),
@@ -138,6 +139,7 @@ class Sent(Building):
         self.floor = initial["floor"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cover", CoverageGoal)
 def test_every_initial_state_is_begun_in(cover: CoverageGoal) -> None:
     lift = Sent()
@@ -200,6 +202,7 @@ def test_a_difference_at_the_start_leaves_nothing_to_drive() -> None:
     assert len(found.groups[0].trace) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("second", ["stairs", "ride"])
 @pytest.mark.parametrize("first", ["stairs", "ride"])
 def test_what_code_remembers_of_the_way_is_found_by_paths(first: str, second: str) -> None:
@@ -302,6 +305,7 @@ def test_an_interrupt_leaves_what_was_driven() -> None:
     assert found.transitions.driven < 5
 
 
+@pytest.mark.slow
 def test_steps_beyond_the_spec_are_refused_or_told() -> None:
     def strict(building: Building, action: str) -> None:
         if (action == "home") is not (building.floor == 2):
@@ -457,6 +461,7 @@ class Rooms(Building):
         return getattr(self, "state", {})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 3])
 def test_several_workers_find_the_same(workers: int) -> None:
     found = conform(instantiate(Tower), Rooms(), workers=workers)

@@ -75,6 +75,7 @@ def run(url, order=(), workers=1):
         return conform(Till, against=adapter, stages=["transitions", "crashes"], workers=workers)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, *when_deep(2)])
 def test_a_harmless_half_is_followed_by_other_arguments(redis_database, monkeypatch, workers):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=8")

@@ -49,6 +49,7 @@ SERVERS = "Right", "Worker", "Journal"
 DISKS = "SlowToWrite", "SlowToAnswer", "InAThread"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("server", "disk"), by_depth([*zip(SERVERS, DISKS, strict=True)], [*product(SERVERS, DISKS)])
 )
@@ -59,6 +60,7 @@ def test_right_code_survives_a_crash_at_each_await(tested, server, disk):
     assert coverage.cancellations == 0  # The adapter is not `cancellable`.
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("server", "disk"),
     [("Listens", "SlowToWrite"), ("StopsItsWorker", "SlowToWrite"), ("Right", "WithAWorker")],
@@ -69,16 +71,19 @@ def test_a_crash_leaves_listeners_closable_and_other_services_running(tested, se
     assert (coverage.crashes >= 10, coverage.omissions) == (True, ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("server", "is_right"), [("Right", True), ("SendsFirst", False)])
 def test_an_adapter_whose_project_waits_may_keep_count(tested, server, is_right):
     assert (tested(server, session="WaitsToProject")[1] is None) == is_right
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("server", "is_right"), [("Right", True), ("TwoWrites", False)])
 def test_a_handler_that_is_made_for_each_request_is_the_nodes(tested, server, is_right):
     assert (tested(server, session="HandlerForEachRequest")[1] is None) == is_right
 
 
+@pytest.mark.slow
 def test_crashes_can_be_profiled(tested):
     with cProfile.Profile():
         assert "comes after note(" in tested("NeverWrites")[1].first.reason
@@ -90,6 +95,7 @@ def test_an_action_that_no_crash_struck_is_named(tested):
     assert "no crash was tried inside these steps" in str(coverage.omissions[0])
 
 
+@pytest.mark.slow
 def test_a_step_that_a_role_takes_is_not_expected_of_the_node_that_it_names(tested, monkeypatch):
     roles = "quorate.checkers.code.conformance.crashes.search.steps_of_roles"
     monkeypatch.setattr(roles, lambda _: {"pay"})
@@ -100,6 +106,7 @@ def test_a_step_that_a_role_takes_is_not_expected_of_the_node_that_it_names(test
     assert tested("Right", session="PaysByItself")[0].omissions == ()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("server", ["Right", *when_deep("Worker")])
 def test_right_code_has_no_race(tested, server):
     coverage, group = tested(server, "InAThread", tester=OverlapTester)
@@ -107,6 +114,7 @@ def test_right_code_has_no_race(tested, server):
     assert (coverage.cases > 3, coverage.search.hindrances) == (True, ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("server", "disk", "reason"),
     [
@@ -137,11 +145,13 @@ def test_a_step_that_is_not_atomic_is_found(tested, server, disk, reason):
     assert group.trace.meta.overlap.fault == "crash"
 
 
+@pytest.mark.slow
 def test_the_result_does_not_depend_on_the_workers(tested):
     (one, first), (other, second) = (tested("TwoWrites", workers=n) for n in (1, 2))
     assert (one, first.first, first.trace.labels) == (other, second.first, second.trace.labels)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("server", "reason"),
     [
@@ -282,6 +292,7 @@ class AnswersInVain(DataFirst):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "stage", "status", "words"),
     [
@@ -306,6 +317,7 @@ def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, w
         assert quorate("replay", "quorate-traces", "--against", "slot.py:DataFirst").status == 0
 
 
+@pytest.mark.slow
 def test_the_search_from_half_a_step_keeps_to_the_time_and_says_so(
     quorate, monkeypatch, manual_clock
 ):
@@ -347,6 +359,7 @@ class Reboots(DataFirst):
 """
 
 
+@pytest.mark.slow
 def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
     Path("slot.py").write_text(SLOT + REBOOTS)
     options = "--against", "slot.py:Reboots", "--stages", "overlaps", "--schedules", 40
@@ -354,6 +367,7 @@ def test_a_spec_that_is_not_compiled_lets_a_rebooting_node_refuse(quorate):
     assert (ran.status, "not compiled" in ran.out) == (0, True), ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("server", "tester", "reason"),
     [

@@ -98,6 +98,7 @@ def driven(library: type[Library], **options: Any) -> Conformance:
     return conform(LOAN, library(), **options)
 
 
+@pytest.mark.slow
 def test_what_is_right_conforms_and_says_what_was_compared() -> None:
     found = driven(Library, beyond=True)
     assert found.agreement is ConformanceVerdict.CONFORMS
@@ -159,6 +160,7 @@ class Generous(Library):
         return self.sent
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("library", "reason"),
     [

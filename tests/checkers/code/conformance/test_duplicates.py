@@ -19,7 +19,7 @@ from quorate.tests.cli.conftest import own_imports, quorate
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
-pytestmark = pytest.mark.usefixtures("no_lines_are_blamed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("no_lines_are_blamed")]
 
 
 @dataclass(frozen=True)

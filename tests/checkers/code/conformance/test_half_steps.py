@@ -84,6 +84,7 @@ class Tears(Awaits):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "status"), [("request", 1), ("action", 0)])
 @pytest.mark.parametrize(
     ("code", "stage", "words"),
@@ -186,6 +187,7 @@ class Counts:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("late", "by_handler"),
     [("audited", False), *when_deep(("network", False), ("paid", True))],
@@ -235,6 +237,7 @@ LOOP = SEAT.replace("KIND", "request") + STATEMENTS, "Seat", "Awaits", "sits"
 SENDS_ITS_ARGUMENT = SHOP.replace("LAST", "'paid', False") + BY_ARGUMENT, "Shop", "Counts", "paid"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "spec", "code", "lost"),
     [

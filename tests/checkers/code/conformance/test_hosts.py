@@ -18,9 +18,10 @@ from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
 __all__ = ["folders_in_memory", "intercepted_once", "own_imports", "quorate"]
 
-pytestmark = pytest.mark.usefixtures(
-    "folders_in_memory", "replay_names_no_cause", "no_lines_are_blamed"
-)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.usefixtures("folders_in_memory", "replay_names_no_cause", "no_lines_are_blamed"),
+]
 HERE = Path(__file__).parent
 
 

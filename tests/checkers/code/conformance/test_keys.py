@@ -35,7 +35,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.conformance.test_larger import made
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import shallow_cases
+from quorate.tests.depth import quick_cases, shallow_cases
 from quorate.traces.trace import Outcome
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
@@ -155,6 +155,7 @@ def larger(code, make=instantiate, threshold=0, spec=Counter, runs=24):
     )
 
 
+@pytest.mark.slow
 @shallow_cases("Counters-under_cpython", "SweepsOne-instantiate")
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 @pytest.mark.parametrize("code", [Counters, SweepsOne])
@@ -163,6 +164,7 @@ def test_a_shared_step_may_serve_all_keys_or_some(code, make):
     assert (found.finding, found.omissions, found.keys) == (None, (), 3)
 
 
+@quick_cases("DropsOthers-0-actions0")
 @pytest.mark.parametrize(
     ("code", "threshold", "actions"),
     [
@@ -207,6 +209,7 @@ class ClearsAtSweep(Counters):
         self.counts.clear()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "code"), [(GuardedReboot, ClearsAtReboot), (GuardedSweep, ClearsAtSweep)]
 )
@@ -231,6 +234,7 @@ class Owned(Counter):
         require(self.count == 1)
 
 
+@pytest.mark.slow
 def test_a_shared_step_that_some_key_always_forbids_is_a_doubt():
     class OneOwner(Counters):
         shared_steps = ("add",)
@@ -278,6 +282,7 @@ class Hidden(Counter):
         self.count //= 2
 
 
+@pytest.mark.slow
 def test_a_run_without_a_verdict_is_a_doubt():
     found = larger(Counters(), under_cpython, spec=Hidden)
     (doubt,) = found.omissions
@@ -289,12 +294,14 @@ def test_a_run_without_a_verdict_is_a_doubt():
     assert "more than 16 states" in str(doubt)
 
 
+@pytest.mark.slow
 def test_a_refusal_among_many_keys_is_a_doubt():
     found = larger(HoldsFive(), threshold=5)
     assert found.finding is None
     assert [one.kind for one in found.omissions] == [OmissionKind.FULL]
 
 
+@pytest.mark.slow
 def test_a_step_for_all_keys_that_is_not_declared_gets_advice():
     class Undeclared(Counters):
         shared_steps = ()
@@ -302,6 +309,7 @@ def test_a_step_for_all_keys_that_is_not_declared_gets_advice():
     assert "list it in `shared_steps`" in larger(Undeclared()).finding.group.first.reason
 
 
+@pytest.mark.slow
 def test_a_wrong_declaration_is_an_error():
     class Misspelt(Counters):
         shared_steps = ("swep",)
@@ -330,6 +338,7 @@ def test_a_session_that_can_select_keys_is_named_as_well():
     assert followed_key(sys.modules[__name__]) == "key 0"
 
 
+@pytest.mark.slow
 def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(
     quorate, tmp_path, monkeypatch
 ):

@@ -167,6 +167,7 @@ class RefusesLast(Right):
         super().append()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 def test_right_code_is_driven_in_several_sizes(make):
     found = larger(Right(), make=make)
@@ -177,6 +178,7 @@ def test_right_code_is_driven_in_several_sizes(make):
     assert sum(found.actions.values()) == found.steps
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "raised", "steps"),
     [
@@ -226,6 +228,7 @@ class NamesTwo(Right):
             self.port = {"client1": 1, "client2": 2}[client.name]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "name", "value"),
     [
@@ -244,6 +247,7 @@ def test_a_fixed_size_is_a_limit_and_the_others_are_raised(code, name, value):
     assert {name: value - 1} | found.reached == most
 
 
+@pytest.mark.slow
 def test_a_mistake_is_found_behind_a_fixed_size():
     class Both(HoldsTwo, HalfIsEnough):
         pass
@@ -263,6 +267,7 @@ class NarrowRead(Ballot):
     read: Annotated[int, between(0, 2)] = 0
 
 
+@pytest.mark.slow
 @shallow_cases("ShortLog- --property is_short-interpreted", "NarrowRead--compiled")
 @pytest.mark.parametrize("runs", [12, 60], ids=["interpreted", "compiled"])
 @pytest.mark.parametrize(("spec", "end"), [(ShortLog, " --property is_short"), (NarrowRead, "")])
@@ -274,6 +279,7 @@ def test_a_failure_of_the_spec_is_a_doubt_with_its_command(spec, end, runs):
     assert f"`quorate check ballot {sizes}{end}`" in str(doubt)
 
 
+@pytest.mark.slow
 def test_only_the_named_properties_are_judged():
     assert larger(Right(), ShortLog, properties=()).omissions == ()
 
@@ -334,12 +340,14 @@ def test_each_of_several_numbers_also_grows_alone():
     }
 
 
+@pytest.mark.slow
 def test_the_result_depends_on_the_seed_and_not_on_the_workers():
     one, two, other = (larger(HoldsTwo(), workers=n, seed=s) for n, s in ((1, 1), (2, 1), (1, 2)))
     assert one == two
     assert one.actions != other.actions
 
 
+@pytest.mark.slow
 def test_the_runs_end_early_if_they_show_nothing_new():
     class Switch(Spec):
         decided: bool = False
@@ -392,6 +400,7 @@ def test_the_deadline_leaves_a_limit_with_the_number_of_runs():
     assert "only 0 of 24 runs" in str(found.omissions[0])
 
 
+@pytest.mark.slow
 def test_a_call_that_hangs_ends_the_runs():
     released = threading.Event()
 
@@ -442,11 +451,13 @@ class Dispenser:
         pass
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answer", [lambda client, n: (client.name, n), lambda *_: IGNORE])
 def test_a_result_may_name_a_node_or_be_ignored(answer):
     assert larger(Dispenser(answer), Tickets, runs=6).finding is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 def test_a_wrong_result_is_found_in_both_stages_and_in_replay(make):
     code = Dispenser(lambda client, number: (client, min(number, 2)))
@@ -475,6 +486,7 @@ print(found.finding.group.first.outcome.value)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("project", "mistake"),
     [

@@ -13,7 +13,7 @@ from quorate.tests.checkers.code.interleaving.conftest import (
     intercepted_once,
 )
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 
 __all__ = ["first_failure_is_enough", "intercepted_once", "own_imports", "quorate"]
 
@@ -274,6 +274,7 @@ def conform(quorate):
     return run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["Right", "Quiet"])
 def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, name):
     found = conform(name).json
@@ -283,11 +284,13 @@ def test_right_code_conforms_though_it_sleeps_and_relies_on_a_guard(conform, nam
     assert found["overlaps"]["schedules"] > RUNS // 8, found["overlaps"]
 
 
+@pytest.mark.slow
 def test_a_step_that_begins_just_after_the_other_has_ended_is_no_overlap(conform):
     counted = conform("CountsOverlaps", runs=200).json["overlaps"]["schedules"]
     assert 20 < counted <= len(Path("overlaps.log").read_bytes())
 
 
+@pytest.mark.slow
 def test_the_doubt_about_skipped_overlaps_names_the_forbidden_step(conform):
     doubts = conform("Unguarded").json["doubts"]
     skipped = {one["subject"] for one in doubts if one["kind"] == "unguarded_overlap"}
@@ -344,6 +347,7 @@ class Adapter:
 """
 
 
+@pytest.mark.slow
 def test_a_message_that_another_order_never_sends_is_no_doubt(quorate, monkeypatch):
     longer = sampling.OverlapSampler.longer
     monkeypatch.setattr(sampling.OverlapSampler, "longer", lambda self, _: longer(self, 100))
@@ -360,6 +364,7 @@ def test_steps_that_fail_even_in_turn_are_a_doubt_and_no_race(conform):
     assert (found["verdict"], failing) == ("conforms", {"book and book"})
 
 
+@quick_cases("LateWrite-owner changed after ")
 @pytest.mark.parametrize(
     ("name", "reason"),
     [
@@ -385,6 +390,7 @@ def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name
     assert quorate("replay", group["trace"], "--against", "seats.py:Right").status == 0
 
 
+@quick_cases("seats.py-BothAreToldYes")
 @pytest.mark.parametrize(
     ("code", "name"),
     [
@@ -399,6 +405,7 @@ def test_a_trace_of_an_earlier_release_shows_its_overlap_again(conform, quorate,
     assert [quorate(*replay, f"{code}:{one}").status for one in (name, "Right")] == [1, 0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "is_race"), [("LateWrite", False), ("BothAreToldYes", True)])
 def test_only_a_mistake_that_needs_an_overlap_is_a_race(conform, quorate, name, is_race):
     against = "--against", f"seats.py:{name}"
@@ -409,17 +416,20 @@ def test_only_a_mistake_that_needs_an_overlap_is_a_race(conform, quorate, name, 
     assert quorate("replay", "kept", *against).status == 1
 
 
+@pytest.mark.slow
 def test_code_that_ends_its_process_is_no_internal_error(conform):
     ran = conform("Exits")
     assert (ran.status, "exit status 7" in str(ran.json["reasons"])) == (3, True)
 
 
+@pytest.mark.slow
 def test_an_error_of_the_judge_is_not_blamed_on_the_code(conform, monkeypatch):
     monkeypatch.setattr("quorate.checkers.code.judge.explanations.calls_of", None)
     ran = conform("Right")
     assert (ran.status, "TypeError" in ran.err) == (4, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "status"), [("Right", 0), ("NobodyIsRefused", 1)])
 def test_an_order_that_leaves_the_bounds_is_not_judged(conform, name, status):
     guard = "require(self.owner is None)"
@@ -470,6 +480,7 @@ class Racy:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("top", "verdict"), [(1, "inconclusive"), (2, "diverged")])
 def test_a_bound_does_not_let_a_race_conform(conform, top, verdict):
     Path("tally.py").write_text(TALLY)
@@ -520,6 +531,7 @@ class Locked(Racy):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "status"), [("OneAtATime", 0), ("Racy", 1), ("Locked", 0)])
 def test_steps_of_one_node_overlap_if_it_is_concurrent(conform, name, status):
     Path("servers.py").write_text(SERVERS)
@@ -527,6 +539,7 @@ def test_steps_of_one_node_overlap_if_it_is_concurrent(conform, name, status):
     assert (ran.status, ran.json["overlaps"]["same_node"]) == (status, name != "OneAtATime")
 
 
+@pytest.mark.slow
 def test_a_damaged_overlap_is_refused(conform, quorate):
     path = Path(conform("BothAreToldYes").json["groups"][0]["trace"])
     whole = json.loads(path.read_text())
@@ -536,6 +549,7 @@ def test_a_damaged_overlap_is_refused(conform, quorate):
         assert quorate("replay", path, "--against", "seats.py:Right").status == 2
 
 
+@quick_cases("Blind-0")
 @pytest.mark.parametrize(("name", "status"), [("Right", 1), ("Blind", 0), ("OneCallDown", 0)])
 @pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_counterexample_with_processes_is_steered(conform, quorate, name, status):
@@ -555,6 +569,7 @@ class Forgets(Blind):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("first_failure_is_enough", "conform")
 def test_a_flawed_process_is_not_cleared_by_being_stopped_early(quorate):
     Path("workers.py").write_text(WORKERS + FORGETS)
@@ -563,6 +578,7 @@ def test_a_flawed_process_is_not_cleared_by_being_stopped_early(quorate):
     assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (1, True)
 
 
+@quick_cases("OneCallDown-processes end with count=1")
 @pytest.mark.parametrize(
     ("name", "reason"),
     [
@@ -593,6 +609,7 @@ RACES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("race", [*when_deep(None, "in the worker"), "in the store"])
 def test_both_races_of_the_job_service(quorate, race):
     shutil.copytree(project_named("jobs"), ".", dirs_exist_ok=True)
@@ -607,6 +624,7 @@ def test_both_races_of_the_job_service(quorate, race):
     assert not race or ("overlap, and no order" in ran.out and "worker.py:32" in ran.out)
 
 
+@pytest.mark.slow
 def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorate):
     manifest = """
         model = { name = "seat", spec = "seat:Seat", title = "A seat" }
@@ -684,6 +702,7 @@ class BacksOff(Crossed):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "status"), [("Crossed", 0), ("BacksOff", 1)])
 @pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_deadlock_is_looked_for_in_the_code_beside_a_heartbeat(quorate, name, status):
@@ -693,6 +712,7 @@ def test_a_deadlock_is_looked_for_in_the_code_beside_a_heartbeat(quorate, name, 
     assert ran.status == status, ran.out
 
 
+@pytest.mark.slow
 def test_the_claims_are_judged_in_the_state_that_a_race_leaves(conform, quorate):
     once = """
     @invariant

@@ -17,6 +17,7 @@ pytest.importorskip("psycopg")
 PROJECT = Path(__file__).parent / "payouts"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "has_one_relay", "words"),
     [

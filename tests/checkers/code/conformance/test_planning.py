@@ -57,6 +57,7 @@ def optimum(moves: CoverageGraph) -> int:
     return moves.number + int(cost)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(60))
 def test_all_moves_are_made_in_few_steps(seed: int) -> None:
     moves = some_graph(seed)
@@ -68,6 +69,7 @@ def test_all_moves_are_made_in_few_steps(seed: int) -> None:
     assert best <= steps <= 1.4 * best + 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(60))
 def test_what_is_wanted_is_made_without_what_cannot_be_used(seed: int) -> None:
     moves = some_graph(seed)

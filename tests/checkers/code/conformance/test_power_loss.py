@@ -10,7 +10,7 @@ from quorate.tests.depth import when_deep
 
 __all__ = ["folders_in_memory", "intercepted_once", "own_imports", "quorate"]
 
-pytestmark = pytest.mark.usefixtures("folders_in_memory", "no_lines_are_blamed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("folders_in_memory", "no_lines_are_blamed")]
 
 COUNTER = """
 import asyncio, os, tempfile

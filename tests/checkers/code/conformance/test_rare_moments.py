@@ -10,6 +10,8 @@ from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
 SPEC = """

@@ -50,6 +50,7 @@ def replayed(quorate, found, against):
 EVERY_WAY = [*product(["blocking", "threaded", "async"], [True, False])]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("style", "hosts"), by_depth([("async", True)], EVERY_WAY))
 def test_a_crash_drops_only_its_own_connections_and_runs_no_finally(quorate, tested, style, hosts):
     right = tested("crashes", style, hosts=hosts)
@@ -62,6 +63,7 @@ def test_a_crash_drops_only_its_own_connections_and_runs_no_finally(quorate, tes
     assert replayed(quorate, wrong, wrong) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("style", ["async", *when_deep("threaded")])
 def test_a_step_overtakes_another_between_two_requests(quorate, tested, style):
     right = tested("overlaps", style)
@@ -71,11 +73,13 @@ def test_a_step_overtakes_another_between_two_requests(quorate, tested, style):
     assert [replayed(quorate, wrong, code) for code in (wrong, right)] == [1, 0]
 
 
+@pytest.mark.slow
 def test_code_that_blocks_the_loop_is_told_to_use_threads(tested):
     (doubt,) = tested("transitions,overlaps", "blocking", lock="")["doubts"]
     assert "threaded = True" in doubt["remedy"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "complaint"),
     [
@@ -101,6 +105,7 @@ def test_two_statements_in_autocommit_race(tested, lock):
     assert ["no order of these steps" in text for text in found] == ([] if lock else [True])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("excuse", ["sold out", *when_deep("try again")])
 def test_an_excuse_that_means_something_else_is_a_doubt(quorate, database, monkeypatch, excuse):
     shutil.copytree(HERE / "seats", ".", dirs_exist_ok=True)

@@ -13,7 +13,7 @@ from quorate.tests.harness.servers.fixtures import database, intercepted
 __all__ = ["database", "intercepted"]
 
 psycopg = pytest.importorskip("psycopg")
-pytestmark = pytest.mark.usefixtures("intercepted", "no_lines_are_blamed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("intercepted", "no_lines_are_blamed")]
 SCHEMA = "CREATE TABLE lease AS SELECT '' AS holder, '-infinity'::timestamptz AS until"
 TAKE = (
     "UPDATE lease SET holder = %(me)s, until = now() + '1 day'"

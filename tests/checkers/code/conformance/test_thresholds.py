@@ -129,6 +129,7 @@ def larger(code, threshold=14, make=instantiate):
     return run_larger(lambda one: make(Guests, one), small, code, (), runs=96, threshold=threshold)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make", [instantiate, *when_deep(under_cpython)])
 def test_a_lost_second_page_is_found_shrunk_and_repeated(make):
     instance, group = larger(ReadsOnePage(), make=make).finding
@@ -137,10 +138,12 @@ def test_a_lost_second_page_is_found_shrunk_and_repeated(make):
     assert follow(group.trace, ReadsOnePage(), ir=instance.ir).step == 16
 
 
+@pytest.mark.slow
 def test_the_usual_sizes_miss_it():
     assert larger(ReadsOnePage(), threshold=0).finding is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [RefusesWhenFull, IgnoresWhenFull])
 def test_a_capacity_at_the_threshold_is_a_doubt(code):
     found = larger(code())
@@ -148,6 +151,7 @@ def test_a_capacity_at_the_threshold_is_a_doubt(code):
     assert [(one.kind, one.is_doubt) for one in found.omissions] == [(OmissionKind.FULL, True)]
 
 
+@pytest.mark.slow
 def test_a_loss_at_the_threshold_is_not_taken_for_a_capacity():
     assert larger(BreaksWhenFull()).finding.instance.parameters["guests"] == 15
 

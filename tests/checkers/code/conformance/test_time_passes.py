@@ -7,6 +7,7 @@ import pytest
 
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.depth import quick_cases
 
 __all__ = ["intercepted_once", "own_imports", "quorate"]
 
@@ -70,6 +71,7 @@ def failure(quorate, found):
     return group["reason"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "spec"),
     [
@@ -92,12 +94,14 @@ def test_a_right_loop_leaves_no_doubt_and_makes_progress(tested, code, spec):
     assert found["evidence"]["lines_ran"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", ["Within", "Guarded", "Typed"])
 def test_a_heartbeat_may_go_past_a_bound(tested, spec):
     found = tested("Beating", f"relay_spec:{spec}")
     assert (found["verdict"], doubts(found)) == ("conforms", {})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "spec"),
     [("Janitor", CLASS), ("Janitor", MODULE), ("BeatingJanitor", "relay_spec:Typed")],
@@ -113,10 +117,12 @@ def test_a_change_that_the_spec_lacks_is_a_doubt_of_the_new_rules(tested, code, 
     assert ("Janitor.tidy" in doubt["text"], doubt["since"]) == (True, "0.4")
 
 
+@pytest.mark.slow
 def test_a_hidden_change_shows_in_the_next_step(tested):
     assert "put() fails afterwards" in doubts(tested("Hidden"))["undecided_step"]["text"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("strict", "status"), [("true", 0), ('"0.4"', 3)])
 def test_an_accepted_loop_hides_no_janitor_under_the_new_rules(quorate, tested, strict, status):
     tested("Janitor", MODULE)
@@ -129,6 +135,7 @@ def test_an_accepted_loop_hides_no_janitor_under_the_new_rules(quorate, tested, 
     assert "the code's timers change stored" in " ".join(ran.out.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "spec"),
     [("Harmful", CLASS), ("Harmful", MODULE), ("HarmfulLater", CLASS), ("Callback", CLASS)],
@@ -139,6 +146,7 @@ def test_a_timer_that_breaks_a_claim_fails(quorate, tested, code, spec):
     assert found["claims"]["broken"] == ["only_stored"]
 
 
+@quick_cases("TimingOut-Outbox.tla")
 @pytest.mark.parametrize("spec", [CLASS, MODULE])
 @pytest.mark.parametrize("code", ["Idle", "NoRetry", "Once", "TimingOut"])
 def test_a_fair_step_must_be_taken_each_time(quorate, tested, code, spec):
@@ -148,12 +156,14 @@ def test_a_fair_step_must_be_taken_each_time(quorate, tested, code, spec):
     )
 
 
+@pytest.mark.slow
 def test_a_task_that_dies_fails(quorate, tested):
     assert "raised KeyError: 'no such row' (relays.py:" in failure(
         quorate, tested("Dying", CLASS, ())
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "harm"), [("Harmful", "breaks only_stored"), ("Dying", "KeyError")]
 )
@@ -162,6 +172,7 @@ def test_without_automatic_the_adapter_may_be_to_blame(tested, code, harm):
     assert (harm in doubt["text"], doubt["since"]) == (True, "0.4")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", ["NoRetry", "Once", "TimingOut"])
 def test_progress_is_only_demanded_of_automatic_actions(tested, code):
     found = tested(code)
@@ -169,15 +180,18 @@ def test_progress_is_only_demanded_of_automatic_actions(tested, code):
     assert "all_sent" in found["not_checked"][0]
 
 
+@pytest.mark.slow
 def test_a_fair_step_that_cannot_be_demanded_is_named(tested):
     limits = tested("NoRetry", automatic=("lose",))["limits"]
     assert any("always takes send by itself" in limit["text"] for limit in limits)
 
 
+@pytest.mark.slow
 def test_a_timer_that_never_gets_to_fire_is_named(tested):
     assert "Relay.run" in doubts(tested("Relay", stages="guards"))["pending_work"]["subject"]
 
 
+@pytest.mark.slow
 def test_a_misspelt_action_is_named(tested):
     subjects = [limit["subject"] for limit in tested("Relay", automatic=("sned",))["limits"]]
     assert "`sned` in `automatic`" in subjects

@@ -39,6 +39,7 @@ case_of = cache(sampling.case_of)
 pytestmark = pytest.mark.usefixtures("shared_interception")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [*SAMPLE, *VARIED], ids=lambda seeds: str(seeds[0]))
 def test_no_rule_is_breached(seeds, tmp_path):
     cases = [case_of(seed) for seed in seeds]
@@ -81,6 +82,7 @@ def test_the_varied_sample_has_each_family_of_cases():
     assert {case.truth.is_harmful for case in remembering} == {True, False}
 
 
+@pytest.mark.slow
 def test_a_campaign_without_its_guards_is_caught(tmp_path, monkeypatch):
     subject = case_of(55).subject
     case = replace(
@@ -98,6 +100,7 @@ def test_a_campaign_without_its_guards_is_caught(tmp_path, monkeypatch):
     assert list(map(str, breaches)) == ["rule 1, conform: harmful code passes"]
 
 
+@pytest.mark.slow
 def test_a_crash_that_may_lose_from_an_unmarked_network_names_it(tmp_path):
     case = case_of(1172)
     with project_in(tmp_path / "project", case.subject) as project:
@@ -107,6 +110,7 @@ def test_a_crash_that_may_lose_from_an_unmarked_network_names_it(tmp_path):
     assert [guess.subject for guess in guesses] == ["`network` is taken to be a network"]
 
 
+@pytest.mark.slow
 def test_a_task_that_sends_while_its_pool_job_writes_fails(tmp_path, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=100")
     case = case_of(8049)
@@ -116,6 +120,7 @@ def test_a_task_that_sends_while_its_pool_job_writes_fails(tmp_path, monkeypatch
     assert "a job of a thread pool is unfinished" in found.divergences[0].reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_module", [True, *when_deep(False)])
 def test_a_step_that_uses_up_the_last_crash_is_struck_all_the_same(tmp_path, is_module):
     """Only an unsent message is no half step. One that is sent before the writes is."""

@@ -13,7 +13,7 @@ from quorate.checkers.code.histories.models import MODELS
 from quorate.checkers.code.histories.search import LinearizationSearch
 from quorate.tests.checkers.code.histories.brute_force import has_order
 from quorate.tests.checkers.code.histories.generated import OPERATIONS, history, mutated
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 
 BUDGET = HistoryBudget(memory=8 << 30)
 MIXES = [
@@ -100,6 +100,7 @@ def small(model, size):
             ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "size"),
     by_depth(
@@ -118,6 +119,7 @@ def test_all_small_histories(model, size):
     assert seen == {True, False}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "operations"), MIXES)
 def test_generated_and_mutated_histories(model, operations):
     seen = Counter()
@@ -129,12 +131,14 @@ def test_generated_and_mutated_histories(model, operations):
     assert min(seen[True], seen[False]) > 10
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "operations"), MIXES)
 def test_histories_beyond_brute_force(model, operations):
     for events in cases(model, operations, by_depth(25, 600), (10, 22)):
         assert len(set(verdicts(events, model).values())) == 1, events
 
 
+@quick_cases("1-False-queue-None", "1-True-key-value-None")
 @pytest.mark.parametrize(("model", "operations"), MIXES)
 @pytest.mark.parametrize(("keys", "long"), [(1, False), (2, False), (1, True)])
 def test_the_prefix_is_the_longest_and_the_conflict_is_one(
@@ -162,6 +166,7 @@ def test_the_prefix_is_the_longest_and_the_conflict_is_one(
             assert "cannot be ordered" in str(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", OPERATIONS)
 def test_sequential_consistency(model):
     seen = Counter()
@@ -188,6 +193,7 @@ def test_the_kernel_stays_within_its_arrays(monkeypatch):
                 assert bool(found) == has_order(events, model, sequential=sequential)
 
 
+@pytest.mark.slow
 def test_a_long_queue_with_repeated_items():
     events = history(Random(0), "queue", 2000, 10, values=3)
     found = check_history(events, "queue")
@@ -211,6 +217,7 @@ def test_a_conflict_has_the_dequeue_that_keeps_an_item_from_an_open_one():
     assert not has_order(events, "queue", required=calls)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", [-40, 40])
 def test_a_long_counter_has_a_short_conflict(error):
     events = history(Random(0), "counter", 3000, 5, values=4, operations=("add", "read"))
@@ -219,6 +226,7 @@ def test_a_long_counter_has_a_short_conflict(error):
     assert 0 < len(check_history(events, "counter").conflict) <= 2
 
 
+@pytest.mark.slow
 def test_more_clients_than_a_word_has_bits():
     calls = [{"process": n, "type": "invoke", "f": "add-and-get", "value": 1} for n in range(150)]
     answers = [one | {"type": "ok", "value": 150 - one["process"]} for one in calls]

@@ -45,6 +45,7 @@ ARGUMENTS = {"compare-and-set": [None, 5], "txn": [["w", "k", 5]], "add": 5, "en
 ARGUMENTS |= dict.fromkeys(("cas", "compare_and_set"), ARGUMENTS["compare-and-set"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answer", [{"succeeded": False}, 77, "error", [[7], [7]]], ids=str)
 @pytest.mark.parametrize("model", MODELS)
 def test_no_operation_passes_with_a_made_up_answer(model, answer):

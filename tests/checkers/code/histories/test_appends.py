@@ -63,6 +63,7 @@ def transactions(chance, size, *, values, wrong, lost, texts=False, alone=False)
     return events
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("alone", [False, True])
 @pytest.mark.parametrize("texts", [False, True])
 @pytest.mark.parametrize("values", [None, 3])
@@ -80,6 +81,7 @@ def test_the_verdict_and_the_prefix_are_those_of_brute_force(alone, texts, value
     assert min(seen[True], seen[False]) > 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["ok", "info"])
 @pytest.mark.parametrize("texts", [False, True])
 @pytest.mark.parametrize("in_transactions", [False, True])

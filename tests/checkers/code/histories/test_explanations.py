@@ -93,6 +93,7 @@ def kind_if_true(sentence, every, size, model, first):
     return "other"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [*OPERATIONS, "txn"])
 @pytest.mark.parametrize("with_past", [False, True])
 def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, monkeypatch):
@@ -130,6 +131,7 @@ def test_the_conflict_has_no_order_and_each_sentence_is_true(model, with_past, m
     assert kinds["past"] or not with_past
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "options"),
     [

@@ -24,6 +24,7 @@ def loaded():
     native.load()
 
 
+@pytest.mark.slow
 def test_the_memory_limit():
     found = check_history(HARD, "counter", max_memory=8 << 20)
     assert (found.word, found.right) == ("not decided", 81)
@@ -38,6 +39,7 @@ def test_the_time_limit_is_looked_at_within_the_search(manual_clock):
     assert 0 < found.configurations < 1_000_000
 
 
+@pytest.mark.slow
 def test_a_hard_key_hides_no_wrong_one():
     wrong = [event(99, kind, "read", 5, "easy") for kind in ("invoke", "ok")]
     found = check_history(HARD + wrong, "counter", max_memory=16 << 20)

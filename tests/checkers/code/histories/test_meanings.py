@@ -80,6 +80,7 @@ class Election(Spec):
         return {one: one == self.leader for one in self.servers}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "right", "wrong"),
     [

@@ -75,6 +75,7 @@ def lines(*events, **more):
     return "".join(json.dumps(dict(zip(keys, one, strict=False)) | more) + "\n" for one in events)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", FORMS)
 def test_every_form_reads_alike_however_it_was_saved(form, tmp_path):
     text = FORMS[form]
@@ -90,6 +91,7 @@ def test_every_form_reads_alike_however_it_was_saved(form, tmp_path):
         assert facts(judged(tmp_path, content)) == clean
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", ["json", "edn", "log"])
 def test_a_last_line_that_is_cut_anywhere_is_refused_or_left_out(form, tmp_path):
     write = {"json": json.dumps, "edn": as_map, "log": as_logged}[form]
@@ -262,6 +264,7 @@ def test_plain_lines_of_edn_read_as_the_parser_reads_them():
         assert read(lines) == slowly, lines
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not PUBLIC.is_dir(), reason="the public histories are not beside the clone")
 def test_public_histories_have_their_verdicts():
     table = (PUBLIC / "etcd" / "verdicts.tsv").read_text().splitlines()

@@ -121,6 +121,7 @@ def run(*calls, **more):
     ]
 
 
+@pytest.mark.slow
 def test_a_spec_agrees_with_brute_force():
     chance = Random(0)
     model = SpecModel(Fifo)

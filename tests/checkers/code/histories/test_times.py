@@ -69,6 +69,7 @@ def as_events(whole):
     return events
 
 
+@pytest.mark.slow
 def test_equal_times_have_one_meaning():
     seen = set()
     for seed in range(by_depth(120, 20_000)):

@@ -30,6 +30,7 @@ def test_a_failure_is_shown_saved_and_repeated(quorate):
     assert again.out.partition("\nagain")[0] == ran.out.partition("\n\nfound in run")[0]
 
 
+@pytest.mark.slow
 def test_a_schedule_of_version_1_repeats(quorate):
     kept = "--schedule", HERE / "version-1.schedule.json", "--json", "-"
     assert "sold twice" in quorate("interleave", f"{PROGRAMS}:sold_twice", *kept).json["reason"]
@@ -68,6 +69,7 @@ def test_a_damaged_schedule_is_refused(quorate, change):
     assert quorate("interleave", f"{PROGRAMS}:sold_once", "--schedule", "s.json").status == 2
 
 
+@pytest.mark.slow
 def test_the_order_of_a_set_of_strings_repeats_in_a_new_process(tmp_path):
     (tmp_path / "p.py").write_text(
         "async def f():\n    assert not {*'abcdefghijkl'}, {*'abcdefghijkl'}"
@@ -92,6 +94,7 @@ PUBLIC = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("program", "racy", "repaired"), by_depth([(*PUBLIC[2][:2], None)], PUBLIC)
 )
@@ -115,6 +118,7 @@ def test_a_named_release_wins_over_the_dependency_of_another(tmp_path, monkeypat
         assert sys.path[0] == str(tmp_path / "db-pool")
 
 
+@pytest.mark.slow
 def test_replay_takes_the_hash_seed_of_a_trace(tmp_path):
     trace = (HERE.parent / "conformance/earlier_traces/WrongAnswer.itf.json").read_text()
     (tmp_path / "t.itf.json").write_text(re.sub(r'"hash_seed": "\d*"', '"hash_seed": "7"', trace))

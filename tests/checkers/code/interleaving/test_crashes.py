@@ -31,7 +31,7 @@ from quorate.tests.checkers.code.interleaving.test_disks import (
     ran,
     runs,
 )
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 
 pytestmark = pytest.mark.usefixtures("folders_in_memory", "first_failure_is_enough")
 RUNS = by_depth(12, 40)
@@ -66,6 +66,7 @@ def kinds(found):
     return [omission.kind for omission in found.omissions]
 
 
+@quick_cases("with_a_thread-by_many-journal_mode = delete")
 @pytest.mark.parametrize(
     ("host", "move", "pragma"),
     by_depth(
@@ -84,6 +85,7 @@ def test_a_kill_ends_the_transaction_on_a_connection_that_the_host_was_given(mov
     assert_quiet(shared, True, faults=("kill=call",))
 
 
+@pytest.mark.slow
 def test_nobody_waits_for_a_thread_that_has_caught_the_death_of_its_host():
     async def node(work):
         stop = threading.Event()
@@ -120,6 +122,7 @@ def test_a_crash_comes_after_the_last_commit():
     assert_quiet(crashing.outbox, True)
 
 
+@pytest.mark.slow
 def test_a_commit_that_sqlite_does_not_sync_is_a_doubt_only_if_the_power_can_fail():
     program = bank, call, by_commit, True, "synchronous = off"
     found = searched(*program, faults=["crash=call"], schedules=RUNS)
@@ -127,6 +130,7 @@ def test_a_commit_that_sqlite_does_not_sync_is_a_doubt_only_if_the_power_can_fai
     assert_quiet(*program, faults=("kill=call",))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pragma", [*JOURNALS, *when_deep("journal_mode = truncate")])
 def test_a_folder_that_sqlite_syncs_keeps_its_names(pragma):
     assert_quiet(crashing.private_database, pragma)
@@ -155,6 +159,7 @@ def test_our_own_log_in_sqlite_loses_nothing():
     assert_quiet(durable.on_a_host, work, faults=(*CRASHES, "zeros"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("host", "save"), by_depth([*zip(HOSTS, SAVES, strict=False)], [*product(HOSTS, SAVES)])
 )
@@ -195,6 +200,7 @@ def test_a_blob_that_commits_is_a_doubt():
     assert [omission.kind for omission in plain.untried] == [OmissionKind.UNSEEN_WRITE]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", by_depth(HOSTS[1:2], HOSTS))
 def test_zeros_come_only_if_they_are_asked_for(host):
     assert_found(crashing.log, host, False, faults=(*CRASHES, "zeros"))
@@ -224,6 +230,7 @@ def test_zeros_never_replace_synced_bytes(writes, kept, left):
     assert run.schedule.decisions[-1].kind == ("zeros" if 0 in left else "forget")
 
 
+@pytest.mark.slow
 def test_the_result_tells_of_zeros_or_that_they_were_not_tried():
     program = partial(crashing.log, call, False)
     assert kinds(searched(program, faults=["crash=call"], schedules=RUNS)) == [
@@ -238,6 +245,7 @@ def test_the_result_tells_of_zeros_or_that_they_were_not_tried():
         searched(program, faults=["kill=call", "zeros"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("mistake", "needs_power"), [("no sync", True), ("in place", False)])
 def test_a_failure_names_kill_only_if_a_kill_does_not_cause_one(mistake, needs_power):
     for seed in range(by_depth(1, 5)):
@@ -254,6 +262,7 @@ def test_a_kill_is_tried_at_the_last_operation_of_a_long_run():
     assert [number for number in range(300) if last.operation("", "host")] == [299]
 
 
+@pytest.mark.slow
 def test_a_crash_of_an_earlier_release_strikes_at_the_same_point():
     saved = SavedSchedule.read(Path(__file__).with_name("crash-rules-1.schedule.json"))
     crash, loss = interleave(crashing.commits_and_calls, saved=saved).failure.told

@@ -47,6 +47,7 @@ def failure(program, count, faults=FAULTS):
     return next((one.ending.text for one in runs(program, count, faults) if one.ending), None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", [durable.node, durable.node_with_job])
 @pytest.mark.parametrize("work", [append_all, count_up])
 def test_right_code_never_alarms(work, host):
@@ -55,6 +56,7 @@ def test_right_code_never_alarms(work, host):
     assert any(x.kind == "forget" for one in found for x in one.schedule.decisions)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", [durable.node, *when_deep(durable.node_with_job)])
 @pytest.mark.parametrize(
     ("work", "mistake"),
@@ -71,6 +73,7 @@ def test_each_classic_mistake_is_found(work, mistake, host):
     assert " raised " in failure(program, 1000)
 
 
+@pytest.mark.slow
 def test_the_loss_of_a_plain_function_is_shrunk_told_and_replayed():
     program = partial(durable.plainly, "no sync of the folder")
     found = interleave(program, faults=["crash=count_up"], workers=1, time_limit=600)
@@ -83,6 +86,7 @@ def test_the_loss_of_a_plain_function_is_shrunk_told_and_replayed():
     assert interleave(program, saved=saved).failure.told == found.failure.told
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["node_with_job", "own_loop"])
 def test_hosts_die_in_a_loop_of_the_program_and_with_one(host):
     def own_loop(work, *arguments):
@@ -125,6 +129,7 @@ def test_a_kill_loses_only_what_python_has_buffered():
     assert " raised " in failure(partial(on_a_host, append_all, "no flush"), 1000, ("kill=node",))
 
 
+@pytest.mark.slow
 def test_a_thread_can_be_a_host():
     right = list(runs(as_program(durable.served_by_threads), RUNS // 2, ("crash=serve",)))
     assert [one.ending for one in right if one.ending] == []
@@ -277,6 +282,7 @@ def at_random(chance, folder, steps):
                     os.truncate(one, chance.randrange(6))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(4, 500)))
 def test_random_operations_against_copies_of_the_folder(seed):
     copies = []
@@ -311,6 +317,7 @@ def force_entries(folder, acknowledged, _):
             acknowledged.append(number)
 
 
+@pytest.mark.slow
 def test_our_own_log_loses_nothing(monkeypatch):
     monkeypatch.setattr(storage, "_SLACK", 50)  # so that it is also rewritten
     assert failure(partial(on_a_host, force_entries), RUNS) is None

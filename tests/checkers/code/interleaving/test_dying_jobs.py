@@ -14,7 +14,7 @@ from quorate.harness.event_loop.scheduler import DelayChooser
 from quorate.tests.checkers.code.interleaving import dying_jobs
 from quorate.tests.depth import by_depth
 
-pytestmark = pytest.mark.usefixtures("first_failure_is_enough")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("first_failure_is_enough")]
 
 
 def searched(program, host):

@@ -16,6 +16,8 @@ import pytest
 from quorate.checkers.code.interleaving import interleave
 from quorate.tests.depth import by_depth, when_deep
 
+pytestmark = pytest.mark.slow
+
 search = partial(interleave, schedules=1, workers=1, time_limit=600)
 OLDER_POLL = select.poll()
 

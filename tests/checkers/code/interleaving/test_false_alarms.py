@@ -9,6 +9,8 @@ import pytest
 
 from quorate.checkers.code.interleaving import interleave
 
+pytestmark = pytest.mark.slow
+
 
 async def _idle():
     await asyncio.sleep(1)

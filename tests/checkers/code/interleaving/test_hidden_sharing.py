@@ -15,7 +15,7 @@ from quorate.checkers.code.interleaving.reduction import enumeration as reduced
 from quorate.tests.checkers.code.interleaving.threaded import together
 from quorate.tests.depth import when_deep
 
-pytestmark = pytest.mark.usefixtures("first_failure_is_enough")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("first_failure_is_enough")]
 search = partial(interleave, schedules=200, workers=1, time_limit=600)
 
 

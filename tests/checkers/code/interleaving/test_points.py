@@ -20,7 +20,7 @@ from quorate.tests.checkers.code.interleaving import native_calls
 from quorate.tests.checkers.code.interleaving.threaded import together
 from quorate.tests.depth import by_depth, when_deep
 
-pytestmark = pytest.mark.usefixtures("first_failure_is_enough")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("first_failure_is_enough")]
 search = partial(interleave, schedules=300, workers=1, time_limit=600)
 
 BOOKS = """\

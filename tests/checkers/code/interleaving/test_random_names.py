@@ -11,7 +11,7 @@ from quorate.checkers.code.interleaving import interleave
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.tests.checkers.code.interleaving import programs
 
-pytestmark = pytest.mark.usefixtures("shared_interception")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("shared_interception")]
 
 
 @pytest.fixture(autouse=True)

@@ -13,7 +13,7 @@ from quorate.checkers.code.interleaving import interleave
 from quorate.tests.checkers.code.interleaving.native_calls import around
 from quorate.tests.checkers.code.interleaving.threaded import together
 
-pytestmark = pytest.mark.usefixtures("first_failure_is_enough")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("first_failure_is_enough")]
 search = partial(interleave, workers=1, time_limit=600)
 
 

@@ -54,6 +54,7 @@ async def socket_calls(seed):
     return told
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="the sockets are modelled on Linux's")
 @pytest.mark.parametrize("first", range(0, by_depth(40, 2000), 20))
 def test_sockets_answer_as_real_ones(first):

@@ -11,6 +11,8 @@ from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.interleaving import programs
 from quorate.tests.depth import by_depth, sample, when_deep
 
+pytestmark = pytest.mark.slow
+
 RACES = sorted(Path(__file__).parent.glob("races/*.py"))
 DOZEN = sorted(Path(__file__).parent.glob("dozen/*.py"))
 RUNS = by_depth(30, 5000)

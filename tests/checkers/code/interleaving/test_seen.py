@@ -10,6 +10,8 @@ from quorate.checkers.code.interleaving import alarm, interleave, search
 from quorate.tests.checkers.code.interleaving import programs
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.slow
+
 searched = partial(interleave, schedules=300, time_limit=600, workers=1)
 
 

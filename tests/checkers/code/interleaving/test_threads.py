@@ -17,6 +17,8 @@ from quorate.support.processes import ProcessPool
 from quorate.tests.checkers.code.interleaving import threaded
 from quorate.tests.depth import by_depth, shallow_cases, when_deep
 
+pytestmark = pytest.mark.slow
+
 
 def search(program, schedules=600, **options):
     return interleave(program, schedules=schedules, workers=1, time_limit=60, **options)

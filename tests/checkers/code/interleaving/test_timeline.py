@@ -2,6 +2,8 @@
 
 import asyncio
 
+import pytest
+
 from quorate.checkers.code.conformance.probes.probes import projected
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness.event_loop.schedule import Schedule
@@ -18,6 +20,7 @@ class Store:
         return {"count": self.count}
 
 
+@pytest.mark.slow
 def test_a_look_at_the_state_is_not_shown_as_a_jobs_line():
     store = Store()
 

@@ -11,6 +11,8 @@ import pytest
 from quorate.checkers.code.interleaving import interleave
 from quorate.tests.depth import by_depth
 
+pytestmark = pytest.mark.slow
+
 search = partial(interleave, schedules=by_depth(1, 20), workers=1, time_limit=600)
 
 

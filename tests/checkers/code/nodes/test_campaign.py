@@ -73,6 +73,7 @@ def attached(*flaws):
     return NodeTester(instance, Replica.system(), NodeOptions(), flaws)
 
 
+@pytest.mark.slow
 def test_right_code_is_quiet_and_each_check_has_had_work():
     result = run_campaign(attached(), {}, runs=20)
     assert not result.failures
@@ -85,6 +86,7 @@ def test_right_code_is_quiet_and_each_check_has_had_work():
     assert {"crashes", "partitions", "messages lost"} <= set(result.happened)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flaw", "kind", "steps"),
     [
@@ -104,6 +106,7 @@ def test_a_failure_is_shrunk_to_what_it_needs_and_repeats(flaw, kind, steps):
     assert not repeat_schedule(attached(), failure.schedule, failure.name).failures
 
 
+@pytest.mark.slow
 def test_a_frequent_failure_hides_no_other():
     tester = attached("takes_any", "stale_reads", "deaf_after_restart")
     assert len(run_campaign(tester, {}, runs=30, shrinks=False).failures) == 3
@@ -115,6 +118,7 @@ def test_randomness_beyond_the_seed_is_noticed():
     assert not any(failure.repeats for failure in result.failures)
 
 
+@pytest.mark.slow
 def test_the_seed_decides_the_campaign():
     first, same, other = (run_campaign(attached(), {}, runs=4, seed=x).happened for x in (1, 1, 2))
     assert first == same != other
@@ -143,6 +147,7 @@ def test_wrong_answers_are_named_by_their_requests_and_end_the_drawing():
     assert f"#{answer.id}" in failure.text
 
 
+@pytest.mark.slow
 def test_a_saved_crash_is_skipped_once_the_options_forbid_it(monkeypatch):
     flaw = "deaf_after_restart"
     (failure,) = run_campaign(attached(flaw), {}, stops_at_first=True, shrinks=False).failures

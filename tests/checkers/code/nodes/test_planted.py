@@ -14,7 +14,10 @@ from quorate.cli import scaffolding
 PLANTED = Path(planted.__file__).parent
 TEMPLATE = Path(scaffolding.__file__).parent / "template/nodes/python-full/raft.py"
 
-pytestmark = pytest.mark.skipif(not shutil.which("patch"), reason="needs the program `patch`")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(not shutil.which("patch"), reason="needs the program `patch`"),
+]
 
 
 def patches(kind):

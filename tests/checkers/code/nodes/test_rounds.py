@@ -46,6 +46,7 @@ class Hasty(Follower):
     is_hasty = True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "least", "most"), [(Hasty, 0.3, 1), (Follower, 0, 0.2)])
 def test_the_share_of_slow_steps_that_a_crash_follows(code, least, most):
     crashed = []

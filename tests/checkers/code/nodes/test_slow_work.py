@@ -34,6 +34,8 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE
 from quorate.traces.partial_states import IGNORE
 
+pytestmark = pytest.mark.slow
+
 
 class Announcements(CrashRestart):
     replicas: Nodes

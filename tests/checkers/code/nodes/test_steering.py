@@ -34,6 +34,7 @@ def replayed(trace, flaws, servers=None):
         return campaign.replay_trace(tester, "trace", trace)
 
 
+@pytest.mark.slow
 @shallow_cases("R08", "R16")
 @pytest.mark.parametrize(
     "name", ["R01", "R08", "R16", "R25", *when_deep("R07", "R10", "R11", "R18", "R22", "R26")]
@@ -48,6 +49,7 @@ def test_a_trace_is_reproduced_on_the_flawed_core_alone(corpus, name):
     assert not right.steered[0].is_reproduced
 
 
+@pytest.mark.slow
 def test_right_code_is_led_up_to_the_step_at_which_the_flaw_acts(corpus):
     (steered,) = replayed(corpus["R07"], ()).steered
     assert (steered.led, steered.steps) == (6, 7)
@@ -74,6 +76,7 @@ def test_the_lanes_of_a_diagram_do_not_move_steps_to_other_hosts(corpus):
         assert waypoints_of(redrawn, tester.layout) == waypoints_of(trace, tester.layout)
 
 
+@pytest.mark.slow
 def test_a_smaller_cluster_does_not_count_as_led_to_the_end(corpus):
     (steered,) = replayed(corpus["R25"], (), servers=3).steered
     assert steered.led < steered.steps

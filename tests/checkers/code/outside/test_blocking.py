@@ -19,6 +19,8 @@ from quorate.tests.checkers.code.outside import waits
 from quorate.tests.checkers.code.outside.waits import line_of
 from quorate.tests.depth import when_deep
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["intercepted_once"]
 
 IMPATIENT = """

@@ -69,6 +69,7 @@ class DialsAtTheStart(Adapter):
         self.also()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("adapter", "call"),
     [(Adapter, dial), (Adapter, wraps_the_error), (Swallowing, dial), (DialsAtTheStart, dial)],
@@ -88,6 +89,7 @@ def test_the_same_holds_for_a_unix_socket(row):
     assert [*doubts] == [OmissionKind.UNREACHED_SERVER]
 
 
+@pytest.mark.slow
 def test_code_that_does_without_the_server_conforms_with_a_doubt(row, address):
     def tries():
         with suppress(OSError):
@@ -122,6 +124,7 @@ def test_a_server_that_has_not_started_anywhere_refuses(row):
     assert checked(Swallowing(row, partial(dial, f"{row}.socket")))[0] is DIVERGED
 
 
+@pytest.mark.slow
 def test_a_refusal_that_only_a_delay_leads_to_is_no_race(address):
     async def program():
         job = asyncio.create_task(asyncio.to_thread(int))
@@ -141,6 +144,7 @@ def natively(address):
     return link
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("threaded", [False, True])
 def test_a_pass_over_real_connections_has_a_doubt(address, threaded):
     adapter = Adapter(also=lambda: natively(address).close(), threaded=threaded)
@@ -163,6 +167,7 @@ def test_workers_do_not_share_a_real_server(address, monkeypatch):
     assert asked == [2, 1]
 
 
+@pytest.mark.slow
 def test_interleave_has_that_doubt_too(address):
     async def program():
         await asyncio.to_thread(lambda: natively(address).close())
@@ -171,6 +176,7 @@ def test_interleave_has_that_doubt_too(address):
     assert [one.kind for one in found.omissions if one.is_doubt] == [OmissionKind.OUTSIDE_SERVER]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_used", [False, True])
 def test_an_earlier_connection_counts_only_if_it_is_used(row, is_used):
     def round_trip():

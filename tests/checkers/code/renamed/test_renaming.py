@@ -34,6 +34,7 @@ def verdicts(files, renamings, *, is_right):
     return [found[0].before.verdict, *(each.after.verdict for each in found)]
 
 
+@pytest.mark.slow
 @shallow_cases("wrong-*", "right-NoQuorum")
 @pytest.mark.parametrize("sample", SAMPLES, ids=lambda sample: sample.word)
 @pytest.mark.parametrize("is_right", [False, True], ids=["wrong", "right"])
@@ -46,12 +47,14 @@ def test_a_suggestive_word_hides_no_mistake(sample, is_right):
     assert found[0] <= Verdict.DOUBTED if is_right else Verdict.PASSED not in found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [5003, *when_deep(1172, 5125)])
 def test_generated_code_keeps_its_verdict(seed):
     breaches = judge_renamed(case_of(seed)).breaches
     assert not breaches, "\n".join(f"{breach}\n{breach.said}" for breach in breaches)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", by_depth(["stock/sells_one"], BENCHMARKS))
 def test_a_benchmark_project_keeps_its_verdict(name):
     files = benchmark(name)

@@ -80,6 +80,7 @@ class Kept:
         return changes
 
 
+@pytest.mark.slow
 @shallow_cases("raft", "two-phase-commit-system", "multi-paxos")
 @pytest.mark.parametrize("name", SPECS)
 def test_the_judge_agrees_with_the_evaluator(name: str) -> None:

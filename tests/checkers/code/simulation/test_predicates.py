@@ -68,6 +68,7 @@ def verdicts(kind, claim, *values):
         yield None if judge.not_judged else not broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "claim", "good", "bad"),
     [

@@ -165,11 +165,13 @@ def strike_with(workload):
     return strike(target(), [], 0.5, workload=f"own.py:{workload}", until=is_busy)
 
 
+@pytest.mark.slow
 def test_a_workload_without_any_check_shows_nothing():
     headline = summary.headline(strike_with("Unjudged"))
     assert headline == "showed nothing: the workload has no model and no check of its own"
 
 
+@pytest.mark.slow
 def test_a_workload_that_never_reads_what_it_writes_is_a_doubt():
     assert OmissionKind.NO_EFFECT_SEEN.of() in strike_with("Unread").omissions
 
@@ -181,6 +183,7 @@ def test_partitions_of_nodes_that_meet_at_a_fixed_port_show_nothing(side):
     assert not summary.fault_document(found.injected[0])["struck"]
 
 
+@pytest.mark.slow
 def test_a_second_connection_past_the_proxies_and_a_node_without_links_are_doubts(side):
     name = target(ports=[side, "{n1.p}"], count=3, side=side)
     said = "n1 and n2 talk past the proxies; no byte passed a link between n3 and the other nodes"
@@ -190,6 +193,7 @@ def test_a_second_connection_past_the_proxies_and_a_node_without_links_are_doubt
     assert (found.verdict, found.injected[0].struck) == ("no violation found", True)
 
 
+@pytest.mark.slow
 def test_operations_faults_and_patterns_that_came_to_nothing_are_doubts():
     name = target("NoCas", more='events = { files = "*.log", validate = ["--model=raft"] }')
     reset = ScheduledFault(1, "reset", 0.05, 0, ("n1",))
@@ -218,6 +222,7 @@ def test_hardly_a_write(tally, doubt):
     assert bool(too_few_successes(calls, ["read", "write"])) == (not tally.succeeded)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("client", "said"),
     [
@@ -232,11 +237,13 @@ def test_a_wrong_answer_is_an_error_in_the_client(quorate, client, said):
     assert (ran.status, said in " ".join(ran.err.split())) == (2, True), ran.err
 
 
+@pytest.mark.slow
 def test_clients_that_hang_are_a_doubt():
     found = strike(target("Hangs"), [], 0.6, "timeout=0.03")
     assert any("of 5 clients hung in one call" in one for one in doubts(found))
 
 
+@pytest.mark.slow
 def test_the_last_reads_do_not_make_up_for_a_dead_second_half(tmp_path):
     setup = StressSettings(find_target(target(), None, None), 0, Deadline(600))
     # On a stalled machine, the crash may come only in the second half of a short run.
@@ -244,6 +251,7 @@ def test_the_last_reads_do_not_make_up_for_a_dead_second_half(tmp_path):
     assert any(one.verdict == "showed nothing" for one in runs)
 
 
+@pytest.mark.slow
 def test_a_client_may_fill_the_steps_in_place():
     assert not strike(target("InPlace"), [], 0.3, workload="txn-list-append").violated
 
@@ -253,6 +261,7 @@ def test_transactions_on_a_store_that_is_not_empty_get_no_verdict():
         strike(target("Used"), [], 0.3, workload="txn-list-append")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("client", "workload", "doubt"),
     [
@@ -266,12 +275,14 @@ def test_a_violation_that_the_target_may_have_caused_has_a_doubt(client, workloa
     assert [one[: len(doubt)] for one in doubts(found)] == [doubt]
 
 
+@pytest.mark.slow
 def test_an_event_log_that_stays_empty_is_a_doubt():
     name = target(more='events = { files = "e.log" }')
     Path(name).write_text(Path(name).read_text() + 'files = { "e.log" = "" }\n')
     assert '`files = "e.log"` matches only empty files of n1' in doubts(strike(name, [], 0.2))
 
 
+@pytest.mark.slow
 def test_a_client_that_never_reads_a_value_is_suspected():
     found = strike(target("Mute"), [], 0.3, until=is_violated)
     assert doubts(found) == ["no read has returned a value"]
@@ -313,6 +324,7 @@ class Client:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not (shutil.which("redis-server") and find_spec("redis")), reason="no Redis")
 def test_a_healthy_redis_is_not_blamed_for_the_none_of_a_script(quorate):
     Path("client.py").write_text(REDIS)

@@ -76,6 +76,7 @@ def test_the_same_port_carries_tcp(pair):
         assert (far.recv(9), pair.far.recv(9)) == (b"t", b"u")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "arrived"),
     [
@@ -127,6 +128,7 @@ def test_a_held_datagram_dies_with_its_sender(pair):
     assert pair.far.recv(9) == b"new"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("owner", ["n1", UNKNOWN])
 def test_nothing_gets_past_a_cut_or_out_of_a_dying_node(pair, owner):
     pair.owners[pair.near.getsockname()[1]] = owner
@@ -186,6 +188,7 @@ while True:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("quorate")
 @pytest.mark.parametrize("primary", ["{n1.peer}", *when_deep("{n1.public.peer}")])
 def test_a_store_works_through_its_links(primary):
@@ -202,6 +205,7 @@ def test_a_store_works_through_its_links(primary):
     assert OmissionKind.DATAGRAM_FAULTS.of("slow, duplicate") in found.gaps
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("quorate")
 def test_datagrams_past_the_links_are_a_doubt():
     Path("udp.toml").write_text(TARGET.replace("PRIMARY", ""))

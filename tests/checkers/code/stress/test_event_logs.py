@@ -57,6 +57,7 @@ def test_logs_beyond_the_memory_end_at_one_moment(cluster, tmp_path, mebibytes, 
     assert cluster.usage(cluster.served[0]) == (None, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("line", "faults"), [(1, 1), (2, 1), (3, 2), (6, 3), (7, 1), (16, 2)])
 def test_faults_after_the_wrong_event_are_not_blamed(cluster, tmp_path, monkeypatch, line, faults):
     """In each of three seconds there is one fault, and each node logs two lines."""
@@ -92,6 +93,7 @@ def test_the_built_in_nodes_log_more_than_any_memory_holds():
             assert top["parameters"]["max_event_bytes"] > 10**9, name
 
 
+@pytest.mark.slow
 def test_a_target_can_name_the_configuration_of_a_module(tmp_path):
     module = tmp_path / "Flip.tla"
     module.write_text("---- MODULE Flip ----\nVARIABLE x\nInit == x = TRUE\nTurn == x' = ~x\n====")

@@ -54,6 +54,7 @@ def state(process):
         return "Z"
 
 
+@pytest.mark.slow
 @shallow_cases("9")
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, *when_deep(signal.SIGINT)])
 def test_daemons_of_nodes_and_clients_end_with_the_command(number, tmp_path):

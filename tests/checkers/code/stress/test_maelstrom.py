@@ -21,7 +21,7 @@ from quorate.support.limits import Deadline
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike, troubles
 from quorate.tests.depth import when_deep
 
-pytestmark = pytest.mark.usefixtures("quorate")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("quorate")]
 NODE = shlex.join([sys.executable, "-IS", str(Path(__file__).with_name("node.py"))])
 CLONE = Path(os.environ.get("QUORATE_MAELSTROM", "none")).absolute()
 needs_clone = pytest.mark.skipif(not CLONE.exists(), reason="QUORATE_MAELSTROM names no clone")

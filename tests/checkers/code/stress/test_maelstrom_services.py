@@ -56,6 +56,7 @@ def history(service, seed):
         yield event | {"type": "fail" if result is False else "ok"} | read
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("service", "linearizable", "sequential"),
     [("lin-kv", True, True), ("seq-kv", False, True), ("lww-kv", False, False)],
@@ -103,11 +104,13 @@ def counting(words, patience):
     return strike(None, [], 0.3, *settings, maelstrom=f"{COUNTER} {words}", workload="g-counter")
 
 
+@pytest.mark.slow
 def test_a_counter_in_seq_kv_must_write_before_it_reads():
     assert "was acknowledged" in counting("seq-kv", 0.5).complaints[0]
     assert not troubles(counting("seq-kv sync", 60))
 
 
+@pytest.mark.slow
 def test_the_collector_does_not_end_the_reading_of_a_node():
     router = MaelstromRouter(["n0"], 0, complaints := Mock())
     stdin = os.pipe()
@@ -130,6 +133,7 @@ def test_the_collector_does_not_end_the_reading_of_a_node():
     complaints.assert_called_once()
 
 
+@pytest.mark.slow
 def test_the_doubt_reaches_the_verdict():
     assert any("never merge" in str(one) for one in counting("lww-kv", 0.3).omissions)
 
@@ -146,6 +150,7 @@ def test_a_seed_strikes_the_same_positions_under_either_name():
     assert positions("first_node=1")[0] == "n1"
 
 
+@pytest.mark.slow
 def test_a_node_that_counts_from_one_keeps_its_names(quorate, monkeypatch):
     monkeypatch.setattr("quorate.checkers.code.stress.search.FIRST_CHECK", 0.1)
     monkeypatch.setattr("quorate.checkers.code.stress.search._AFTER", 0.5)

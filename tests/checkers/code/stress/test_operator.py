@@ -45,6 +45,7 @@ def test_only_served_nodes_have_an_operator_and_only_on_request():
         etcd.with_faults({"operator": None})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "flaws"),
     [
@@ -61,6 +62,7 @@ def test_old_folders_lose_writes_just_without_the_check_of_identity(name, flaws,
     assert (found.violated, found.exits) == (bool(flaws), [])
 
 
+@pytest.mark.slow
 def test_a_fault_has_struck_just_if_its_process_met_the_cluster(tmp_path, monkeypatch):
     """All end before their processes have started, and the last finds its port taken."""
     for limit in ("_TO_START", "_TO_MEET"):  # Each wait ends as soon as its fault has struck.

@@ -38,6 +38,7 @@ def test_partitions_cut_both_ways_and_spare_the_clients():
         assert one.kind == "delay" or all(CLIENTS not in link for link in back)
 
 
+@pytest.mark.slow
 def test_each_node_has_the_mean_times_that_were_asked_for():
     own = [one for one in some(0, 6000, {"crash": 1.5}) if one.nodes == ("n1",)]
     assert mean(one.lasts for one in own) == pytest.approx(1, 0.1)

@@ -52,6 +52,7 @@ def test_a_name_of_another_program_may_have_a_kind_of_node_and_a_port_in_it(view
     assert views[0].fill(text) == text
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="Redis is not installed")
 @pytest.mark.usefixtures("guide")
 @pytest.mark.parametrize(

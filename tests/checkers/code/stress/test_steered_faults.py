@@ -34,6 +34,7 @@ def steered(model, *settings):
     return with_waypoints(target.with_faults({"steered": 9}))
 
 
+@pytest.mark.slow
 def test_each_trace_has_its_turn():
     target = steered("multi-paxos")
     faults = islice(schedule_of(StressSettings(target, 3, Deadline())), len(target.waypoints))
@@ -45,6 +46,7 @@ def test_a_cluster_that_no_trace_fits_is_refused():
         steered("multi-paxos", "nodes=1")
 
 
+@pytest.mark.slow
 def test_the_crash_of_a_trace_is_in_the_history_and_is_taken_back():
     target = steered("two-phase-commit", "rate=20", "timeout=0.3")
     fault = ScheduledFault(1, "steered", 0, 1, NODES, guide="blocking")
@@ -88,6 +90,7 @@ def test_nodes_hear_and_crash_in_the_order_of_the_trace(manual_clock):
     assert rest[:3] == [(voter, coordinator), ("crash", voter), ("end", voter)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("is_flawed", "timeout"), [(False, 0.3), *when_deep((False, 0.5), (False, 2), (True, 2))]
 )

@@ -77,6 +77,7 @@ def seed_that_crashes(node):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("guide")
 @pytest.mark.parametrize("repeat", by_depth([["--only=1"]], [["--only=1"], []]))
 def test_the_mistake_in_the_guide_is_found(quorate, repeat, request):
@@ -137,6 +138,7 @@ def test_torn_writes_cost_a_correct_log_nothing():
     assert 0 < noticed <= sum(one.torn for one in found.injected)  # A cut may fall between lines.
 
 
+@pytest.mark.slow
 def test_a_run_ends_at_its_limit_and_says_if_it_showed_nothing(quorate):
     Path("log.py").write_text(LOG_STORE.replace("1.0 200", "1.0 500"))
     Path("log.toml").write_text(LOG_TARGET)
@@ -144,6 +146,7 @@ def test_a_run_ends_at_its_limit_and_says_if_it_showed_nothing(quorate):
     assert (ran.status, ran.out[:15]) == (3, "showed nothing:")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["raft", *when_deep("etcd", "zookeeper")])
 def test_a_cluster_survives_a_kill_and_a_partition(name):
     if reason := {"etcd": not shutil.which("etcd") and "no etcd", "zookeeper": missing()}.get(name):
@@ -160,6 +163,7 @@ def test_a_cluster_survives_a_kill_and_a_partition(name):
     ]
 
 
+@pytest.mark.slow
 def test_the_event_logs_show_a_flaw_of_raft(quorate):
     words = "--flaw=vote_not_recorded", "--only=none", "--set=rate=10", "--time-limit=600"
     ran = quorate("stress", "raft", *words)

@@ -28,6 +28,7 @@ write = { path = "/" }
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
@@ -80,6 +81,7 @@ def test_a_wrong_call(quorate, words, message):
     assert (ran.status, message in ran.err) == (2, True), ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", built_in_targets())
 def test_the_built_in_targets_can_be_read(name):
     target = find_target(name, None, None)

@@ -69,6 +69,7 @@ def test_aborted_and_unknown_transactions_raise_no_alarm(workload):
     assert found.outcomes["txn", "info"]
 
 
+@pytest.mark.slow
 def test_an_aborted_transaction_that_is_seen_and_its_saved_history(quorate):
     found = struck("keeps_aborted", "read-committed")
     assert "G1a" in anomalies(found.judgement)
@@ -77,6 +78,7 @@ def test_an_aborted_transaction_that_is_seen_and_its_saved_history(quorate):
     assert (ran.status, "G1a" in ran.out) == (1, True)
 
 
+@pytest.mark.slow
 def test_lost_appends_are_a_doubt_where_the_level_allows_stale_reads():
     found = struck("forgets", "serializable")
     assert not found.violated

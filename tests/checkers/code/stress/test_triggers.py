@@ -194,6 +194,7 @@ client.write = { method = "POST", path = "/{key}", body = "{value}" }
 """
 
 
+@pytest.mark.slow
 def test_a_users_node_dies_between_its_step_and_its_answer(quorate):
     Path("store.py").write_text(STORE)
     Path("store.toml").write_text(TARGET)

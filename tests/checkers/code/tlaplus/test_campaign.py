@@ -18,6 +18,7 @@ CI = "ci", "--stages", "transitions", "--workers", 1
 STEALS = "fence_code.py", "if self.holder is None", "if True"
 
 
+@pytest.mark.slow
 def test_plain_values_agree_in_the_configuration_that_holds():
     assert api.conform("Fence.tla", stages=["transitions"]).status == 0
 
@@ -41,6 +42,7 @@ def test_a_violated_claim_has_its_line_once(quorate, claim, said):
     assert ran.out.count(said.split()[-1]) == 1
 
 
+@pytest.mark.slow
 def test_ci_names_the_stages_that_have_nothing_to_try(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=2")
     change("manifest.toml", "grow =", "# grow =")
@@ -60,6 +62,7 @@ def test_a_variable_that_is_false_is_not_zero(quorate):
     assert "is FALSE in the code, but 0 in the spec" in quorate(*TRANSITIONS).out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("step", "status"), [(1, 0), *when_deep((2, 1))])
 def test_a_program_speaks_plain_json(quorate, step, status):
     change("fence_code.py", "+= 1", f"+= {step}")
@@ -67,6 +70,7 @@ def test_a_program_speaks_plain_json(quorate, step, status):
     assert ran.status == status, ran
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("may_grow", [True, False])
 def test_only_the_listed_constants_grow(quorate, may_grow, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=8")
@@ -78,6 +82,7 @@ def test_only_the_listed_constants_grow(quorate, may_grow, monkeypatch):
     assert ("with MaxToken=2" if may_grow else "`grow` in the manifest") in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bound", sample(["guard", "action constraint", "constraint", "view"], 2))
 def test_code_need_not_keep_the_bounds_of_the_model(quorate, bound):
     if bound == "guard":
@@ -105,6 +110,7 @@ def test_a_stage_without_a_crash_says_so(quorate):
     assert "under [kinds]" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steals", [True, *when_deep(False)])
 def test_ci_replays_a_failing_configuration_on_the_code(quorate, steals):
     if steals:
@@ -119,12 +125,14 @@ def replayed(quorate):
     return quorate("replay", "quorate-traces", "--against", "lock").out
 
 
+@pytest.mark.slow
 def test_the_code_gets_the_constants_of_the_correct_design(quorate):
     check = 'assert (parameters["Careless"], parameters["Clients"]) == (False, 3)'
     change("fence_adapter.py", "return Session()", f"{check}; return Session()")
     assert "the code does not have this mistake" in replayed(quorate)
 
 
+@pytest.mark.slow
 def test_a_run_of_the_correct_design_is_no_mistake(quorate):
     change("Careless.cfg", "PROPERTY NoTheft", "INVARIANT Unused")
     change("manifest.toml", "NoTheft", "Unused")
@@ -141,6 +149,7 @@ def replayed_without_progress(quorate, *, releases, is_claimed=False):
     return replayed(quorate)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_claimed", [False, *when_deep(True)])
 @pytest.mark.parametrize("releases", [True, False])
 def test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed):
@@ -155,6 +164,7 @@ def test_a_counterexample_to_a_nested_formula_is_replayed(quorate, releases):
     assert ("does not have this mistake" if releases else "has this mistake") in out, out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steals", [True, False])
 def test_a_finite_counterexample_to_a_nested_formula_is_replayed(quorate, steals):
     formula = "holder = Nil => [][holder = Nil \\/ holder' = Nil]_holder"
@@ -174,6 +184,7 @@ def test_the_roles_and_arguments_of_a_module():
     assert semantics.argument_values("Acquire") == {"c": list(semantics.node_sets["Clients"])}
 
 
+@pytest.mark.slow
 def test_init_writes_an_instance_for_each_configuration_and_an_adapter_that_runs(quorate):
     assert quorate("init", "Fence.tla").status == 2
     Path("manifest.toml").unlink()
@@ -235,6 +246,7 @@ class Adapter:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cells", "choice", "code", "found"),
     [

@@ -29,6 +29,7 @@ def test_a_habit_gets_the_spelling_that_works(words, advice, capsys):
     assert advice in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_the_fixtures_take_a_configuration(check_spec, check_code):
     module = str(Path("Fence.tla").resolve())
     check_spec(module, cfg="Fence.cfg")
@@ -46,6 +47,7 @@ def test_the_report_of_a_configuration_has_its_code(cfg, names):
     assert [code.instance for code in manifest.implementations] == ["small"]
 
 
+@pytest.mark.slow
 def test_a_mistake_is_known_by_its_constants(quorate):
     change("Careless.cfg", "x, y, z", "c1, c2")
     assert quorate("check", "Fence.tla:Fence.cfg", "--set", "Careless=TRUE").status == 1
@@ -63,11 +65,13 @@ def test_a_misspelt_string_in_a_log_is_named(quorate, part, meant):
     assert f"occurs nowhere in the spec; did you mean '{meant}'?" in ran.out
 
 
+@pytest.mark.slow
 def test_the_advice_of_a_review_has_no_decorator():
     review = api.review("Fence.tla", time_limit=0.01).evidence
     assert not [kind for kind in FindingKind if "@" in review.advice(kind)]
 
 
+@pytest.mark.slow
 def test_a_report_reviews_the_configuration_that_holds():
     text = Path("manifest.toml").read_text(encoding="utf-8")
     change("manifest.toml", text[text.index("[[implementations]]") :], "")

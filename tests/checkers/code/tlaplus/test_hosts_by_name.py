@@ -39,6 +39,7 @@ def guesses(tables=""):
     return [x for x in result.omissions if x.kind is OmissionKind.GUESSED_ROLE]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("quorate")
 @pytest.mark.parametrize(("name", "taken"), [("Clients", "is taken"), ("Guests", "is not taken")])
 def test_a_set_that_may_run_is_named_with_the_lines_that_settle_it(name, taken):

@@ -26,6 +26,7 @@ def judged(*events, **options):
     return api.validate(list(events), "Fence.tla", **options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("key", "right", "wrong"),
     [
@@ -111,6 +112,7 @@ def random_log(instance, chance):
     return lines
 
 
+@pytest.mark.slow
 def test_a_class_gets_the_same_verdicts_with_and_without_the_compiler():
     model = find("two-phase-commit")
     twins = [make(model, model.instances[0].parameters, ()) for make in (build, under_python)]

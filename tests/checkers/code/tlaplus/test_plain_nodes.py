@@ -99,6 +99,7 @@ def nodes_of_steps():
     return {str(label): node_of(label) for label in pickle.loads(pickle.dumps(labels))}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("first", "node"), [('"east"', '"west"'), ("1", "2")])
 def test_what_can_crash_is_a_node(first, node):
     change("Till.cfg", '"east", "west"', f"{first}, {node}")
@@ -115,6 +116,7 @@ def test_without_a_crash_the_name_of_the_set_decides():
     assert nodes_of_steps()['Look("west")'] == '"west"'
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("when", "options", "status"),
     [

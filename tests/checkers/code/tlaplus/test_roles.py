@@ -152,6 +152,7 @@ def campaign(stage, schedules=20):
     return result.status, [x for x in result.omissions if x.kind is OmissionKind.GUESSED_ROLE]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "code", "stage", "name"),
     [(CREDITS, BANK, "overlaps", "Clients"), (ARCHIVE, STORE, "guards", "archivedMessages")],
@@ -170,6 +171,7 @@ def test_a_guess_that_hides_a_bug_gives_the_lines_that_settle_it(body, code, sta
     assert campaign(stage) == (1, [])
 
 
+@pytest.mark.slow
 def test_code_that_needs_no_guess_of_its_nodes_has_no_doubt():
     write(CREDITS, BANK.replace("-= 1", "= 0"))
     assert campaign("overlaps") == (0, [])
@@ -190,6 +192,7 @@ class Service:
 """
 
 
+@pytest.mark.slow
 def test_three_steps_of_a_guessed_node_overlap():
     write(CREDITS, CROWDED_BANK)
     change("roles_adapter.py", "vars(self.service)", "dict(credit=self.service.credit)")
@@ -198,6 +201,7 @@ def test_three_steps_of_a_guessed_node_overlap():
     assert "`Clients`" in doubt.subject
 
 
+@pytest.mark.slow
 def test_a_crash_is_tried_while_steps_of_a_guessed_node_overlap(monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=60")
     write(CREDITS, BUSY_BANK)
@@ -213,12 +217,14 @@ def test_a_crash_is_tried_while_steps_of_a_guessed_node_overlap(monkeypatch):
     assert campaign("crashes") == (1, [])
 
 
+@pytest.mark.slow
 def test_the_network_of_a_delivery_is_derived():
     write(ARCHIVE, STORE)
     declare('[kinds]\nPurge = "deliver"')
     assert campaign("guards")[1] == []
 
 
+@pytest.mark.slow
 def test_a_field_that_spares_a_waiting_guard_is_named():
     write(ARCHIVE, STORE)
     change("Design.tla", r"\cup {m}", r"\cup [id : {m.id}, kind : {1, 2}]")
@@ -315,6 +321,7 @@ def test_init_offers_a_synonym_of_none(quorate):
     assert '# no_value = ["Nobody"]' in Path("Design.manifest.toml").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_a_word_of_a_comment_or_of_the_library_is_no_name_of_a_class(quorate):
     assert quorate("init", "own").status == 0
     spec = Path("own/specs/election.py")
@@ -329,6 +336,7 @@ def races_left_out():
     return limit
 
 
+@pytest.mark.slow
 def test_nobody_has_chosen_that_model_values_are_nodes():
     body = CREDITS.replace("Clients == {1, 2}", "CONSTANT Clients").replace("Clients", "Accounts")
     code = BANK.replace("{1: 1, 2: 1}", "dict(a=1, b=1)")
@@ -363,6 +371,7 @@ class Service:
 """
 
 
+@pytest.mark.slow
 def test_a_guard_that_is_guessed_to_route_meets_messages_outside_the_sample(monkeypatch):
     monkeypatch.setattr("quorate.checkers.code.conformance.guards.proposals._ROUTING_STATES", 0)
     write(VOTES, TELLER)
@@ -371,6 +380,7 @@ def test_a_guard_that_is_guessed_to_route_meets_messages_outside_the_sample(monk
     assert "breaks Safe" in doubt.detail
 
 
+@pytest.mark.slow
 def test_the_stages_share_what_is_derived_of_an_instance(quorate, monkeypatch):
     learnt = Mock(wraps=Network.of)
     monkeypatch.setattr(Network, "of", learnt)

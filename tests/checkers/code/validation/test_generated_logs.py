@@ -17,6 +17,7 @@ FAR = ValidationLimits(states=100_000, unlogged=1000, window=100)
 NEAR = ValidationLimits(states=3, unlogged=2, window=100)
 
 
+@pytest.mark.slow
 def test_generated_specs(monkeypatch: pytest.MonkeyPatch) -> None:
     met: Counter[Verdict] = Counter()
     for seed in range(60):

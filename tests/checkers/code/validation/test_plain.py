@@ -49,6 +49,7 @@ NETWORKS: dict[str, tuple[type[Spec], dict[str, Any]]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sample(NETWORKS, 2))
 def test_logs_are_judged_as_by_the_plain_validator(
     name: str, monkeypatch: pytest.MonkeyPatch

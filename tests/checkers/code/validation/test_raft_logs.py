@@ -44,12 +44,14 @@ def validated(
     return validate(instance(), events, LOG_MAP, order=order)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sample(range(1, 5), 1))
 def test_the_log_of_correct_servers_is_that_of_a_run(seed: int) -> None:
     found = validated(log(seed))
     assert (found.verdict, found.passed, len(found.states)) == (Verdict.VALID, EVENTS, 1)
 
 
+@pytest.mark.slow
 def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
     apart = sorted(log(3), key=lambda line: str(json.loads(line)["node"]))
     assert validated(apart).verdict is Verdict.INVALID
@@ -57,6 +59,7 @@ def test_the_logs_of_the_servers_may_be_joined_in_any_order() -> None:
     assert (found.verdict, found.order) == (Verdict.VALID, EventOrder.CLOCK)
 
 
+@pytest.mark.slow
 @shallow_cases("vote_not_recorded---", "ack_own_last_index---")
 @pytest.mark.parametrize(
     ("flaw", "seed", "action", "difference"),
@@ -126,6 +129,7 @@ def test_what_is_sent_before_it_was_asked_for_is_found() -> None:
     assert validated(lines[: place + BEYOND]).passed == place
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("event", "change"),
     [

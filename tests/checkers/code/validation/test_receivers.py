@@ -63,6 +63,7 @@ instances = [{ name = "two", cfg = "Pings.cfg" }]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("source", [SPEC, AS_DICT], ids=["record", "dict"])
 @pytest.mark.parametrize("guard", ["True", "eval('True')"], ids=["compiled", "not compiled"])
 def test_only_a_delivery_has_to_be_logged_at_the_receiver_that_it_names(guard, source, tmp_path):

@@ -72,6 +72,7 @@ def agree(ir: SpecIR) -> int:
     return count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("many", [64, 1], ids=["as they are", "all collections shared"])
 def test_generated_specs_take_the_same_steps(many: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(persistent, "MANY", many)

@@ -38,6 +38,8 @@ from quorate.tests.checkers.code.validation.brute import (
 )
 from quorate.tests.depth import sample, shallow_cases
 
+pytestmark = pytest.mark.slow
+
 Case = tuple[type[Spec], dict[str, Any], frozenset[str]]
 
 CASES: dict[str, Case] = {

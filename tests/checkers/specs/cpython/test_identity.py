@@ -18,6 +18,7 @@ def doubts(body):
     return [text.splitlines()[int(one.subject.rpartition(":")[2]) - 1] for one in found]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -33,6 +34,7 @@ def test_equal_values_are_a_doubt(body):
     assert "self.a is " in line
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "values", ["Vote(1), Vote(2)", "Vote(1), Ask(1)", "None, None", "1, 1", "[], []", "Vote, Vote"]
 )

@@ -9,6 +9,7 @@ from quorate.language import SpecErrors, choosing
 from quorate.language.cpython import failures
 from quorate.tests.checkers.specs.cpython.runs import CLASSES, RUNS
 from quorate.tests.checkers.specs.cpython.specs import checked, outcome, source
+from quorate.tests.depth import quick_cases
 from quorate.tests.generated.sources import loaded
 
 
@@ -16,11 +17,18 @@ def spec(body):
     return source("\n".join(line.removeprefix(" " * 8) for line in body.splitlines()), CLASSES)
 
 
+@quick_cases(
+    "equal strings of a subclass differ",
+    "a weak reference keeps nothing alive",
+    "a cache of values is no state",
+    "two indexes bound each other",
+)
 @pytest.mark.parametrize(("body", "expected"), RUNS.values(), ids=RUNS)
 def test_a_class_means_what_cpython_does_with_it(body, expected):
     assert outcome(checked(spec(body))) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [
@@ -128,6 +136,7 @@ def test_a_class_without_a_meaning_is_refused(body, words):
         checked(spec(body))
 
 
+@pytest.mark.slow
 def test_a_step_that_does_not_end_is_an_error(monkeypatch):
     monkeypatch.setattr(failures, "PATIENCE", 0.25)
     assert "is still running" in checked(spec("step go():\n    while True: pass")).reason
@@ -140,6 +149,7 @@ def test_a_spec_without_an_end_names_the_variable_that_grows(more):
     assert (result.verdict.value, result.bounds.growing) == ("inconclusive", ("n",))
 
 
+@pytest.mark.slow
 def test_a_chain_of_objects_without_an_end_is_inconclusive():
     result = checked(spec("head = None\nstep go(): self.head = Link([[[[[[self.head]]]]]])"))
     assert (result.verdict.value, "nesting of objects" in result.reason) == ("inconclusive", True)

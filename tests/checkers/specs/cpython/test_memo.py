@@ -146,6 +146,7 @@ def assert_as_afresh(text, most):
     assert len(states) > 8
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", PORTABLE + OTHERS + OF_SETS)
 def test_a_remembered_step_is_the_step_that_would_run(body):
     assert_as_afresh(with_steps(SETS if body in OF_SETS else INSTANCES, [body]), by_depth(14, 300))
@@ -157,6 +158,7 @@ def test_so_it_is_among_other_steps(seed):
     assert_as_afresh(with_steps(head, random.Random(seed).sample(bodies, 4)), by_depth(20, 300))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(3, 40)))
 def test_nested_instances_have_the_states_that_deepcopy_finds(seed):
     text = with_steps(INSTANCES, random.Random(seed).sample(PORTABLE, by_depth(1, 2)))

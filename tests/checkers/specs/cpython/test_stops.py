@@ -7,6 +7,7 @@ from quorate.checkers.specs.cpython.search import CPythonStateSearch
 from quorate.support.limits import LimitReached
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("error", "is_out"), [(MemoryError, True), (LimitReached, False)])
 def test_a_search_knows_if_it_ran_out_of_memory(error, is_out, monkeypatch):
     searches = []

@@ -17,7 +17,7 @@ from quorate.language.cpython_fallback import under_cpython
 from quorate.tests import reference_python
 from quorate.tests.checkers.specs.cpython.specs import checked, outcome
 from quorate.tests.checkers.specs.explorer.test_progress_twin import differences
-from quorate.tests.depth import by_depth, sample, shallow_cases
+from quorate.tests.depth import by_depth, quick_cases, sample, shallow_cases
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.progress import progress_source
 from quorate.tests.generated.lists import list_source
@@ -41,6 +41,7 @@ def compared(spec, parameters):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SHARING)
 def test_shared_objects_mean_what_they_mean_in_python(seed):
     result = checked(sharing_source(seed))
@@ -50,6 +51,7 @@ def test_shared_objects_mean_what_they_mean_in_python(seed):
     )
 
 
+@pytest.mark.slow
 def test_the_comparison_finds_the_stores_that_copies_get_wrong():
     wrong = 0
     for seed in SHARING:
@@ -69,6 +71,7 @@ def test_the_comparison_finds_the_stores_that_copies_get_wrong():
     assert wrong >= 2
 
 
+@quick_cases("gfs-upkeep")
 @pytest.mark.parametrize("name", sample(manifests(), 5))
 def test_every_model_takes_the_steps_that_cpython_takes(name):
     model = find(name)
@@ -82,6 +85,7 @@ def test_every_model_takes_the_steps_that_cpython_takes(name):
     assert opinion.states > 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 @pytest.mark.parametrize("generator", [spec_source, dict_source, list_source])
 def test_generated_specs_take_the_steps_that_cpython_takes(generator, seed):
@@ -90,6 +94,7 @@ def test_generated_specs_take_the_steps_that_cpython_takes(generator, seed):
     assert (opinion.difference, opinion.obstacle) == ("", "")
 
 
+@pytest.mark.slow
 @shallow_cases("5", "24")
 @pytest.mark.parametrize("seed", [5, 18, 19, 24, 48])
 def test_claims_of_progress_fare_as_their_definitions_say(seed):
@@ -100,6 +105,7 @@ def test_claims_of_progress_fare_as_their_definitions_say(seed):
     assert list(differences(runs, result)) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "flaws"),
     [

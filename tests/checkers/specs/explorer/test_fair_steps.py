@@ -56,6 +56,7 @@ def is_fair(loop, edges, obligations, word):
     return True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(6, 80)))
 def test_generated_graphs(seed):
     chance = Random(seed)

@@ -16,6 +16,7 @@ def _hash(state: tuple[int, ...]) -> int:
     return int(hash_words(ctypes.addressof(words), len(state))) & MASK
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [2, 3, 4, 5])
 @pytest.mark.parametrize("shift", [0, 24, 52])
 def test_states_that_differ_in_a_few_bits_are_spread(words: int, shift: int) -> None:

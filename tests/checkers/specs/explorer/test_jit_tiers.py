@@ -103,6 +103,7 @@ def explored(spec: Instance, at: int, folder: Path, **options: Any) -> tuple[Che
         return facts(explore(spec, **options)), SwitchThen.calls
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 @pytest.mark.parametrize(
     ("spec", "options"),
@@ -124,6 +125,7 @@ def test_a_switch_at_any_time_changes_nothing(
         assert explored(spec, at, tmp_path, workers=workers, **options)[0] == wanted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("start", sample(range(0, 60, 15), 1))
 def test_generated_specs(start: int, tmp_path: Path) -> None:
     switched = 0
@@ -166,6 +168,7 @@ def impatient(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     kernel_code._ready.update(KERNELS[1])
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_fast_code_is_made_apart_and_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     before = compiled()
@@ -191,6 +194,7 @@ def test_what_is_needed_once_is_not_kept(tmp_path: Path) -> None:
     assert len(list(tmp_path.iterdir())) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_a_search_that_is_done_once_has_no_fast_code_made() -> None:
     spec = Instance.from_ir(two_phase_commit(3))
@@ -208,6 +212,7 @@ def test_where_no_process_can_be_started_fast_code_is_made_here(
     assert taken_over(JitTierUpgrade(before)).expand != before.functions().expand
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_where_the_process_fails_fast_code_is_made_here(monkeypatch: pytest.MonkeyPatch) -> None:
     before = compiled()
@@ -217,6 +222,7 @@ def test_where_the_process_fails_fast_code_is_made_here(monkeypatch: pytest.Monk
     assert taken_over(JitTierUpgrade(before)).expand != before.functions().expand
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_what_a_search_began_and_did_not_need_serves_the_next() -> None:
     spec = Instance.from_ir(two_phase_commit(3))
@@ -277,6 +283,7 @@ def asleep(given: bytes) -> bytes:
     return given
 
 
+@pytest.mark.slow
 def test_another_process_finds_what_was_kept(tmp_path: Path) -> None:
     code = """
 from quorate.checkers.specs.explorer.jit.native import compile_quickly
@@ -289,6 +296,7 @@ print(compile_quickly(two_phase_commit(3)).from_cache)
     assert said == ["False\n", "True\n"]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_fast_kernels_that_a_search_has_begun_are_finished(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(jit_tiers, "LONGER", 0.0)

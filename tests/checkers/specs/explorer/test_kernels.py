@@ -43,6 +43,7 @@ def test_its_machine_code_is_there_too() -> None:
     assert set(some.parent.glob(f"*{some.suffix}")) == wanted, "a kernel was changed: make kernels"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", WIDTHS)
 def test_the_machine_code_is_what_the_bitcode_gives(width: str) -> None:
     if tuple(carried.made_with(width)["llvm"]) != llvm.llvm_version_info:
@@ -51,6 +52,7 @@ def test_the_machine_code_is_what_the_bitcode_gives(width: str) -> None:
     assert code == prebuilt.made(width), f"{width} differs: make kernels"
 
 
+@pytest.mark.slow
 @needs_recent_llvm
 @pytest.mark.parametrize("obstacle", ["", "no AVX2", "another system", "a damaged file"])
 def test_kernels_are_compiled_only_where_the_machine_code_does_not_fit(
@@ -81,6 +83,7 @@ def test_it_is_made_with_the_pinned_versions() -> None:
         assert f"numba=={known['numba']}\n" in pins, "a version was renewed: make kernels"
 
 
+@pytest.mark.slow
 @needs_recent_llvm
 def test_a_check_does_without_numba(tmp_path: Path) -> None:
     code = """

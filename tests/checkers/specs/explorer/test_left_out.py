@@ -74,6 +74,7 @@ CRASHES = "more crashes (most={})"
 SUM = "beyond sum + number < 6"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("most", [0, 1, 2])
 @pytest.mark.parametrize("workers", [1, 2])
 def test_all_that_step_count_the_same(most: int, workers: int) -> None:

@@ -30,6 +30,7 @@ assert all(kept)
 """
 
 
+@pytest.mark.slow
 @needs_recent_llvm
 @pytest.mark.parametrize("triple", ["aarch64-unknown-linux-gnu", "arm64-apple-darwin"])
 def test_a_large_reservation_does_not_come_between_code_and_its_data(triple):

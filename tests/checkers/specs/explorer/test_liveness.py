@@ -186,6 +186,7 @@ def test_a_goal_without_a_value_is_an_error():
     assert (result.verdict, len(result.violations[0].trace)) == (Verdict.ERROR, 4)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [2, 3])
 def test_lassos_depend_neither_on_workers_nor_on_the_edges_kept(seed, monkeypatch):
     instance = progress_instance(seed)
@@ -196,6 +197,7 @@ def test_lassos_depend_neither_on_workers_nor_on_the_edges_kept(seed, monkeypatc
     assert (other.violations, other.properties) == (usual.violations, usual.properties)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_always_possible_agrees_with_networkx(seed):
     chance = Random(seed)

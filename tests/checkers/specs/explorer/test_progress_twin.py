@@ -18,6 +18,8 @@ from quorate.tests.depth import by_depth
 from quorate.tests.generated.ir.progress import nameless_instance, progress_instance
 from quorate.tests.reference_progress import Answer, Judge, Runs
 
+pytestmark = pytest.mark.slow
+
 SEEDS = (5, 18, 19, 24)
 SMALL = 10_000  # states; an instance without a recorded count is tried only with this limit
 KINDS = {kind.value for kind in PropertyKind if kind.of_runs} - {

@@ -27,6 +27,7 @@ from quorate.language import (
     step_witness,
     witness,
 )
+from quorate.tests.depth import quick_cases
 
 LAST = 40
 
@@ -112,6 +113,7 @@ class Late(Spec):
         return Flag(up=self.odd(Where.REFINEMENT))
 
 
+@quick_cases("Where.ACTION")
 @pytest.mark.parametrize("where", Where)
 def test_a_late_mistake_is_found(where: Where, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(symmetry_reduction, "dependences", lambda *_, **__: [])

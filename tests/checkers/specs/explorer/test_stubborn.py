@@ -32,6 +32,7 @@ POP = "require(V); self.r = V.pop(0)"
 WIDE = "Annotated[set[Annotated[int, between(0, 20)]], at_most(3)] = {1}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("swapped", [False, True])
 @pytest.mark.parametrize(
     ("variable", "one", "other", "independent"),
@@ -97,6 +98,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("variable", "bodies", "claims", "verdict"), CASES.values(), ids=CASES)
 def test_nothing_is_lost(variable, bodies, claims, verdict):
     instance = once_each(variable, *bodies, "pass", **claims)
@@ -185,6 +187,7 @@ def test_the_analysis_counts_against_the_time_limit(monkeypatch):
     assert "time ran out" in result.search.partial_order_obstacle
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_counts_do_not_depend_on_workers(symmetry):
     instance = build(registry.find("two-phase-commit"), {"rms": 6}, ())
@@ -207,6 +210,7 @@ def commit(**options):
     return explore(instance, partial_order=True, properties=["AC1"], **options)
 
 
+@pytest.mark.slow
 def test_a_long_analysis_waits_until_the_search_is_large_or_at_its_limit(monkeypatch):
     reduced = commit().distinct_states
     monkeypatch.setattr(choice, "EARLY_WORK", 10)
@@ -225,6 +229,7 @@ def appends():
     return once_each("list[int] = []", *bodies, invariant="len(V) < 25")
 
 
+@pytest.mark.slow
 def test_a_check_that_cannot_reduce_gives_up_once(monkeypatch):
     analyses = []
     analyse = search.rules_of

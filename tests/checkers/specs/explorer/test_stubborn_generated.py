@@ -15,7 +15,7 @@ from quorate.checkers.specs.explorer.lowering.marks import starts
 from quorate.checkers.specs.explorer.partial_order import choice
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
-from quorate.tests.depth import when_deep
+from quorate.tests.depth import quick_cases, when_deep
 from quorate.tests.generated.dicts import dict_source
 from quorate.tests.generated.ir.processes import process_source
 from quorate.tests.generated.ir.specs import random_spec
@@ -78,6 +78,7 @@ def compare_natively(instance, twin, states, seed):
         assert reduced.distinct_states == states
 
 
+@quick_cases("any_ir-seeds2-False-1")
 @pytest.mark.parametrize(
     ("make", "seeds", "natively", "smaller"),
     [

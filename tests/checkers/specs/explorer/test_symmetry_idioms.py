@@ -17,6 +17,8 @@ from quorate.tests.reference_search import reference_search
 
 from .agreement import renamed
 
+pytestmark = pytest.mark.slow
+
 SPEC = """
 from itertools import combinations
 from collections import Counter, defaultdict

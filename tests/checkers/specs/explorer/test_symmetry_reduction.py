@@ -25,6 +25,7 @@ def answers(result: CheckResult) -> tuple[object, ...]:
     return result.verdict, result.properties, lengths, result.claims.witnesses
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "spec", [*REDUCED, *WATCHED, *COMPARED, *OPEN], ids=lambda spec: spec.__name__
 )

@@ -35,6 +35,7 @@ def outcomes(evaluator: IREvaluator, state: State, names: dict[Node, Node]) -> o
     return found
 
 
+@pytest.mark.slow
 def test_no_loop_is_taken_for_symmetric_that_is_not(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

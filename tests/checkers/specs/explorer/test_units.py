@@ -61,6 +61,7 @@ def assert_like_a_whole_module(spec):
     assert in_units.search.coverage == whole.search.coverage
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sample(range(100), 2))
 @pytest.mark.parametrize("small_edit", [0, sys.maxsize], ids=["quick", "medium"])
 def test_actions_that_only_move_are_not_compiled_again(seed, small_edit, built, monkeypatch):
@@ -99,6 +100,7 @@ def test_a_damaged_unit_is_compiled_again(built, tmp_path):
     assert len(built) == 2 * count
 
 
+@pytest.mark.slow
 def test_a_large_spec_gets_medium_code_and_then_fast_code(built, monkeypatch):
     monkeypatch.setattr(units, "usable_cores", lambda: 3)
     instance = Instance.from_ir(two_phase_commit(2))

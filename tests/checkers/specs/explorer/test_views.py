@@ -78,6 +78,7 @@ def plain_levels(subject, depth):
     return tuple(sizes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(4, 100)))
 def test_the_first_state_stands_for_its_view(seed):
     ir = random_spec(seed)
@@ -89,6 +90,7 @@ def test_the_first_state_stands_for_its_view(seed):
     assert explore(subject, max_depth=4, workers=1).search.levels[: len(expected)] == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("store", ["table", "disk", "checkpoint", "parts", "narrow"])
 def test_every_store_keeps_the_hidden_values(store, symmetry, monkeypatch, tmp_path):

@@ -17,6 +17,7 @@ def judged(quorate, text):
     return quorate("measure", "--rates=parts.toml", "--json=-")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(10, 300)))
 def test_every_set_of_failures(quorate, seed):
     chance = random.Random(seed)
@@ -54,6 +55,7 @@ def test_every_set_of_failures(quorate, seed):
     assert all(stage[one] < stage[name] for name, (needs, *_) in parts.items() for one in needs)
 
 
+@pytest.mark.slow
 def test_a_part_can_be_the_measured_model(measure):
     parts = """[dependencies]
     api = { needs = ["store"], fails = "1 / 999 h", repair = "1 h" }

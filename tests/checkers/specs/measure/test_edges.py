@@ -151,12 +151,14 @@ def test_the_records_of_a_class_share_its_probability(measure):
     assert found["share"] == pytest.approx(0.5)
 
 
+@pytest.mark.slow
 def test_a_simulation_that_misses_a_rare_choice_gives_no_share(measure, short_runs):
     rates = RATES + "[choices]\nstep = { 1 = 1e-9 }"
     ran = measure(machine("self.n = choose({0, 1})"), rates, "--share=available", "--max-states=1")
     assert "a choice of step is too rare" in ran.json["refusals"][0]
 
 
+@pytest.mark.slow
 def test_a_simulation_gives_no_share_of_several_parts(measure, short_runs):
     spec = machine("if self.n == 0:\n    self.n = choose({1, 2})\nself.up = self.n == 1")
     ran = measure(spec, UNIFORM, "--share=available", "--max-states=1")

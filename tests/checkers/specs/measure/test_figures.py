@@ -26,6 +26,7 @@ def no_quorum(n, p=DOWN):
     return sum(math.comb(n, k) * p**k * (1 - p) ** (n - k) for k in range((n + 1) // 2, n + 1))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("servers", "symmetry", "states"), [(3, False, 8), (5, False, 32), (5, True, 6)]
 )
@@ -66,6 +67,7 @@ def test_a_sweep_and_the_rates_that_matter(measure):
     assert points[0]["sensitivity"] == {"crash": close(2.01, 1e-3), "restart": close(-1.97, 1e-3)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(3, 60)))
 @pytest.mark.parametrize("scheduled", [False, True])
 @pytest.mark.parametrize("compiled", [False, True])
@@ -79,6 +81,7 @@ def test_a_generated_spec_has_the_share_or_range_of_the_twin(measure, seed, sche
     assert any("not compiled" in note for note in found["notes"]) != compiled
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", [*SMALL, *when_deep(*LARGE)], ids=lambda one: one.asked.name)
 def test_a_model_of_qcomp_has_its_published_value(case):
     found = case.measured()
@@ -86,6 +89,7 @@ def test_a_model_of_qcomp_has_its_published_value(case):
     assert found.figures[case.figure].value == pytest.approx(case.value, rel=0, abs=case.within)
 
 
+@pytest.mark.slow
 def test_a_larger_graph_is_simulated_and_says_so(measure, monkeypatch):
     monkeypatch.setattr("quorate.checkers.specs.measure.simulation._PRECISION", 0.05)
     monkeypatch.setattr("quorate.checkers.specs.measure.simulation._MOST_RUNS", 2000)
@@ -102,6 +106,7 @@ def test_a_larger_graph_is_simulated_and_says_so(measure, monkeypatch):
             assert ends["low"] < exact[name] < ends["high"] < 1.3 * ends["low"], name
 
 
+@pytest.mark.slow
 def test_a_simulation_that_sees_no_failure_gives_no_share(measure, monkeypatch):
     monkeypatch.setattr("quorate.checkers.specs.measure.simulation._MOST_STEPS", 100_000)
     ran = measure(QUORUM, RATES, "--share=available", "--max-states=2")
@@ -117,6 +122,7 @@ def test_an_export_has_rates_labels_and_rewards(measure):
     assert {*wanted, "init s=0 endinit", "s=0 : 0.5;"} <= set(lines)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(2, 40)))
 def test_storm_agrees_on_an_exported_chain(measure, seed):
     stormpy = pytest.importorskip("stormpy", "2", reason="needs `pip install 'stormpy>=2'`")
@@ -161,6 +167,7 @@ class Gossip(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rounds", [1, 2])
 def test_choices_keep_their_weight_under_symmetry_in_loops_and_as_a_list_grows(measure, rounds):
     rates = '[rates]\ntell = "1 s"\nforget = "4 s"\n[choices]\ntell = "uniform"'

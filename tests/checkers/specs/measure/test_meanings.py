@@ -131,6 +131,7 @@ def budgeted(name, *, repaired, extra=""):
     )
 
 
+@pytest.mark.slow
 @EITHER
 @pytest.mark.parametrize(
     ("name", "repaired"), [("flag", True), ("set", True), ("word", True), ("flag", False)]
@@ -241,6 +242,7 @@ def pings(holder, extra="", then="pass"):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("holder", "extra", "share", "doubts"),
     [
@@ -266,6 +268,7 @@ def test_copies_that_a_delivery_only_reads_are_counted_or_named(measure, name, d
     assert kinds(measure(reading, PINGS, "--reach=quiet").json) == ["guessed_budget", *doubts]
 
 
+@pytest.mark.slow
 def test_copies_count_before_an_open_choice_and_in_a_simulation(measure, short_runs):
     choosing = pings("bag", "side: bool = False", "self.side = choose({True, False})")
     assert measure(choosing, PINGS, "--share=quiet").json["share"] == pytest.approx(3 / 8)
@@ -314,6 +317,7 @@ def mean_length(up, down):
     return sum(n * weight for n, weight in enumerate(weights)) / sum(weights)
 
 
+@pytest.mark.slow
 @EITHER
 @pytest.mark.parametrize(
     ("arrive", "serve", "mean"),
@@ -330,6 +334,7 @@ def test_a_rate_that_is_a_method_and_the_mean_of_a_queue(measure, arrive, serve,
     assert (found["mean"], found["doubts"]) == (pytest.approx(mean), [])
 
 
+@pytest.mark.slow
 def test_each_of_several_means_is_answered(measure):
     rates = '[rates]\narrive = "2 / s"\nserve = "busy / s"'
     found = measure(queue(), rates, "--mean=length", "--mean=busy").json["measures"]
@@ -337,6 +342,7 @@ def test_each_of_several_means_is_answered(measure):
     assert [one["mean"] for one in found] == [*alone]
 
 
+@pytest.mark.slow
 def test_a_mean_in_a_simulation_and_an_export(measure, short_runs):
     rates = '[rates]\narrive = "2 / s"\nserve = "busy / s"'
     found = measure(queue(), rates, "--mean=length", "--max-states=1").json

@@ -61,6 +61,7 @@ LISTED = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "entry"), by_depth([one for one in LISTED if one[0] == "gfs-forever"], LISTED)
 )

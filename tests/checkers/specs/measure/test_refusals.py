@@ -47,6 +47,7 @@ UNCOMPILED = "turn: complex = 1j"
 BUDGET_RATES = '[rates]\nfail = "2 s"\nrepair = "1 s"\ntick = "1 s"\n'
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "guard", "extra", "more", "words", "mean"),
     [

@@ -22,6 +22,7 @@ def process_of(rates, size):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(12, 300)))
 @pytest.mark.parametrize("dense", [2, 200])
 def test_each_state_of_a_stiff_chain_lies_in_its_narrow_interval(seed, dense, monkeypatch):
@@ -80,6 +81,7 @@ def test_a_long_queue_neither_overflows_nor_underflows(up):
     ).low == pytest.approx(0.999e-9)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(3, 60)))
 @pytest.mark.parametrize("time", [1e-3, 50.0, 3e7])
 def test_the_probability_by_a_time(seed, time, monkeypatch):
@@ -103,6 +105,7 @@ def test_a_percentile(seed, monkeypatch):
     assert high < low * (1 + 1e-5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("side", [50, *when_deep(120, 775)])
 def test_two_queues_without_drift(side, monkeypatch):
     monkeypatch.setattr(stationary, "_FILL", 0)

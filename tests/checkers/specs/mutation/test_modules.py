@@ -45,6 +45,7 @@ def test_a_survivor_is_shown_as_a_change_of_its_line(quorate):
     assert "Turns-1" in ran.out
 
 
+@pytest.mark.slow
 def test_a_manifest_gives_instances_counts_and_reasons(quorate):
     write_project()
     found = quorate("mutate", "lock", "--json", "-").json
@@ -67,6 +68,7 @@ def test_a_configuration_that_fails_is_refused(quorate):
     assert "is violated without a mistake: Exclusive" in ran.err
 
 
+@pytest.mark.slow
 def test_the_check_for_deadlock_can_be_switched_off(quorate):
     module("Init == x = 0\nNext == x < 1 /\\ x' = 1", "INIT Init NEXT Next")
     assert "add --no-deadlock" in quorate("mutate", "M.tla").err
@@ -89,6 +91,7 @@ def _then_late(search):
     return late
 
 
+@pytest.mark.slow
 def test_only_the_behaviour_is_mutated_and_an_idle_claim_is_named():
     write_case("vote")
     report = api.mutate("M.tla").evidence
@@ -101,6 +104,7 @@ def test_only_the_behaviour_is_mutated_and_an_idle_claim_is_named():
     assert shared == {"Quorums", "Backed"}
 
 
+@pytest.mark.slow
 def test_bounds_and_the_refined_spec_are_not_mutated():
     write_case("queue")
     assert {mutant.place.within for mutant in api.mutate("M.tla").evidence.mutants} == {
@@ -109,6 +113,7 @@ def test_bounds_and_the_refined_spec_are_not_mutated():
     }
 
 
+@pytest.mark.slow
 def test_a_claim_that_another_hides_is_not_empty():
     module(
         "Init == x = 0\nNext == x < 1 /\\ x' = x + 1\nNear == x < 2\nFar == x < 5",
@@ -119,6 +124,7 @@ def test_a_claim_that_another_hides_is_not_empty():
     assert not report.empty_claims
 
 
+@pytest.mark.slow
 def test_a_claim_that_an_assertion_hides_is_not_empty():
     module(
         "Init == x = 0\nNext == x < 1 /\\ x' = x + 1 /\\ Assert(x' = 1, 0)\nNear == x < 2",
@@ -150,6 +156,7 @@ def test_a_changed_claim_notices_what_it_would_notice_unchanged():
     assert by_text(api.mutate("M.tla").evidence)["Low(n) == n <= 1"].noticed == ("Inv",)
 
 
+@pytest.mark.slow
 def test_a_guard_that_is_missing_from_its_claim_too_is_not_called_needless(quorate):
     module(
         "Ok(n) == n # 5 /\\ n # 2\nInit == x = 0\nNext == Ok((x + 1) % 3) /\\ x' = (x + 1) % 3\n"
@@ -161,6 +168,7 @@ def test_a_guard_that_is_missing_from_its_claim_too_is_not_called_needless(quora
     assert "n # 5 /\\ TRUE" in others
 
 
+@pytest.mark.slow
 def test_a_change_may_leave_a_property_fewer_parts():
     module(
         "Some == {n \\in 0..1 : n >= 1}\nNext == x' \\in Some \\cup {1}\n"
@@ -172,6 +180,7 @@ def test_a_change_may_leave_a_property_fewer_parts():
     assert (mutant.outcome, mutant.claims) == ("without effect", ("Live_1", "Live_2"))
 
 
+@pytest.mark.slow
 def test_a_mutant_that_cannot_be_evaluated_is_not_counted(quorate):
     module("Init == x = 1\nNext == x # 0 /\\ x' = (1 \\div x) - 1", ENDING)
     found = quorate("mutate", "M.tla", "--json", "-").json
@@ -180,6 +189,7 @@ def test_a_mutant_that_cannot_be_evaluated_is_not_counted(quorate):
     assert "1 further mutant is invalid" in quorate("mutate", "M.tla").out
 
 
+@pytest.mark.slow
 def test_a_claim_without_a_fair_run_notices_nothing():
     module(
         "Up == x = 0 /\\ x' = 1\nSpec == x = 0 /\\ [][Up]_x /\\ WF_x(x = 0 /\\ x' = 1)\n"
@@ -190,6 +200,7 @@ def test_a_claim_without_a_fair_run_notices_nothing():
     assert mutant.outcome == "undecided"
 
 
+@pytest.mark.slow
 def test_a_mutant_and_a_claim_that_a_limit_leaves_open_are_undecided():
     module(
         "Next == x \\in {0, 1} /\\ x' = x + 1\nSpec == x = 0 /\\ [][Next]_x /\\ WF_x(Next)\n"
@@ -202,6 +213,7 @@ def test_a_mutant_and_a_claim_that_a_limit_leaves_open_are_undecided():
     assert (found["empty_claims"], found["undecided_claims"]) == ([], ["Far"])
 
 
+@pytest.mark.slow
 def test_a_claim_that_only_a_review_can_break_is_not_empty(quorate):
     module(
         "Init == x = 0\nNext == x' = x + 1\nSmall == x < 3\nSame == x\nPositive == x >= 0",
@@ -213,6 +225,7 @@ def test_a_claim_that_only_a_review_can_break_is_not_empty(quorate):
     assert "the assumption that VIEW Same is sound" in out
 
 
+@pytest.mark.slow
 def test_a_change_does_not_run_into_its_neighbours():
     module(
         "Init == x = 0\nNext == x'=x /\\ IF{x}={0}THEN TRUE ELSE x<=-1 /\\ "
@@ -226,6 +239,7 @@ def test_a_change_does_not_run_into_its_neighbours():
     assert not any(mutant.is_invalid or "UNCHANGED" in text for text, mutant in mutants.items())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "is_copy"), [("Step", False), ("Range", True)])
 def test_a_module_with_the_name_of_a_library_is_mutated_or_named(name, is_copy):
     Path("Functions.tla").write_text(
@@ -238,6 +252,7 @@ def test_a_module_with_the_name_of_a_library_is_mutated_or_named(name, is_copy):
     assert any("Functions.tla" in str(omission) for omission in result.omissions) == is_copy
 
 
+@pytest.mark.slow
 def test_a_mutant_may_break_an_assumption_or_have_no_start():
     module(
         "Some == {n \\in 0..1 : n <= 0}\nASSUME Some # {}\n"
@@ -251,6 +266,7 @@ def test_a_mutant_may_break_an_assumption_or_have_no_start():
     assert (empty.outcome, empty.hint) == ("invalid", "there is no initial state in default")
 
 
+@pytest.mark.slow
 def test_a_change_of_fairness_alone_has_an_effect():
     module(
         "Up == x < 1 /\\ x' = 1\nInit == x = 0\nEnds == <>(x = 1)\n"
@@ -260,6 +276,7 @@ def test_a_change_of_fairness_alone_has_an_effect():
     assert by_text(api.mutate("M.tla").evidence)["Up == x < 1 /\\ UNCHANGED x"].noticed == ("Ends",)
 
 
+@pytest.mark.slow
 def test_a_claim_that_a_constraint_leaves_open_still_notices_mutants():
     module(
         "Up == x >= 0 /\\ x' = x + 1\nSpec == x = 0 /\\ [][Up]_x /\\ WF_x(Up)\n"
@@ -273,6 +290,7 @@ def test_a_claim_that_a_constraint_leaves_open_still_notices_mutants():
     assert [doubt.subject for doubt in result.doubts] == ["Grows"]
 
 
+@pytest.mark.slow
 def test_an_algorithm_is_mutated_alike_with_and_without_its_translation():
     write_case("algorithm")
     without = by_text(api.mutate("M.tla").evidence)
@@ -286,6 +304,7 @@ def test_an_algorithm_is_mutated_alike_with_and_without_its_translation():
     assert not any("assert" in text for text in translated)
 
 
+@pytest.mark.slow
 def test_the_options_of_a_translation_are_kept():
     write_case("algorithm")
     edit("M.tla", "fair process", "process")
@@ -296,6 +315,7 @@ def test_the_options_of_a_translation_are_kept():
     assert mutant.change.then == "quorate translate M.tla --options=-wf"
 
 
+@pytest.mark.slow
 def test_a_translation_that_is_out_of_date_is_what_is_mutated():
     write_case("translated")
     edit("M.tla", "await IsFree;", "await owner = 0;")
@@ -323,6 +343,7 @@ def test_mutants_that_the_time_limit_leaves_are_not_survivors(monkeypatch):
     ]
 
 
+@pytest.mark.slow
 def test_a_quick_round_changes_no_verdict(monkeypatch):
     write_case("queue")
     whole = api.mutate("M.tla").evidence.mutants

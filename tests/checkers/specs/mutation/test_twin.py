@@ -23,6 +23,8 @@ from quorate.tests.depth import sample
 
 from .modules import CASES, write_case
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def _in_own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -24,6 +24,8 @@ from quorate.support.limits import Deadline
 from quorate.tests.depth import by_depth
 from quorate.tests.imports import forgetting
 
+pytestmark = pytest.mark.slow
+
 HEAD = """
 from typing import Annotated
 from quorate.language import *

@@ -1,5 +1,6 @@
 """Hypothesis draws a rule's arguments in the order of their names."""
 
+import pytest
 from hypothesis import settings
 from hypothesis.stateful import invariant, run_state_machine_as_test
 
@@ -18,6 +19,7 @@ class Relay(Spec):
         self.last = (worker, peer, onlooker)
 
 
+@pytest.mark.slow
 def test_every_step_is_drawn_whatever_its_arguments_are_called() -> None:
     seen = set()
 

@@ -37,6 +37,8 @@ from quorate.language import (
 )
 from quorate.language.values.labels import Label
 
+pytestmark = pytest.mark.slow
+
 
 class Lease(Spec):
     """A server lends a lock to one client at a time."""

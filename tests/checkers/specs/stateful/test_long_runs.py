@@ -10,6 +10,8 @@ from quorate.checkers.code.simulation import walk
 from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.language import Spec, action, instantiate, invariant, witness
 
+pytestmark = pytest.mark.slow
+
 LARGE = {"servers": 5, "values": 2, "max_term": 4, "max_log": 4, "max_messages": 10}
 
 

@@ -138,6 +138,7 @@ class Chosen(Spec):
         return self.picked != self.nodes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "entry"), FLAWED)
 def test_known_flaws_are_found_in_few_steps(name: str, entry: str) -> None:
     """The manifest has the length that the explorer finds."""
@@ -153,6 +154,7 @@ def test_known_flaws_are_found_in_few_steps(name: str, entry: str) -> None:
     assert expected.length <= len(violation.trace) <= expected.length + 4
 
 
+@pytest.mark.slow
 def test_what_is_found_in_specs_that_nobody_wrote_is_there() -> None:
     """The explorer, asked for the same property, finds it violated too, and in no more steps."""
     found = 0
@@ -231,6 +233,7 @@ def test_choices_and_several_starts_are_in_the_trace() -> None:
     assert [len(label.choices) for label in violation.trace.labels] == [1, 1]
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_runs() -> None:
     instance = instantiate(find("lock-service").spec, {"clients": 2, "max_token": 2})
 

@@ -81,10 +81,12 @@ def compare(instance: Instance) -> int:
     return steps
 
 
+@pytest.mark.slow
 def test_its_steps_are_those_of_the_evaluator(instances: list[Instance]) -> None:
     assert sum(compare(instance) for instance in instances) > 1000
 
 
+@pytest.mark.slow
 def test_its_branches_are_those_that_the_evaluator_takes() -> None:
     for spec, parameters in ((Ring, {"members": 3}), (TwoPhaseCommitSystem, {"participants": 1})):
         instance = instantiate(spec, parameters)

@@ -93,6 +93,7 @@ class Asserting(Failing):
         self.other += 1
 
 
+@pytest.mark.slow
 @both
 @pytest.mark.parametrize(
     ("spec", "name", "lengths"),
@@ -178,6 +179,7 @@ def test_a_run_that_is_too_long_to_shrink_says_so(monkeypatch) -> None:
     assert NOT_SHRUNK in compiled(Safe).omissions
 
 
+@pytest.mark.slow
 def test_generated_specs_fail_exactly_if_the_explorer_says_so() -> None:
     answers = set()
     for seed in range(by_depth(8, 80)):
@@ -191,6 +193,7 @@ def test_generated_specs_fail_exactly_if_the_explorer_says_so() -> None:
     assert answers == {True, False}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["paxos-system/forget_accepted", *when_deep("gfs/version_bumped_after_grant")]
 )

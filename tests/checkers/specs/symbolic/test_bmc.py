@@ -38,7 +38,7 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.results import Status
 from quorate.support.watchdog import deferring_interrupts
-from quorate.tests.depth import sample
+from quorate.tests.depth import quick_cases, sample
 from quorate.tests.generated.ir.specs import random_spec
 
 SPECS = 40
@@ -99,6 +99,7 @@ def two_phase_commit(instance: str = "rms-3") -> Instance:
     return instance_of(model, model.instance(instance))[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "entry"), sample(flawed(), 3), ids=lambda one: one.name)
 def test_flaws_are_found_at_the_same_length(model: Model, entry: InstanceEntry) -> None:
     found = agreed(model, entry, DEPTH).bounded
@@ -106,6 +107,7 @@ def test_flaws_are_found_at_the_same_length(model: Model, entry: InstanceEntry) 
         assert (str(entry.violates), entry.length) in lengths(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "instance"), WHOLE)
 def test_where_no_run_goes_on_all_is_covered(name: str, instance: str) -> None:
     model = find(name)
@@ -114,6 +116,7 @@ def test_where_no_run_goes_on_all_is_covered(name: str, instance: str) -> None:
     assert found.bounded.depth >= found.explored.depth
 
 
+@quick_cases("30", "36")
 @pytest.mark.parametrize("seed", range(SPECS))
 def test_generated_specs(seed: int) -> None:
     compare(Instance.from_ir(random_spec(seed)), None, max_depth=5)
@@ -173,6 +176,7 @@ def test_a_refinement_is_not_for_this_engine() -> None:
     assert found.not_checked[0] == "claims that this engine cannot judge: transaction_commit"
 
 
+@pytest.mark.slow
 def test_what_the_reference_does_not_confirm_is_our_bug(monkeypatch: pytest.MonkeyPatch) -> None:
     model = find("distributed-lock")
     instance, _ = instance_of(model, model.instance("keeps-lock"))
@@ -181,6 +185,7 @@ def test_what_the_reference_does_not_confirm_is_our_bug(monkeypatch: pytest.Monk
         search(instance, max_depth=5)
 
 
+@pytest.mark.slow
 def test_engines_that_disagree_are_an_internal_error(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

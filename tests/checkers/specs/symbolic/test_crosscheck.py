@@ -56,6 +56,7 @@ def test_a_set_of_optional_ints_can_hold_none(engine):
     assert (found.property, len(found.trace)) == ("answered", 2)
 
 
+@pytest.mark.slow
 @engines
 def test_a_result_says_how_far_the_explorer_agrees(engine):
     found = engine(instantiate(Replies), properties=["positive"])
@@ -63,6 +64,7 @@ def test_a_result_says_how_far_the_explorer_agrees(engine):
     assert found.assumptions == ("the explorer agrees on all 4 states",)
 
 
+@pytest.mark.slow
 @engines
 def test_an_explorer_that_stops_early_does_not_agree_on_all_states(engine, monkeypatch):
     monkeypatch.setattr(crosscheck, "STATES", 1)
@@ -83,6 +85,7 @@ def test_a_witness_that_only_the_explorer_finds_is_an_internal_error(monkeypatch
         bmc.search(instantiate(Answered), properties=["any_reply"])
 
 
+@pytest.mark.slow
 @engines
 def test_a_wrong_encoding_is_an_internal_error(engine, monkeypatch):
     monkeypatch.setattr(SmtTransitionSystem, "predicate", lambda *_: SmtPredicate(True, ()))

@@ -141,6 +141,7 @@ def test_the_step_is_out_of_a_state_as_near_to_the_start_as_can_be() -> None:
     assert sorted(waits.values()) == [False, True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [n for n, m in manifests().items() if m.inductive])
 def test_what_a_manifest_calls_inductive_is(name: str) -> None:
     model = find(name)

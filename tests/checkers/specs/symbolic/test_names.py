@@ -122,6 +122,7 @@ class Numbered(Spec):
         return self.at != 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("spec", [Replies, Chosen, Parts, Numbered])
 def test_names_do_not_meet(spec: type[Spec], engine: Engine) -> None:

@@ -39,7 +39,7 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.support.errors import UsageError
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 from quorate.tests.generated.elements import COLLECTIONS, ELEMENTS, elements_instance
 from quorate.tests.generated.ir.specs import random_spec
 
@@ -238,6 +238,7 @@ LARGE = (
 MODELS = by_depth([name for name in manifests() if name not in LARGE][12::12], [*manifests()])
 
 
+@quick_cases("gossip-counter")
 @pytest.mark.parametrize("name", MODELS)
 def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None:
     model = from_manifest(manifests()[name])
@@ -255,6 +256,7 @@ def test_every_model_has_the_successors_that_cpython_computes(name: str) -> None
         assert_same_predicates(formulas, semantics, state)
 
 
+@quick_cases("11")
 @pytest.mark.parametrize("seed", range(SPECS))
 def test_generated_specs_have_the_successors_that_are_computed(seed: int) -> None:
     instance = Instance.from_ir(random_spec(seed))
@@ -271,6 +273,7 @@ PAIRS = [
 """A shallow run has every collection and every element, though not every pair."""
 
 
+@quick_cases("frozenset-int")
 @pytest.mark.parametrize(("collection", "element"), PAIRS)
 def test_collections_keep_optional_mixed_and_unbounded_elements(
     collection: str, element: str

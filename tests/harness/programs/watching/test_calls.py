@@ -51,6 +51,7 @@ def test_the_numbers_are_those_of_the_kernels_headers(machine):
     assert calls.ARCHITECTURES[machine][1] == known["seccomp"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("machine", HEADERS)
 def test_the_filter_pauses_the_listed_calls_and_no_others(machine):
     paused = {x for x in range(500) if decision(machine, x, *[0xFFFF] * 6) == calls.NOTIFY}

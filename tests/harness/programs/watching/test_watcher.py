@@ -60,6 +60,7 @@ def after_a_cut(program, code, lost=None):
         return tree(folder), len(exposed), session.watcher.doubts()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(6, 300)))
 def test_generated_calls_leave_what_they_leave_in_python(program, seed):
     code = f"perform({seed}, '.')"
@@ -140,6 +141,7 @@ os.fsync(outside)"""
     assert "it writes state outside its folder" in str(state)
 
 
+@pytest.mark.slow
 def test_io_uring_is_named_and_loses_nothing():
     apply = "ctypes.CDLL(None).syscall(425, 0, 0); os.write(old, b'45'); answer = {}"
     with puppet(hello=HELLO, start=START, apply=apply, close="answer = {}") as program:

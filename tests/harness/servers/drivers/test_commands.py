@@ -33,6 +33,7 @@ async def main():
 GLOBAL = "sqlalchemy-psycopg", "sqlalchemy-asyncpg", "psycopg-pool", "django"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["psycopg2", *when_deep("psycopg", *GLOBAL)])
 def test_a_saved_race_repeats_in_a_new_process(name, postgres, tmp_path):
     def interleave(*options):

@@ -42,6 +42,7 @@ def value(connection, sql):
         return cursor.description and cursor.fetchone()[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_lazy", [False, True])
 def test_a_global_connection_is_new_in_each_run_and_keeps_its_settings(driver, url, is_lazy):
     @cache
@@ -78,6 +79,7 @@ def test_a_setting_that_cannot_be_copied_whole_is_named(url):
     assert [doubt.kind for doubt in record.doubts()] == [OmissionKind.OLDER_CONNECTION]
 
 
+@pytest.mark.slow
 def test_a_global_connection_keeps_the_setting_that_a_policy_reads(driver, database):
     url = database(f"{SCHEMA}; CREATE POLICY own ON wallet USING (current_setting('a.b') = 'c')")
     with closing(driver.connect(url)) as connection:
@@ -88,6 +90,7 @@ def test_a_global_connection_keeps_the_setting_that_a_policy_reads(driver, datab
         assert value(connection, "SELECT n FROM wallet") == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sql", "expected"),
     [

@@ -16,7 +16,7 @@ from quorate.tests.harness.servers.fixtures import scheduled
 psycopg = pytest.importorskip("psycopg")
 redis = pytest.importorskip("redis")
 
-pytestmark = pytest.mark.usefixtures("intercepted")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("intercepted")]
 
 
 def in_a_thread(function):

@@ -38,6 +38,7 @@ def withdraw(request, database):
     getattr(stack, "close", int)()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("lock", "left", "seconds"), [(False, 1, 5), (True, 0, 10)])
 def test_an_update_is_lost_unless_one_waits_for_the_lock(withdraw, lock, left, seconds):
     async def program():
@@ -62,6 +63,7 @@ def test_the_first_run_of_a_process_is_like_the_later_ones(withdraw):
     assert (first.digest, first.shape.points) == (second.digest, second.shape.points)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("withdraw", ["psycopg2-pool"], indirect=True)
 def test_the_idle_connections_of_many_lives_do_not_pile_up(withdraw):
     async def program():
@@ -74,6 +76,7 @@ def test_the_idle_connections_of_many_lives_do_not_pile_up(withdraw):
     assert scheduled(program) < 27
 
 
+@pytest.mark.slow
 def test_crashes_free_the_lock_and_leak_no_slot_of_a_pool(withdraw):
     async def program():
         for _ in range(3):

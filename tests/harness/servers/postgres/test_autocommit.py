@@ -44,6 +44,7 @@ def more(database, intercepted):
     return database(SCHEMA + MORE)
 
 
+@pytest.mark.slow
 def test_the_commit_is_a_request_of_its_own(url):
     async def program():
         connection = await asyncpg.connect(url, statement_cache_size=0)
@@ -154,6 +155,7 @@ def test_the_last_statement_of_a_pipeline_is_apart_from_its_commit(url, rules, l
     assert scheduled(program, DelayChooser(Schedule(rules=rules))) == [last] * 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "subjects"),
     [

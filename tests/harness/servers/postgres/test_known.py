@@ -53,6 +53,7 @@ def column(admin, sql):
     return {row[0] for row in admin.query(sql)}
 
 
+@pytest.mark.slow
 def test_each_command_of_the_manual_is_known_or_meant_to_be_doubted(admin, superuser):
     (programs,) = column(admin, "SELECT setting FROM pg_config WHERE name = 'BINDIR'")
     command = [Path(programs, "psql"), "--no-psqlrc", "--command", r"\help", superuser]
@@ -115,6 +116,7 @@ def doubts(url, work, **options):
     return "".join(re.sub(r" \(test_known.*?\)", "", doubt.subject) for doubt in found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sql", "subject"),
     [
@@ -132,6 +134,7 @@ def test_a_doubt_names_the_unknown(url, sql, subject):
     assert doubts(url, lambda connection: connection.execute(sql)) == subject
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setting", "is_unknown"), [("exit_on_error", True), ("enable_sort", False)]
 )
@@ -154,6 +157,7 @@ def test_an_unknown_setting_is_named_wherever_it_is_set(
     assert ("unknown setting" in doubts(url, lambda link: link.execute(*request))) is is_unknown
 
 
+@pytest.mark.slow
 def test_a_function_of_an_extension_is_unknown(database, intercepted):
     url = database(
         "CREATE EXTENSION moddatetime; CREATE TABLE stamped (at timestamptz); CREATE TRIGGER stamp "

@@ -43,6 +43,7 @@ def test_a_foreign_nonce_is_refused():
         passwords.scram("secret", lambda _: b"r=other,s=AAAA,i=1")
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(psycopg.pq.version() < 180000, reason="libpq speaks only protocol 3.0")
 def test_a_newer_client_is_offered_protocol_3_0(url):
     assert play(url, ["SELECT 1"], max_protocol_version="3.2") == [(1, 0)]
@@ -82,6 +83,7 @@ def refusing_tls(admin):
         load(original)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("openssl"), reason="openssl is not installed")
 def test_tls_is_never_weaker_than_asked(admin, postgres, intercepted, monkeypatch, tmp_path):
     is_secure = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"

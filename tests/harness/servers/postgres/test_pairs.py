@@ -124,6 +124,7 @@ def scheduled_outcomes(program):
         choices += [[*delayed, later + 1] for later in range(delayed[-1], chooser.requests)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "level"),
     by_depth(

@@ -31,6 +31,7 @@ def url(superuser, database_on, intercepted):
     return database_on(superuser, SCHEMA + MORE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "expected"),
     [
@@ -131,6 +132,7 @@ def test_the_server_chooses_the_version_of_the_protocol(url):
     assert scheduled(version) == version()
 
 
+@pytest.mark.slow
 def test_the_monitor_outlasts_an_idle_session_timeout(superuser, intercepted):
     def program():
         options = {"user": "brief", "password": "briefly", "options": "-c idle_session_timeout=0"}

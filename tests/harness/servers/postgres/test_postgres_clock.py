@@ -74,6 +74,7 @@ def seconds(moment):
     return round((moment - THEN).total_seconds())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "sql",
     [
@@ -246,6 +247,7 @@ def test_nothing_of_ours_stays_in_the_users_database(kept):
         assert "quorate" not in str(connection.execute(stored).fetchall())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("place", "sql", "doubt"),
     [

@@ -135,6 +135,7 @@ def marker(run, _, status):
     run("pytest -q test_marked.py", status)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("commands", "flaw"),
     [

@@ -56,6 +56,7 @@ IN_ONE_QUERY = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_extended", [False, True])
 def test_commits_are_told_from_the_rest(url, is_extended):
     cases = ENDINGS if is_extended else ENDINGS + IN_ONE_QUERY

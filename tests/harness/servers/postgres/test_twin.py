@@ -23,6 +23,7 @@ def plain_database(server):
     return url
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(2, 40)))
 @pytest.mark.parametrize("driver", twin.DRIVERS)
 def test_the_answers_are_those_of_the_plain_server(owner, database_on, driver, seed):

@@ -26,6 +26,7 @@ HOLDER = ["BEGIN", FIRST, 100, "COMMIT"]
 READ = "SELECT n FROM t WHERE id = 1"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "expected"),
     [
@@ -110,11 +111,13 @@ def test_a_deadlock_needs_no_superuser(postgres, intercepted):
     assert play(postgres, *scripts, user="plain", password="plain") == [("40P01", 2), ("", 2)]
 
 
+@pytest.mark.slow
 def test_a_handler_catches_the_deadlock(url):
     found = play(url, ["BEGIN", FIRST, 1, "SELECT careful(2)"], ["BEGIN", SECOND, 1.5, FIRST])
     assert found == [("caught", 2), ("UPDATE 1", 2)]
 
 
+@pytest.mark.slow
 def test_the_server_solves_a_soft_deadlock_without_a_victim(url):
     reader = ["BEGIN", "TABLE notes", 1.4, FIRST]
     queued = ["BEGIN", FIRST, 1.2, "TABLE notes"]
@@ -126,6 +129,7 @@ def appending(digit):
     return f"UPDATE t SET n = 10 * n + {digit} WHERE id = 1 RETURNING n"
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not can_trace_processes(), reason="backends are paused only on Linux")
 @pytest.mark.parametrize("opening", [[], ["BEGIN"]])
 def test_waiters_wake_in_their_order(url, opening):
@@ -221,6 +225,7 @@ def test_a_notification_arrives_with_its_commit(url, listening, notifying):
     assert scheduled(program) == [("kept", 5)]
 
 
+@pytest.mark.slow
 def test_a_lock_from_outside_is_not_the_fault_of_the_program(postgres, intercepted, monkeypatch):
     async def program():
         await perform(postgres, ["SELECT pg_advisory_lock(7)"])

@@ -14,6 +14,7 @@ from quorate.tests.depth import by_depth, when_deep
 
 redis = pytest.importorskip("redis")
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.usefixtures("intercepted"),
     pytest.mark.parametrize("is_repaired", [False, True]),
 ]

@@ -68,6 +68,7 @@ def heard(subscriber, timeout=1):
     return [(found["channel"], found["data"]) for found in messages if "message" in found["type"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("offset", [10**6, 10**15 - 1000, SHIFT - 1000, SHIFT + 10**6])
 @pytest.mark.parametrize("is_older", [True, False])
 def test_a_key_that_the_run_did_not_write_is_never_deleted(kept, plain, offset, is_older):
@@ -241,6 +242,7 @@ def test_real_time_in_a_stream_is_a_doubt(kept, plain, words, needed, doubt):
     assert doubt in doubted(kept, program)
 
 
+@pytest.mark.slow
 def test_an_entry_that_is_given_back_can_be_claimed(kept, plain):
     def program(client):
         entry = deliver(client)
@@ -253,6 +255,7 @@ def test_an_entry_that_is_given_back_can_be_claimed(kept, plain):
     assert not named(kept, program)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", ["INCREX a EX 9", "MSETEX 2 a ex ex 1 EX 9", "SET a 1 EX 9 IFNE px GET"]
 )
@@ -314,6 +317,7 @@ def send(client, way, text):
     return pipeline.execute_command(*start, *text.split()).execute()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["plain", "multi", "script"])
 @pytest.mark.parametrize(
     "text", ["FLUSHALL", "EXPIRE set 0", "SETEX set 9 a", "SPOP set", "TTL set", "RANDOMKEY"]

@@ -88,6 +88,7 @@ def test_no_known_command_depends_on_real_time_or_chance(release):
         assert has_timeout or not TIME.search(repr(facts.get(b"arguments")).encode()), name
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("intercepted")
 @pytest.mark.parametrize("way", ["plain", "multi", "script"])
 def test_a_doubt_names_what_is_unknown(release, way):

@@ -59,6 +59,7 @@ def heard(subscriber, timeout=1):
     return [(message["type"], message["channel"], message["data"]) for message in messages]
 
 
+@pytest.mark.slow
 def test_a_key_expires_by_virtual_time_alone(run):
     @run
     def _(client):
@@ -321,6 +322,7 @@ def test_a_message_is_delayed_or_named(redis_database):
         assert [note.kind for note in record.doubts()] == [OmissionKind.PROMPT_MESSAGES]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "expected"),
     [

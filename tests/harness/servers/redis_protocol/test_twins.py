@@ -69,6 +69,7 @@ def play(client, seed, wait):
     return answers
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(12, 300)))
 @pytest.mark.parametrize("release", RELEASES)
 def test_virtual_time_is_like_bringing_deadlines_forward(
@@ -168,6 +169,7 @@ async def async_answers(url, steps, **options):
     return answers
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("round_", range(by_depth(1, 12)))
 @pytest.mark.parametrize("user", ["default", "managed"])
 @pytest.mark.parametrize("protocol", [2, 3])

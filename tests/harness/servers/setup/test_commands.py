@@ -92,6 +92,7 @@ def test_a_resource_outlives_the_fork_that_asks_for_it():
     assert folders.pop().exists()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("postgres")
 def test_forks_run_a_schema_once(tmp_path):
     (tmp_path / "a.sql").write_text("CREATE TABLE a AS SELECT random()")
@@ -103,6 +104,7 @@ def test_forks_run_a_schema_once(tmp_path):
     assert len({done.result() for done in ProcessPool(2).run(work, range(3))}) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("postgres")
 def test_an_unscheduled_adapter_gets_a_reset_database(tmp_path, monkeypatch):
     (tmp_path / "design.py").write_text(DESIGN)

@@ -9,6 +9,8 @@ from quorate.language import Map, Node, Nodes, Spec, each, invariant, request
 from quorate.support.errors import UsageError
 from quorate.tests.harness.nodes.by_hand import driven
 
+pytestmark = pytest.mark.slow
+
 psycopg = pytest.importorskip("psycopg")
 redis = pytest.importorskip("redis")
 

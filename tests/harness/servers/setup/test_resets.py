@@ -82,6 +82,7 @@ def identity(link):
     return link.execute("SELECT oid FROM pg_database WHERE datname = current_database()").fetchone()
 
 
+@pytest.mark.slow
 def test_rows_and_sequences_are_put_back_without_a_copy(url):
     with run_on(url) as link:
         first = state(link), identity(link)
@@ -100,6 +101,7 @@ def test_rows_and_sequences_are_put_back_without_a_copy(url):
             link.execute(change)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     sample(
@@ -150,6 +152,7 @@ def test_a_table_whose_order_may_vary_is_named(url, rows, is_named):
     assert any("public.queue" in str(limit) for limit in record.doubts()) == is_named
 
 
+@pytest.mark.slow
 def test_a_worker_has_its_own_database_and_may_be_killed(url):
     def work(_):
         with run_on(url) as link:

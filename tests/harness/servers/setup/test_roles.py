@@ -52,6 +52,7 @@ def url_of(tmp_path):
     return with_schema
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("server", ["postgres", "modest"])
 def test_a_copy_has_what_the_schema_gave_the_database(server, postgres, role, url_of, request):
     server = request.getfixturevalue(server)
@@ -88,6 +89,7 @@ def test_a_database_with_another_owner_is_dropped_too(postgres, role):
     assert [name for (name,) in names if name.startswith((left, claim))] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     sample(
@@ -115,11 +117,13 @@ def test_a_limit_of_connections_is_named(postgres, url_of):
     assert "limit of 7 connections" in str(*record.doubts())
 
 
+@pytest.mark.slow
 def test_a_policy_may_bind_the_owner(modest, url_of):
     with run_on(url_of(FORCED, modest)) as link:
         assert link.execute("TABLE notes").fetchall() == []
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("intercepted")
 def test_a_program_with_a_role_of_its_own_gets_new_copies(modest, role, url_of):
     url = url_of(FORCED, modest)

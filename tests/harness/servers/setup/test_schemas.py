@@ -47,6 +47,7 @@ def test_a_folder_runs_in_order_and_its_dump_gives_the_same(tmp_path):
     assert rows_of(url) == rows_of(restored) == [("it's;",), ("\\.\n",), (None,)]
 
 
+@pytest.mark.slow
 def test_a_function_runs_once_and_its_engine_stays_usable(monkeypatch):
     monkeypatch.setenv("SHOP_URL", "")
     engines = []
@@ -134,6 +135,7 @@ def test_a_run_may_only_ask_for_what_is_set_up(redis_database):
     assert "at the top" in scheduled_run(lambda: postgres_url(name="late")).ending.text
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("intercepted")
 def test_a_write_outside_the_runs_is_named(database, monkeypatch):
     monkeypatch.setattr("quorate.harness.servers.leases._USED_IN_PLACE", "by no other test")
@@ -166,6 +168,7 @@ def test_pytest_shows_no_frame_with_the_pieces_of_a_misread_password(function):
     assert without_passwords("url = with/slash") == "url = ***"
 
 
+@pytest.mark.slow
 def test_a_dump_may_turn_off_a_setting_that_the_server_lacks(tmp_path):
     dump = tmp_path / "dump.sql"
     dump.write_text("SET transaction_timeout = 0;\nCREATE TABLE a AS SELECT 1")
@@ -175,6 +178,7 @@ def test_a_dump_may_turn_off_a_setting_that_the_server_lacks(tmp_path):
         postgres_url(schema=dump)
 
 
+@pytest.mark.slow
 def test_files_run_with_the_options_of_the_url(postgres, tmp_path):
     (tmp_path / "app.sql").write_text("CREATE SCHEMA app; CREATE TABLE a AS SELECT 1")
     server = f"{postgres}?options=-c%20search_path%3Dapp"

@@ -16,6 +16,7 @@ from quorate.support.processes import ProcessPool
 NAME = f"test{os.getpid()}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("parent_holds", [False, True])
 def test_workers_take_turns_whatever_the_names_and_their_order(parent_holds):
     """Nothing is dialled."""

@@ -121,6 +121,7 @@ def random_action(generator, variable, depth):
     return generator.choice(forms)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_steps_are_the_pairs_that_satisfy_the_action_without_memos(seed, module, monkeypatch):
     if seed % 4 == 0:

@@ -109,12 +109,14 @@ def value_of(text, evaluator):
     return evaluator.function(evaluator.module.term_of(text))((1, (5, 6)), None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", TRUTHS)
 def test_a_true_formula_holds_and_prints_nothing(text, evaluator, capsys):
     assert repr(value_of(text, evaluator)) == "TRUE"
     assert capsys.readouterr() == ("", "")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", FAILURES)
 def test_an_expression_without_a_value_says_why(text, evaluator):
     with pytest.raises(EvaluationError) as caught:
@@ -141,6 +143,7 @@ def test_a_lazy_set_is_enumerated_in_the_order_of_values(text, evaluator):
     assert value_of(shown(whole, module.order), evaluator) == whole
 
 
+@pytest.mark.slow
 def test_nesting_is_not_limited_by_that_of_python(evaluator):
     quantifiers = "".join(rf"\E v{level} \in {{x}} : " for level in range(40))
     assert value_of(f"{quantifiers} v0 = v39", evaluator)

@@ -33,6 +33,7 @@ def assert_same_steps(instance):
         states += targets.difference(states)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "names"),
     [
@@ -103,6 +104,7 @@ def random_action(chance, depth, numbers, callees):
     return f"({chance.choice(forms)})"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(12, 200)))
 def test_splitting_keeps_the_steps_of_random_relations(read, seed):
     chance = random.Random(seed)

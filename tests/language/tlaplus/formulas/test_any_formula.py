@@ -23,6 +23,7 @@ def _in_the_project(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formula", "steps", "loop", "reason"),
     [
@@ -65,6 +66,7 @@ def test_many_conditions_of_fairness_need_no_large_automaton(search, strength, v
     assert search(text, CLAIM).verdict.value == verdict
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formula", "reason"),
     [
@@ -192,6 +194,7 @@ def test_an_endless_recursion_is_refused(search):
     assert "was not checked" in search(text, CLAIM).reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formula", "verdict"),
     [

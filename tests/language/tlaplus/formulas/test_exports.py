@@ -24,6 +24,7 @@ def explored(original, most):
     return explore_compiled(original, properties=(), max_states=most, workers=1, symmetry=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", by_depth(FEW, sorted(manifests())))
 def test_the_smallest_instance_reads_back(name, tmp_path):
     """Without a small recorded count, the first levels are compared with the explorer's."""

@@ -11,6 +11,8 @@ from quorate.checkers.specs.unchecked import with_parts
 from quorate.tests.depth import by_depth
 from quorate.tests.language.tlaplus.generated.formulas import Lasso, Problem, lassos
 
+pytestmark = pytest.mark.slow
+
 
 def require_refuted(trace, formula, problem):
     values = tuple(x for (x,) in trace.states)

@@ -67,6 +67,7 @@ def questions(seed, folder):
         yield source_of(f"False{seed}{name}", problem, [name]), False
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not oracle.IS_AVAILABLE, reason=oracle.HOW)
 def test_formulas_have_the_verdicts_of_tlc(tmp_path):
     asked = [job for seed in by_depth([1], range(15)) for job in questions(seed, tmp_path)]

@@ -73,6 +73,7 @@ def action(edges):
     return r" \/ ".join(rf"(x = {a} /\ x' = {b})" for a, b in edges)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(12, 150)))
 def test_verdicts_are_those_of_all_fair_lassos(read, seed):
     chance = random.Random(seed)

@@ -125,6 +125,7 @@ Deep(n) == IF n = 0 THEN Long(n) ELSE Deep(n - 1)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formula", ["Long(x)", "Deep(x + 3000)"])
 @pytest.mark.usefixtures("unhurried_start")
 def test_the_time_limit_ends_one_evaluation(read, monkeypatch, formula):
@@ -135,6 +136,7 @@ def test_the_time_limit_ends_one_evaluation(read, monkeypatch, formula):
     assert threading.active_count() <= threads
 
 
+@pytest.mark.slow
 def test_the_time_limit_ends_an_assumption(read, monkeypatch):
     monkeypatch.setattr(limits, "_TICK", 0.1)
     path = read(f"{LONG} N == 9 ASSUME N = 9 \\/ Long(N)", "").source.path

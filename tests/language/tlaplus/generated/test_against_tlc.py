@@ -62,6 +62,7 @@ def test_expressions_have_the_recorded_values(tmp_path):
     assert dict(zip(expected, values_by_evaluator(path), strict=True)) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("source", RECORDED, ids=lambda source: source.name)
 def test_specs_have_the_recorded_answers(source, tmp_path):
     assert_same_answer(source, RECORDED[source], tmp_path)
@@ -72,6 +73,7 @@ def test_compiled_specs_have_the_recorded_answers(tmp_path, monkeypatch):
     assert_same_answers_compiled(by_depth(answers[:2], answers), tmp_path, monkeypatch)
 
 
+@pytest.mark.slow
 @needs_tlc
 @pytest.mark.parametrize("depth", by_depth([0], [0, 1, 2]))
 def test_expressions_have_the_values_of_tlc(depth, tmp_path):
@@ -83,6 +85,7 @@ def test_expressions_have_the_values_of_tlc(depth, tmp_path):
     assert [case for case in zip(texts, ours, expected, strict=True) if case[1] != case[2]] == []
 
 
+@pytest.mark.slow
 @needs_tlc
 @pytest.mark.parametrize("batch", range(by_depth(1, 4)))
 def test_specs_have_the_answers_of_tlc(batch, tmp_path, monkeypatch):

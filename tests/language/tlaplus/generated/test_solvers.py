@@ -16,7 +16,7 @@ from quorate.checkers.specs.symbolic.infer.modules.pasting import pasted
 from quorate.checkers.specs.symbolic.translated import proof
 from quorate.language.tlaplus.evaluation.errors import EvaluationError
 from quorate.language.tlaplus.instance import ModuleSource
-from quorate.tests.depth import by_depth
+from quorate.tests.depth import by_depth, quick_cases
 from quorate.tests.language.tlaplus.generated.specs import spec
 from quorate.tests.language.tlaplus.generated.typed import typed_spec
 
@@ -109,6 +109,7 @@ def assert_agrees(result, path, *, deadlock=None):
     return search
 
 
+@quick_cases("infer-5")
 @pytest.mark.parametrize("seed", range(by_depth(6, 120)))
 @pytest.mark.parametrize("engine", ENGINES)
 def test_verdicts_are_those_of_a_search(engine, seed, tmp_path):
@@ -121,6 +122,7 @@ def test_verdicts_are_those_of_a_search(engine, seed, tmp_path):
         assert result.verdict.value in FAILED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(20, 600)))
 def test_induction_agrees_with_a_try_of_each_state(seed, tmp_path):
     source = typed_spec(seed)
@@ -151,6 +153,7 @@ def test_induction_agrees_with_a_try_of_each_state(seed, tmp_path):
         assert not each.has_claims(after)
 
 
+@quick_cases("9", "10")
 @pytest.mark.parametrize("seed", range(by_depth(12, 300)))
 def test_inferred_lemmas_agree_with_a_try_of_each_state(seed, tmp_path, monkeypatch):
     """With only initial states as samples, the solver alone stands before a wrong pass."""
@@ -169,6 +172,7 @@ def test_inferred_lemmas_agree_with_a_try_of_each_state(seed, tmp_path, monkeypa
             assert not checked(path, engine="python", deadlock=False, max_states=3000).violations
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(1, 5)))
 @pytest.mark.parametrize("feature", by_depth(["invariant"], ["invariant", "step"]))
 def test_rich_shapes(feature, seed, tmp_path):

@@ -68,12 +68,14 @@ def errors_in(folder, body):
     return caught.value.diagnostics
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", AS_SANY | FURTHER)
 def test_each_mistake_is_one_error(tmp_path, name):
     body, places = (AS_SANY | FURTHER)[name]
     assert [marked(error) for error in errors_in(tmp_path, body)] == places
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not has_recent_jar(), reason=HOW_RECENT)
 @pytest.mark.parametrize("name", AS_SANY)
 def test_sany_finds_errors_in_the_same_lines(tmp_path, name):

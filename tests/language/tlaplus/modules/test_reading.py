@@ -59,6 +59,7 @@ def test_the_assumptions_of_the_tour_are_true():
     assert not module.warnings
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not TLC.endswith(".jar"), reason="set QUORATE_TLC to tla2tools.jar")
 def test_tlc_agrees_with_the_tour(tmp_path):
     shutil.copytree(TOUR, tmp_path, dirs_exist_ok=True)
@@ -258,6 +259,7 @@ def test_damaged_utf_16_is_refused(tmp_path):
         read_module(tmp_path / "M.tla")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("opening", "closing"),
     [("(", ")"), ("{", "}"), ("~", ""), ("", "[1]"), ("", " \\cup 1"), ("LET a == ", " IN a")],
@@ -275,6 +277,7 @@ def test_instances_have_a_limit(tmp_path):
         read(tmp_path, "EXTENDS L0")
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not EXAMPLES, reason="set QUORATE_TLA_EXAMPLES to a copy of tlaplus/Examples")
 def test_the_public_examples_are_read():
     root = Path(EXAMPLES)

@@ -11,7 +11,7 @@ from quorate.tests.language.tlaplus.generated.grammar import Source
 from quorate.tests.language.tlaplus.generated.oracle import answers_by_tlc
 from quorate.tests.language.tlaplus.generated.test_against_tlc import assert_same_answer
 
-pytestmark = pytest.mark.skipif(not IS_AVAILABLE, reason=HOW)
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not IS_AVAILABLE, reason=HOW)]
 ALGORITHMS = Path(__file__).with_name("algorithms")
 SHORT = 1100  # characters of an algorithm that has few states
 

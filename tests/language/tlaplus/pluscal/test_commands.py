@@ -55,12 +55,14 @@ def test_a_proof_does_not_miss_the_step_after_the_end():
     assert not result.doubts
 
 
+@pytest.mark.slow
 def test_code_need_not_take_the_step_after_an_end_that_never_comes():
     write()
     result = api.conform("M.tla", against="counting.py:Adapter", stages=["transitions"])
     assert [doubt.subject for doubt in result.doubts] == ["pc"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("process", "place"),
     [("", "pc"), (r"process (P \in {1})", "pc[self]"), ('process (P = "p")', 'pc["p"]')],

@@ -190,6 +190,7 @@ def test_a_sketch_beside_a_whole_spec_stays_a_comment(tmp_path, sketch):
     assert check(write(tmp_path, text, "INIT Start NEXT Step"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("encoding", "newline"),
     [("utf-8", "\n"), ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("latin-1", "\r")],

@@ -79,6 +79,7 @@ def test_endless_single_steps_need_no_pc(tmp_path):
     assert "pc" in names(module(tmp_path, loop % "a:-"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("process", "label", "options", "ends"),
     [
@@ -140,6 +141,7 @@ def test_a_mistake_is_shown_in_the_algorithm(tmp_path, rest, place, words):
     assert words in str(caught.value)
 
 
+@pytest.mark.slow
 def test_macros_that_multiply_are_refused(tmp_path):
     macros = "".join(f"macro m{n + 1}(a) {{ m{n}(<<a, a, a, a>>) }}\n" for n in range(40))
     algorithm = f"--algorithm A {{ macro m0(a) {{ print a }} {macros} {{ m40(1) }} }}"

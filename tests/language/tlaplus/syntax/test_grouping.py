@@ -118,6 +118,7 @@ def test_generated_expressions_are_grouped_alike():
     assert [refusal for refusal in refusals if "without parentheses" not in refusal] == []
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not EXAMPLES, reason="set QUORATE_TLA_EXAMPLES to a copy of tlaplus/Examples")
 def test_public_specs_are_grouped_alike():
     found = {path: disagreements(text_of(path)) for path in Path(EXAMPLES).rglob("*.tla")}

@@ -62,6 +62,7 @@ def is_left_to_evaluator(rule):
     return any(text in rule.text for text in ("Permutations(", "`text`", r"\in Nat :"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", by_depth([0], range(4)))
 @pytest.mark.parametrize("rule", sample(RULES, 40), ids=lambda rule: rule.text)
 def test_an_operator_has_the_values_and_errors_of_the_evaluator(tmp_path, rule, seed):
@@ -100,6 +101,7 @@ def test_joined_branches_have_the_steps_of_the_evaluator(tmp_path, seed):
 LARGE_SPACE = 528  # the seed of a set of functions with millions of possible elements
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [LARGE_SPACE, *range(by_depth(3, 150))])
 def test_a_value_is_the_same_in_all_its_encodings(tmp_path, seed):
     twins = Twins(encodings.spec(seed).write(tmp_path))

@@ -115,6 +115,7 @@ def test_a_request_in_a_reply_gains_no_levels(translated):
     assert len(types_of(ir.variables)) < 15
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "choices",
     [

@@ -69,6 +69,7 @@ def test_the_stepper_refuses_a_wrong_condition(condition: str) -> None:
         stepper("").answer(WebUiRequest("search", text=condition))
 
 
+@pytest.mark.slow
 def test_a_review_tells_tested_claims_from_empty_ones() -> None:
     review = api.review(turns("INVARIANTS TypeOK Alone Vacuous"), time_limit=600).evidence
     assert review.claims(ClaimStrength.TESTED) == ["TypeOK", "Alone"]
@@ -117,6 +118,7 @@ def test_a_review_finds_progress_that_needs_a_fault() -> None:
     assert outcome == "Leaves rests on the fairness of a crash: Switch"
 
 
+@pytest.mark.slow
 def test_a_report_has_the_source_as_text_and_tries_each_fairness() -> None:
     model = turns("SPECIFICATION Strong PROPERTY Leaves")
     result = api.report(model, out=None, cache=False, workers=1, trials=600)

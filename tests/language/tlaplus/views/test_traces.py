@@ -116,6 +116,7 @@ def test_the_false_conjunct_is_named() -> None:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statements", "reason"),
     [
@@ -156,6 +157,7 @@ def test_a_step_shows_what_it_prints() -> None:
     assert printed(loaded.trace, loaded.instance) == {1: ['<<"saw", TRUE>>']}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["swarm", "simulate", "stateful"])
 def test_random_runs_find_and_shrink_a_violation(engine: str) -> None:
     loaded = saved(turns("INVARIANT Alone CONSTRAINT Dark", careful=False), engine=engine)

@@ -12,6 +12,8 @@ from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 
 from ..guards.test_guards import attached, variant
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["intercepted_once"]
 
 

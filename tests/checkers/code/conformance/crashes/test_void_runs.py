@@ -104,6 +104,7 @@ def named(result, kind="UNJUDGED_STATE"):
     return [omission.subject for omission in result.left_out if omission.kind.name == kind]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damage", [0, 1])
 @pytest.mark.parametrize("refuses", [False, True])
 def test_a_crash_is_judged_although_the_second_step_waits_or_is_refused(refuses, damage):
@@ -117,11 +118,13 @@ def test_a_crash_is_judged_although_the_second_step_waits_or_is_refused(refuses,
     assert bool(named(result)) == bool(damage)
 
 
+@pytest.mark.slow
 def test_a_void_crash_of_a_guessed_node_is_only_named():
     result = passed(when_busy=lambda self: self.disk.update(credit=-5), has_host=False)
     assert (broken(result), named(result)) == ([], ["book", "reboot"])
 
 
+@pytest.mark.slow
 def test_a_void_crash_whose_recovery_fails_is_named():
     def recover(self, disk):
         Clerk.__init__(self, disk)
@@ -168,6 +171,7 @@ class Register(Spec):
         return self.debit < 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answers_early", [False, True])
 def test_a_lost_write_that_a_second_request_has_confirmed_is_named(answers_early):
     async def book(self):
@@ -191,6 +195,7 @@ def test_the_way_to_a_case_with_random_delays_is_judged(amounts, claims):
     assert broken_on_the_way(amounts) == claims
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("amounts", "claims"), [((5, 4), ["grows"]), ((5, 2), ["grows"]), ((5, 6), [])]
 )

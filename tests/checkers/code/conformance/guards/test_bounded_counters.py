@@ -86,6 +86,7 @@ class Paying(Session):
         return {**super().project(), "paid": self.paid}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("most", "since"), [(1000, ""), (2, "0.4")])
 def test_another_guard_stops_all_rules_unless_the_counter_causes_its_doubt(
     monkeypatch, most, since

@@ -19,6 +19,7 @@ from quorate.language import (
     within,
 )
 from quorate.language.cpython_fallback import under_cpython
+from quorate.tests.depth import quick_cases
 
 from .. import test_keys as keys
 from .test_guard_histories import Counter, Quorum, broken
@@ -68,6 +69,7 @@ async def slowly(session):
     return Server.project(session)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("project", [Server.project, slowly])
 @pytest.mark.parametrize("count", [None, 1, 3])
 def test_the_states_before_a_crash_are_judged(count, project):
@@ -78,6 +80,7 @@ def test_the_states_before_a_crash_are_judged(count, project):
     assert broken(result) == ([("not_ahead", "0.4")] if count else [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_harmful", [False, True])
 def test_a_step_that_raises_beyond_a_fixed_size_is_judged(is_harmful):
     def ack(self, replica):
@@ -96,6 +99,7 @@ def test_a_step_that_raises_beyond_a_fixed_size_is_judged(is_harmful):
     assert broken(result) == ([("everywhere", "0.4")] if is_harmful else [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_harmful", [False, True])
 def test_a_refused_retry_after_a_crash_is_judged(is_harmful):
     async def apply(self, label, before, after):
@@ -123,6 +127,7 @@ class GrowingJournal(Journal):
         return self.written <= after.written
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stage", ["transitions", "guards", "overlaps"])
 def test_a_claim_about_steps_is_judged_in_an_excused_step(stage):
     def trim(self, segment):
@@ -181,6 +186,7 @@ class SweepsBelowZero(keys.Counters):
         self.counts[1] = -1
 
 
+@quick_cases("SpoilsWhenFull-NaturalCounter-FULL-claims1")
 @pytest.mark.parametrize(
     ("code", "spec", "excuse", "claims"),
     [
@@ -202,6 +208,7 @@ def test_a_search_with_a_record_of_its_own_hands_on_the_broken_claims():
     assert record.broken_claims() == {"natural": "add"}
 
 
+@pytest.mark.slow
 def test_a_failure_stands_if_the_look_after_it_hangs():
     release = threading.Event()
 

@@ -5,6 +5,8 @@ import pytest
 from quorate import api
 from quorate.tests.cli.conftest import own_imports
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["own_imports"]
 
 SPEC = """

@@ -106,6 +106,7 @@ def broken(result):
     return [(doubt.subject.split()[0], doubt.since) for doubt in found]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, *when_deep(*range(1, 10))])
 @pytest.mark.parametrize("enough", [3, 9])
 def test_a_step_that_is_counted_again_is_found_and_shrunk(enough, seed):
@@ -179,12 +180,14 @@ class Till(Server):
             self.since = []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", [["reboot"], ["toggle"] * 2, ["toggle"] * 12])
 def test_a_guard_is_asked_for_on_other_ways_and_after_cycles(steps):
     tester = guard_tester(variant(Till, forgets_after=steps), Voucher, {})
     assert finding(tester)[-len(steps) - 2 :] == ["redeem", *steps, "redeem"]
 
 
+@pytest.mark.slow
 def test_the_stage_goes_on_where_it_has_stopped(monkeypatch):
     tick = GuardDriver._tick
 
@@ -215,6 +218,7 @@ def test_an_interruption_keeps_a_finding(monkeypatch):
     assert tester.coverage().findings
 
 
+@pytest.mark.slow
 def test_a_violation_that_does_not_repeat_is_a_doubt():
     once = iter([True])
 
@@ -225,6 +229,7 @@ def test_a_violation_that_does_not_repeat_is_a_doubt():
     assert guard.because == "nothing_lost broke in only one of two runs"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options", [{"stages": ["guards"]}, {"beyond": True, "stages": ["transitions"]}]
 )
@@ -253,6 +258,7 @@ def test_a_claim_that_breaks_by_a_discarded_message_is_named():
     assert broken(run(variant(Shop, pack=pack), KeptOrders, {"items": 1})) == [("none_lost", "0.4")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("trusted", [(), (SHIPPED,)])
 def test_a_claim_that_breaks_in_a_skipped_overlap_is_named(trusted, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "schedules=100")

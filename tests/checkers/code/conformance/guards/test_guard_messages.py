@@ -150,6 +150,7 @@ def test_a_guard_that_counts_messages_is_a_doubt():
     assert doubts(result) == {"UNTESTED_GUARD", "GUESSED_ROLE"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("voters", "adapter", "expected"),
     [
@@ -182,6 +183,7 @@ class Flag(Spec):
         return self.is_sent or not self.is_done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("adapter", "expected"),
     [({}, {"take: self.is_sent": "undecided"}), ({"message_variables": "is_sent"}, {})],
@@ -231,6 +233,7 @@ class Receipts(Spec):
         return self.billed <= self.shipped
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("names", "expected"), [(None, ["undecided"]), ((), ["missing"]), ("shipped", [])]
 )
@@ -268,6 +271,7 @@ class LoneQueue(LoneSet):
         self.msgs.append(Ack(voter))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [LoneSet, LoneQueue])
 def test_a_guard_that_a_further_message_makes_false_is_a_doubt(spec):
     found = reasons(run(lambda: Follower([]), spec, {"voters": 2}))
@@ -374,6 +378,7 @@ class Uploader(Server):
         self.is_published = self.is_stored or self.is_careless
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_careless", "verdict"), [(False, "kept"), (True, "missing")])
 def test_the_actions_beside_a_process_have_their_guards_tested(is_careless, verdict):
     session = variant(Uploader, is_careless=is_careless)
@@ -454,6 +459,7 @@ class FullQueue(Spec):
         return len(self.holders) <= 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [Ring, Slot, FullSlot, FullQueue])
 def test_a_token_is_not_delivered_twice_and_its_guard_is_listed(spec):
     holders = []
@@ -548,6 +554,7 @@ class PlainLink(Spec):
         return self.heard <= self.sent
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [Link, PlainLink])
 def test_the_head_of_a_queue_is_not_replaced_by_a_message_that_nobody_sent(spec):
     made_up = []
@@ -617,6 +624,7 @@ class Shared(Typed):
         require(message in self.msgs)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "guard"), [(Typed, "take: message.kind is True"), (Shared, "take: message.is_granted")]
 )
@@ -655,6 +663,7 @@ class Calls(Spec):
         return not self.is_late
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("names", "verdict"), [(None, "undecided"), ("bus", "missing"), (("bus", "wanted"), "waiting")]
 )

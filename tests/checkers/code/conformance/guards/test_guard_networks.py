@@ -7,6 +7,7 @@ is against, or be doubted for that. It must never be asked to count a vote that 
 import pytest
 
 from quorate import api
+from quorate.tests.depth import quick_cases
 
 from .test_guards import attached, with_guards
 
@@ -148,6 +149,7 @@ def conformed(folder, shape, kinds, **options):
     return result
 
 
+@quick_cases("argument-unmarked")
 @pytest.mark.parametrize("kinds", ["", 'Receive = "deliver"'], ids=["unmarked", "marked"])
 @pytest.mark.parametrize("shape", SHAPES)
 def test_a_vote_against_is_not_counted_in_silence(shape, kinds, tmp_path):

@@ -25,6 +25,8 @@ from quorate.models.environment import UnorderedNetwork
 
 from .test_guards import Server, attached, run, variant, verdicts, with_guards
 
+pytestmark = pytest.mark.slow
+
 __all__ = ["with_guards"]
 
 

@@ -138,6 +138,7 @@ def refuse(self, segment):
     return True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("control", [Control.IN_PROCESS, Control.SCHEDULED])
 @pytest.mark.parametrize("session", [Server, variant(may_trim=refuse)])
 def test_right_code_keeps_the_needed_guard(session, control):
@@ -147,6 +148,7 @@ def test_right_code_keeps_the_needed_guard(session, control):
     assert not doubts(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("control", [Control.IN_PROCESS, Control.SCHEDULED])
 def test_a_missing_guard_fails_a_strict_project(control):
     result = run(Careless, control=control)
@@ -169,6 +171,7 @@ def test_a_guard_that_holds_in_the_shortest_counterexample_is_tried_elsewhere():
     assert len(result.groups[0].trace.labels) == 4
 
 
+@pytest.mark.slow
 def test_code_is_followed_into_a_state_that_the_spec_would_not_reach():
     def ship(self, segment):
         if segment not in self.written:
@@ -178,6 +181,7 @@ def test_code_is_followed_into_a_state_that_the_spec_would_not_reach():
     assert verdicts(run(variant(ship=ship)))["ship: segment in self.local"] == "missing"
 
 
+@pytest.mark.slow
 def test_a_guard_that_no_claim_needs_may_be_missing():
     def write(self, segment):
         self.written.add(segment)
@@ -189,6 +193,7 @@ def test_a_guard_that_no_claim_needs_may_be_missing():
     assert not doubts(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", ["trim", SHIPPED, "trim:segment in shipped"])
 def test_an_assumption_is_listed_and_not_tested(entry):
     result = run(Careless, trusted={entry: "the operator waits"})
@@ -198,6 +203,7 @@ def test_an_assumption_is_listed_and_not_tested(entry):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("trusted", "is_doubted"), [((), True), ((SHIPPED,), False)])
 def test_an_assumed_condition_leaves_no_doubt_about_overlaps(trusted, is_doubted, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "schedules=100")
@@ -216,6 +222,7 @@ def test_an_assumption_leaves_the_other_guards_of_its_action():
     assert verdicts(run(Careless, trusted=["trim: segment in self.local"]))[SHIPPED] == "missing"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("session", [Server, Careless])
 def test_a_hidden_effect_is_a_doubt_that_names_the_guard(session):
     result = run(variant(session, hidden=("local",)))
@@ -224,6 +231,7 @@ def test_a_hidden_effect_is_a_doubt_that_names_the_guard(session):
     assert doubts(result) == {"UNTESTED_GUARD"}
 
 
+@pytest.mark.slow
 def test_an_adapter_that_fails_on_a_forbidden_step_is_a_doubt():
     def may_trim(self, segment):
         return next(iter({segment} & self.shipped))
@@ -233,6 +241,7 @@ def test_an_adapter_that_fails_on_a_forbidden_step_is_a_doubt():
     assert verdicts(result) == {SHIPPED: "undecided"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", ["trin", "trim: segment in self.shiped"])
 def test_a_misspelt_assumption_is_named(entry):
     result = run(Careless, trusted=[entry])
@@ -408,6 +417,7 @@ class Shop(Server):
         self.mode = Mode.OPEN
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hidden", [(), ("network",)])
 def test_no_message_is_made_up_and_no_node_is_asked_while_it_is_down(hidden):
     result = run(variant(Shop, hidden=hidden), Orders, {"items": 2})
@@ -415,11 +425,13 @@ def test_no_message_is_made_up_and_no_node_is_asked_while_it_is_down(hidden):
     assert verdicts(result) == {"pack: self.mode is Mode.OPEN": "kept"}
 
 
+@pytest.mark.slow
 def test_the_other_guards_of_a_delivery_are_tested():
     result = run(variant(Shop, refusing=()), Orders, {"items": 2})
     assert verdicts(result) == {"pack: self.mode is Mode.OPEN": "missing"}
 
 
+@pytest.mark.slow
 def test_beyond_delivers_only_what_was_sent():
     instance = instantiate(Orders, {"items": 2})
     trusted = ("close_down", "pack: self.up", "pack: self.mode is Mode.OPEN")
@@ -466,6 +478,7 @@ class Counting(Server):
         super().trim(segment)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guard", "domain"),
     [
@@ -488,6 +501,7 @@ def test_a_module_has_guards_in_conjuncts_and_domains(guard, domain, may_trim, v
     assert older == ["MISSING_GUARD"] * (verdict == "missing")
 
 
+@pytest.mark.slow
 def test_the_commands_save_the_run_and_list_the_guard(quorate, tmp_path, monkeypatch):
     from quorate.tests.docs.long_examples import project_files
 

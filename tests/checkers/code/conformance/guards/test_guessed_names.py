@@ -87,6 +87,7 @@ def short_searches(with_guards, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=0,schedules=0,guard_steps=200")
 
 
+@pytest.mark.slow
 def test_a_bound_and_a_type_invariant_are_named(conform):
     found = guesses(conform(SEATS, Hall))
     assert list(found) == ["MaxSeats", "TypeOK"]
@@ -110,6 +111,7 @@ class SlowHall(System):
         return {"sold": self.sold}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("bounds", "is_doubted"), [('["MaxSeats"]', False), ("[]", True)])
 def test_an_overlap_past_a_declared_bound_is_no_doubt(conform, monkeypatch, bounds, is_doubted):
     monkeypatch.setenv("QUORATE_COUNTS", "schedules=30")
@@ -125,6 +127,7 @@ class SlowHallThatRefusesToReset(SlowHall):
         self.sold = 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("claims", "doubts"), [('["TypeOK"]', []), ("[]", ["UNDECIDED_STEP"])])
 def test_a_bound_may_be_passed_after_a_refused_step(conform, monkeypatch, claims, doubts):
     monkeypatch.setenv("QUORATE_COUNTS", "schedules=60")
@@ -137,6 +140,7 @@ def test_a_bound_may_be_passed_after_a_refused_step(conform, monkeypatch, claims
     assert any("TypeOK in overlaps past" in x.subject for x in result.omissions) is not bool(doubts)
 
 
+@pytest.mark.slow
 def test_a_bound_of_any_name_can_be_declared(conform):
     module = SEATS.replace("MaxSeats", "Seats").replace("TypeOK", "Fits")
     assert conform(module, Hall).status == 1
@@ -152,6 +156,7 @@ def test_a_limit_beside_a_flag_is_not_fixed(conform):
     assert conform(SEATS.replace("sold < MaxSeats", r"(FALSE \/ sold < 2)"), Hall).status == 1
 
 
+@pytest.mark.slow
 def test_a_guessed_bound_that_excuses_a_step_beyond_the_spec_is_named(conform):
     options = {"model": 'grow = ["MaxSeats"]', "stages": ["transitions"], "beyond": True}
     right, wrong = guesses(conform(SEATS, Hall, **options))["MaxSeats"]
@@ -160,6 +165,7 @@ def test_a_guessed_bound_that_excuses_a_step_beyond_the_spec_is_named(conform):
     assert conform(SEATS, Hall, wrong, **options).status == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guard", "bounds", "is_doubted"),
     [
@@ -209,6 +215,7 @@ class Pair(Server):
             self.committed = True
 
 
+@pytest.mark.slow
 def test_a_guard_that_seems_to_route_is_tried(conform):
     network = 'network = ["msgs"]\n'
     right, wrong = guesses(conform(WRITES, Pair, network))["kind"]
@@ -223,6 +230,7 @@ def test_an_operator_is_guessed_to_route_like_a_field(conform):
     assert not conform(module, Pair, 'network = ["msgs"]\ntype_fields = ["tag"]').doubts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fields", "other"), [('"kind"', "FALSE"), ("", "discard(a)")])
 def test_a_guard_that_keeps_a_message_from_the_code_is_named(conform, fields, other):
     discard = "discard(a) == msgs' = msgs \\ {a} /\\ UNCHANGED <<stored, committed>>\nNext =="
@@ -291,6 +299,7 @@ class Reply(Enum):
     OK = "fine"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "case",
     [
@@ -311,6 +320,7 @@ def test_the_parts_of_a_variable_share_one_name_for_none(conform, other, kinds):
     assert [doubt.kind.name for doubt in conform(*case).doubts] == kinds
 
 
+@pytest.mark.slow
 def test_none_stands_for_the_declared_names_only(conform):
     case = replies('"Idle"', '"NoQuorum"', before="Idle")
     right, wrong = guesses(conform(*case))["NoQuorum"]
@@ -321,6 +331,7 @@ def test_none_stands_for_the_declared_names_only(conform):
     assert conform(*replies('"Idle"', "Nil"), 'no_value = ["Idle"]').status == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("roles", "status", "doubts"),
     [("", 0, 1), ('no_value = ["NoQuorum"]', 0, 0), ("no_value = []", 1, 0)],

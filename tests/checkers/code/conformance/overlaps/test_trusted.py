@@ -88,6 +88,7 @@ def conformed(quorate, old, new, stages, *more):
     return quorate("conform", "door.py", "--against", "door.py:Adapter", *options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trusted", "is_asked"),
     [
@@ -102,6 +103,7 @@ def test_a_trusted_step_comes_only_where_the_spec_allows_it(quorate, trusted, is
     assert Path("forbidden").exists() is is_asked
 
 
+@pytest.mark.slow
 def test_the_overlaps_that_trust_rules_out_are_named(quorate):
     ran = conformed(quorate, TRUSTED, '("open",)', "overlaps", "-v")
     assert "a trusted guard of these steps could be false: open" in " ".join(ran.out.split())
@@ -113,6 +115,7 @@ def test_a_trusted_step_that_may_have_happened_unseen_is_not_retried(quorate):
     assert not Path("forbidden").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("method", ["apply", "project", *when_deep("close")])
 def test_an_exception_of_the_adapter_is_no_race(quorate, method):
     ran = conformed(quorate, f"# {method}", "assert self.most < 2", "overlaps")
@@ -123,6 +126,7 @@ def test_an_exception_of_the_adapter_is_no_race(quorate, method):
 ALONE = PROJECT.replace("class Session:", "class Session(Code):").replace("Code(), 0", "self, 0")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("method", ["apply", "project"])
 def test_an_exception_of_a_session_that_is_itself_the_code_is_a_race(quorate, method):
     project = ALONE.replace(f"# {method}", "assert self.most < 2")
@@ -132,6 +136,7 @@ def test_an_exception_of_a_session_that_is_itself_the_code_is_a_race(quorate, me
     assert "the adapter raised" not in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "behind",
     [
@@ -196,6 +201,7 @@ class Adapter:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("refusal", "status"), [("", 0), ("self.task.cancel()", 1)])
 def test_a_worker_may_refuse_its_next_step_only_while_it_is_busy(quorate, refusal, status):
     ran = conformed(quorate, PROJECT, WORKER.replace("# refusal", refusal), "overlaps")

@@ -11,7 +11,7 @@ import pytest
 from quorate.benchmarks.mistakes.planting import EXAMPLES
 from quorate.harness.programs import session
 from quorate.tests.cli.conftest import own_imports, quorate
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 from quorate.tests.harness.programs.driving import HERE as PROGRAMS
 
 __all__ = ["own_imports", "quorate"]
@@ -42,6 +42,7 @@ def conform(run):
     return in_stage
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", ["clean_shutdown", "sqlite wal", *when_deep("", "sqlite", "no_sync keeps_power")]
 )
@@ -53,6 +54,7 @@ def test_right_code_survives_each_crash(conform, monkeypatch, words):
     assert ran.json["doubts"] == []
 
 
+@quick_cases("logs_first-after the refusal of Register")
 @pytest.mark.parametrize(
     ("mistake", "reason"),
     [
@@ -74,6 +76,7 @@ def test_a_mistake_of_durability_is_found_and_replayed(run, conform, mistake, re
     assert run("", "replay", group["trace"]).status == 0
 
 
+@pytest.mark.slow
 def test_code_that_repeated_restarts_spoil_is_a_doubt(conform):
     ran = conform("keeps_power few_restarts", "crashes", "--json", "-")
     doubts = {(doubt["kind"], doubt["subject"]) for doubt in ran.json["doubts"]}
@@ -128,6 +131,7 @@ serve(Glue, 600, plain=True, message_variables=["network"])
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("files", "is_broken"), [("debit outbox", True), ("debit+outbox", False)])
 def test_a_claim_that_a_lost_message_breaks_is_a_doubt(run, monkeypatch, files, is_broken):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=20")
@@ -185,6 +189,7 @@ serve(Glue, 600, plain=True)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("order", "doubts"), [("clear table", 1), ("table clear", 0)])
 def test_a_restart_must_complete_an_interrupted_one(run, monkeypatch, order, doubts):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=40")
@@ -202,6 +207,7 @@ def test_right_code_survives_each_overlap(conform):
     assert "which show only by luck" in ran.out
 
 
+@pytest.mark.slow
 def test_a_race_is_found_while_a_step_is_held_and_says_how_often_it_repeats(run, conform):
     ran = conform("race", "overlaps", "--json", "-")
     assert ran.status == 1, ran
@@ -212,6 +218,7 @@ def test_a_race_is_found_while_a_step_is_held_and_says_how_often_it_repeats(run,
     assert run("", "replay", group["trace"]).status == 0
 
 
+@quick_cases("n1-log-was not synced")
 @pytest.mark.parametrize(
     ("folder", "said"), [("n1-log", "was not synced"), ("log", "no crash of the spec names log")]
 )
@@ -229,6 +236,7 @@ def test_a_crash_strikes_the_folders_of_its_node_and_names_others(conform, folde
     assert said in conform("no_sync", "crashes").out
 
 
+@pytest.mark.slow
 def test_a_set_of_strings_grows(conform, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=6")
     model = Path("Names.cfg")
@@ -238,12 +246,14 @@ def test_a_set_of_strings_grows(conform, monkeypatch):
     assert re.search(r"the random runs took .* Name=[3-9]", ran.out)
 
 
+@pytest.mark.slow
 def test_a_system_without_the_watcher_is_a_doubt(conform, monkeypatch):
     monkeypatch.setattr(platform, "release", lambda: "4.19.0")
     ran = conform("no_sync", "crashes", "-v")
     assert "files cannot be watched: that needs Linux 5.5" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mistake", "reason"),
     [
@@ -263,6 +273,7 @@ def test_a_failure_of_the_process_is_a_finding_with_its_steps(
     assert ran.out.index("Register(") < ran.out.rindex("Release(")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "said"),
     [("leak locked_state", "in `project`: no answer"), ("leak", "it has just refused")],

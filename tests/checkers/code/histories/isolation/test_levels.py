@@ -83,6 +83,7 @@ def assert_is_true(edge, transactions, assumed):
         assert int(also[1]) in values(writer, reads=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lists", [True, False])
 def test_small_histories_satisfy_the_levels_that_brute_force_finds(lists):
     strongest = Counter()
@@ -118,6 +119,7 @@ def has_times(events, *, snapshots):
     return solver.check() == z3.sat
 
 
+@pytest.mark.slow
 def test_hidden_orders_of_registers_are_found_where_z3_finds_one():
     outcomes = Counter()
     for seed in range(by_depth(40, 1000)):
@@ -131,6 +133,7 @@ def test_hidden_orders_of_registers_are_found_where_z3_finds_one():
     assert len(outcomes) == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lists", [True, False])
 @pytest.mark.parametrize(
     ("kind", "gravest"),
@@ -149,6 +152,7 @@ def test_a_long_run_of_a_database_shows_its_level_and_no_stronger_one(kind, grav
     assert found.allowed[0].name in gravest
 
 
+@pytest.mark.slow
 def test_no_verdict_rests_on_the_search_for_short_cycles(monkeypatch):
     monkeypatch.setattr(cycles, "_EFFORT", 0)
     monkeypatch.setattr(inference, "_MOST_PAIRS", 0)
@@ -181,6 +185,7 @@ def test_the_dependencies_of_many_lost_updates_are_not_quadratic(monkeypatch):
     assert sum(map(len, graph.incoming)) < 10 * len(steps)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", ["snapshot-isolation", "serializable"])
 def test_late_answers_and_stale_snapshots_of_registers_are_decided(level, monkeypatch):
     monkeypatch.setattr(check, "_EFFORT", 0)

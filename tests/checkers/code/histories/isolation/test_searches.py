@@ -41,6 +41,7 @@ def regrouped(events, random):
     return found
 
 
+@pytest.mark.slow
 @shallow_cases("True-True", "False-False")
 @pytest.mark.parametrize("lists", [True, False])
 @pytest.mark.parametrize("propagating", [True, False])
@@ -139,6 +140,7 @@ def test_guesses_are_taken_back_until_the_answer_is_that_of_z3(monkeypatch):
     assert outcomes >= {(True, True), (False, True)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lines", "lag"),
     by_depth([("by client", 0)], list(product(["by client", "merged", "shuffled"], [0, 30]))),

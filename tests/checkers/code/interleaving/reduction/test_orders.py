@@ -129,6 +129,7 @@ def reduced_ends(start):
     return ends
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, by_depth(100, 5000), 100))
 def test_every_final_state_is_reached(first):
     for seed in range(first, first + 100):

@@ -13,7 +13,7 @@ from quorate.checkers.code.interleaving.reduction import enumeration
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.support import watchdog
 from quorate.tests.checkers.code.interleaving.threaded import together
-from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, quick_cases, shallow_cases, when_deep
 
 STARTED = []
 
@@ -34,6 +34,7 @@ def around_a_lock(threads):
     assert total == [threads]
 
 
+@pytest.mark.slow
 @shallow_cases("3-6-True")
 @pytest.mark.parametrize(
     ("threads", "orders", "lines"), [(4, 24, False), (3, 6, True), *when_deep((5, 120, True))]
@@ -46,6 +47,7 @@ def test_each_order_of_taking_a_lock_is_run_and_few_others(threads, orders, line
     assert 1 + orders <= found.schedules <= 1 + 2 * orders
 
 
+@pytest.mark.slow
 def test_the_ticks_of_the_watchdog_add_no_runs(monkeypatch):
     def work():
         for _ in range(400):
@@ -63,6 +65,7 @@ def test_the_ticks_of_the_watchdog_add_no_runs(monkeypatch):
     assert (found.schedules, found.coverage.is_exhausted) == (2, True)
 
 
+@pytest.mark.slow
 def test_threads_that_share_nothing_have_one_order():
     def program():
         results = [0, 0, 0]
@@ -80,10 +83,12 @@ def test_threads_that_share_nothing_have_one_order():
     assert (found.schedules, found.coverage.is_exhausted) == (2, True)
 
 
+@pytest.mark.slow
 def test_a_reduced_search_that_is_cut_short_claims_nothing():
     assert search(partial(around_a_lock, 4), 12, preemptions=2).coverage is None
 
 
+@pytest.mark.slow
 def test_runs_that_need_a_process_each_are_reduced():
     def program():
         assert not STARTED
@@ -94,6 +99,7 @@ def test_runs_that_need_a_process_each_are_reduced():
     assert (found.schedules, found.coverage.is_exhausted) == (4, True)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_race_that_needs_four_preemptions_is_found_and_replays():
     def program():
@@ -135,6 +141,7 @@ def drops_a_generator():
     del started
 
 
+@quick_cases("Finalized-finalizer")
 @pytest.mark.parametrize(
     ("work", "reason"),
     [
@@ -152,6 +159,7 @@ def test_a_program_that_cannot_be_followed_is_searched_in_full(work, reason):
     assert any("not skipped" in note and reason in note for note in found.notes)
 
 
+@pytest.mark.slow
 def test_an_unknown_interpreter_is_named(monkeypatch):
     monkeypatch.setattr(enumeration, "can_read_frames", lambda: False)
     found = search(partial(around_a_lock, 2), 6, preemptions=0)

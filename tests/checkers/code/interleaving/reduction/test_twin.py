@@ -6,7 +6,7 @@ import pytest
 
 from quorate.tests.checkers.code.interleaving.reduction import sources
 from quorate.tests.checkers.code.interleaving.reduction.searches import Outcomes, in_a_fork
-from quorate.tests.depth import by_depth, shallow_cases, when_deep
+from quorate.tests.depth import by_depth, quick_cases, shallow_cases, when_deep
 
 
 def compare(source, *, lines, most):
@@ -52,6 +52,7 @@ def unordered_pairs(family, pairs):
     return len(dependent), missed
 
 
+@quick_cases("dicts")
 @pytest.mark.parametrize("family", sources.DATA)
 def test_statements_that_do_not_commute_run_in_both_orders(family):
     pairs = list(combinations_with_replacement(sources.statements(family), 2))[: by_depth(6, 1000)]
@@ -60,6 +61,7 @@ def test_statements_that_do_not_commute_run_in_both_orders(family):
     assert not missed
 
 
+@pytest.mark.slow
 @shallow_cases(
     "variables",
     "classes",
@@ -79,6 +81,7 @@ def test_generated_programs_have_the_same_outcomes(family):
     assert 2 * results.count(None) <= len(results)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("family", "first", "second", "lines"),
     [

@@ -1,5 +1,7 @@
 """The allowances for other designs hide none of Raft's known mistakes."""
 
+import pytest
+
 from quorate.api.running.nodes import guides_of
 from quorate.checkers.code.nodes.claims import as_argument
 from quorate.language.base.kinds import Kind
@@ -26,6 +28,7 @@ def broken_by(trace):
     return broken | {cluster.overdue()}
 
 
+@pytest.mark.slow
 def test_each_stored_counterexample_breaks_its_claim_in_reports():
     traces = guides_of("raft", searches=False)
     flawed = {name: trace for name, trace in traces.items() if trace.meta.flaws}

@@ -19,6 +19,7 @@ def led():
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rest", "broken"), [([], []), ([B], ["LogTermsMonotonic"])])
 def test_a_snapshot_takes_the_conflicting_entries_with_it(rest, broken):
     cluster = led()
@@ -27,11 +28,13 @@ def test_a_snapshot_takes_the_conflicting_entries_with_it(rest, broken):
     assert cluster.report(3, log=Compacted(2, rest, {"term": 2}), commit_index=2) == broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rest", "broken"), [([C], []), ([], ["KeepsLeadersEntries"])])
 def test_a_snapshot_leaves_the_matching_entries(rest, broken):
     assert led().report(2, log=Compacted(2, rest, {"term": 2})) == broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("term", "broken"), [(2, []), (3, ["CommittedEntriesStay"])])
 def test_a_snapshot_has_the_term_of_its_last_entry(term, broken):
     cluster = led()
@@ -74,6 +77,7 @@ def test_a_vote_needs_an_up_to_date_log(log, broken):
     assert cluster.report(2, current_term=2, voted_for=1) == broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("second", "broken"),
     [({"voted_for": 1}, []), ({"current_term": 2}, []), ({"voted_for": 2}, ["ElectedByQuorum"])],
@@ -84,6 +88,7 @@ def test_a_leader_needs_votes(second, broken):
     assert cluster.report(1, role="leader") == broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("vote", "broken"), [(1, []), (2, ["ElectedByQuorum"])])
 def test_a_learner_does_not_stand_in_for_a_vote(vote, broken):
     cluster = raft(early=True)
@@ -92,6 +97,7 @@ def test_a_learner_does_not_stand_in_for_a_vote(vote, broken):
     assert cluster.report(1, role="leader") == broken
 
 
+@pytest.mark.slow
 def test_a_lemma_is_stricter_than_safety():
     instance = instance_of("raft-membership", servers=3, values=2)
     assert "overtaken" in Reporter(instance).coverage().stricter
@@ -121,6 +127,7 @@ QUORUM = "three-phase-commit-quorum", {"sites": 3}, "sites"
 OWN = {"epoch": 1, "zxid": 1, "leader": 1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "first", "harmless", "wrong", "claim"),
     [
@@ -187,6 +194,7 @@ def test_an_acceptor_forgets_its_vote():
     assert cluster.report(1, vote=None) == ["VoteMonotonic"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("state", "broken"), [("uncertain", []), ("working", ["YesIsRemembered"])])
 def test_a_participant_remembers_its_yes(state, broken):
     cluster = Reporter(instance_of("two-phase-commit-system", participants=2))

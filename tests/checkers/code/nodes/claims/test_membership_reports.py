@@ -40,6 +40,7 @@ def led(membership="single_server", *, commits=True, **parameters):
     return cluster
 
 
+@pytest.mark.slow
 def test_the_founders_are_known_although_the_spec_chooses_them():
     assert not led().coverage().undefined
 
@@ -54,6 +55,7 @@ def test_a_repeated_configuration_is_no_change():
     assert not led(commits=False).report(2, **log(None, "234", "432"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("membership", "parameters", "change", "broken"),
     [
@@ -66,11 +68,13 @@ def test_a_change_before_the_first_commit(membership, parameters, change, broken
     assert led(membership, commits=False, **parameters).report(2, **log(None, change)) == broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("change", "is_safe"), [("1234", True), ("123", False), ("23>1", True)])
 def test_quorums_have_to_overlap(change, is_safe):
     assert led("joint").report(2, **log(None, change)) == ([] if is_safe else ["QuorumsOverlap"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("parameters", "holders", "is_quorum"),
     [({}, [1], False), ({}, [3], False), ({}, [1, 3], True), (AT_APPLY, [3], True)],
@@ -117,6 +121,7 @@ def test_a_server_that_the_code_adds_again_raises_no_alarm():
         assert not cluster.report(3, commit_index=2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("names", "broken"), [(DURABLE, ["QuorumsOverlap"]), (["log"], [])])
 def test_a_busy_node_is_judged_if_it_shows_its_disk(names, broken):
     cluster = led()
@@ -128,6 +133,7 @@ def test_a_busy_node_is_judged_if_it_shows_its_disk(names, broken):
     assert cluster.broken == broken
 
 
+@pytest.mark.slow
 def test_only_the_claims_of_these_parameters_are_listed():
     assert "one_change_pending" not in led().coverage().judged
     assert "one_change_pending" in led(**AT_APPLY).coverage().judged
@@ -152,6 +158,7 @@ def test_single_changes_are_those_of_the_spec():
     assert permitted(cluster, "remove_server") == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("members", "is_permitted"), [([1, 2], True), ([], False), ([2, 3], False), ([2, 4], False)]
 )

@@ -128,6 +128,7 @@ def run(random):
         down.discard(host)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("servers", ["{server1, server2, server3}", "{1, 2, 3}"])
 def test_a_class_and_a_module_agree_after_every_event(tmp_path, servers):
     of_class = Reporter(under_cpython(Logs))

@@ -31,6 +31,7 @@ def entries(*pairs):
     return [{"term": term, "value": value} for term, value in pairs]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("servers", SERVERS)
 def test_nodes_are_model_values_strings_or_numbers(started, servers, tmp_path):
     cluster = started("INVARIANTS TypeOK OneLeader", servers, unbounded=["MaxTerm"])
@@ -150,6 +151,7 @@ def test_names_that_the_module_lacks_are_a_doubt(started):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("report", "message"),
     [
@@ -174,6 +176,7 @@ def test_a_wrong_report_is_refused(started, report, message):
         started("").report(1, **report)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "message"),
     [

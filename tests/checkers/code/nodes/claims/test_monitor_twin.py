@@ -53,6 +53,7 @@ def with_twin(tester):
     monitor.see = see
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", ["", "forgets_vote", *when_deep("cuts_always", "stores_late")])
 def test_each_event_gets_the_same_state_and_verdict(bug):
     with nodes.tester_of("raft", Program(["node", HERE / "raft.js", bug])) as tester:

@@ -70,6 +70,7 @@ class Voting(Spec):
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("make", [instantiate, under_cpython])
 @pytest.mark.parametrize("invented", ["value9", b"junk"])
 def test_ranges_cover_what_each_run_reports(make, invented):

@@ -32,6 +32,7 @@ def test_a_leader_is_remembered_beyond_the_bounds_and_its_crash(name):
     assert not cluster.all_report(**FOLLOWER).report(2, current_term=10**6, role="leader")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("variable", "forms"),
     [
@@ -56,6 +57,7 @@ def test_all_forms_of_a_value_give_one_share(variable, forms):
     assert {pickle.loads(pickle.dumps(share[variable]))} == {share[variable]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("report", "message"),
     [
@@ -148,6 +150,7 @@ def test_the_commit_index_falls_only_in_a_crash(restored):
     assert cluster.report(1, commit_index=1) == ["CommitMonotonic"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", [Reporter.crash, Reporter.cut])
 @pytest.mark.parametrize(
     ("vote", "restored", "broken"),
@@ -341,6 +344,7 @@ def test_unreadable_commands_are_a_doubt_and_a_no_op_in_each_term_is_no_progress
     assert "decoded" in cluster.coverage().undefined["commits_again"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     ["value12", {"set": "value12"}, {"data": "/3ZhbHVlMTI="}, b"value12".hex(), list(b"value12")],
@@ -391,6 +395,7 @@ def test_a_follower_that_loses_a_committed_entry_is_not_the_leaders_fault():
     assert cluster.report(2, log=[]) == ["CommittedOnMajority"]
 
 
+@pytest.mark.slow
 def test_a_claim_that_reads_nothing_reported_is_not_judged():
     cluster = raft(FOLLOWER | {"logged_configurations": {}}, name="raft-full", fresh=["values"])
     cluster.report(1, current_term=2)

@@ -37,6 +37,7 @@ def counts(result: CheckResult) -> tuple[int | None, int | None, int]:
     return result.distinct_states, result.generated_states, result.depth
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wide", [False, True])
 @pytest.mark.parametrize("workers", [1, 2, 3])
 @pytest.mark.parametrize(("rms", "expected"), [(3, (288, 1146, 11)), (5, (8832, 58146, 17))])
@@ -49,6 +50,7 @@ def test_counts_are_those_of_tlc(
     assert sum(result.search.coverage.values()) == expected[1] - 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 3])
 def test_states_are_counted_by_depth(workers: int) -> None:
     subject = instance()
@@ -59,6 +61,7 @@ def test_states_are_counted_by_depth(workers: int) -> None:
     assert short.search.levels == tuple(expected[:4])
 
 
+@pytest.mark.slow
 def test_tables_that_grow_lose_nothing() -> None:
     figures = set()
     for wide in (False, True):
@@ -71,6 +74,7 @@ def test_tables_that_grow_lose_nothing() -> None:
     assert (counts(result)[0] or 0) > by_depth(250_000, 1_000_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 @pytest.mark.parametrize("wide", [False, True])
 def test_the_shortest_counterexample_does_not_depend_on_workers(wide: bool, workers: int) -> None:
@@ -213,6 +217,7 @@ def test_states_outside_the_constraint_are_checked_and_not_stored() -> None:
     assert trace.states[-1] == (4,)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2, 3])
 def test_a_limit_of_states_is_exact(workers: int) -> None:
     inside = explore(instance(), properties=[], max_states=288, workers=workers)
@@ -232,6 +237,7 @@ def test_a_limit_of_depth(workers: int) -> None:
     assert explore(instance(), properties=[], max_depth=12).verdict is Verdict.HOLDS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 def test_limits_of_time_and_memory(workers: int) -> None:
     result = explore(instance(10), properties=[], time_limit=0.2, workers=workers)
@@ -269,6 +275,7 @@ def test_progress_is_reported_while_searching(monkeypatch: pytest.MonkeyPatch) -
     assert seen[-1].distinct > seen[0].distinct
 
 
+@pytest.mark.slow
 def test_an_interrupt_is_inconclusive_with_the_figures_so_far() -> None:
     def interrupt(_: SearchProgress) -> None:
         raise KeyboardInterrupt
@@ -280,6 +287,7 @@ def test_an_interrupt_is_inconclusive_with_the_figures_so_far() -> None:
         assert (result.distinct_states or 0) > 0
 
 
+@pytest.mark.slow
 def test_more_successors_than_expected_are_counted_once() -> None:
     text = """
     (spec fan

@@ -126,6 +126,7 @@ def test_without_the_steps_for_it_nothing_stays_possible(workers: int) -> None:
     assert result.distinct_states == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 @pytest.mark.parametrize("lamps", [30, 64])
 def test_the_state_of_zeros_is_found_like_any_other(lamps: int, workers: int) -> None:
@@ -134,6 +135,7 @@ def test_the_state_of_zeros_is_found_like_any_other(lamps: int, workers: int) ->
     assert (result.distinct_states, result.depth) == (lamps + 1, lamps + 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 def test_steps_that_change_nothing_need_no_room(workers: int) -> None:
     spec = instantiate(Idle, {})

@@ -109,6 +109,7 @@ TOO_LARGE = {4, 41, 66, 93, 98, 99}
 """The seeds whose specs have too many states for the reference search."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sorted(set(range(by_depth(15, 120))) - TOO_LARGE))
 def test_generated_specs(seed: int) -> None:
     ir = random_spec(seed)

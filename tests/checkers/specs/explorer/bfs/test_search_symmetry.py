@@ -30,6 +30,7 @@ from quorate.tests.checkers.specs.explorer.bfs.test_search import instance
 from quorate.tests.language.ir.parser import parse_ir
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wide", [False, True])
 @pytest.mark.parametrize("workers", [1, 2])
 @pytest.mark.parametrize(("rms", "classes"), [(3, 80), (4, 166), (5, 314), (6, 553)])

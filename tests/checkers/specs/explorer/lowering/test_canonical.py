@@ -111,6 +111,7 @@ def drawn(kind: types.Type, universe: Universe, chance: Random) -> Value:
     return second if chance.random() < 0.3 else least
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shape", SHAPES)
 def test_all_renamings_have_one_of_them_as_their_form(shape: str) -> None:
     symmetry = Symmetry(SHAPES[shape], 5)

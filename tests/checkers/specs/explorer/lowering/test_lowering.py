@@ -54,6 +54,7 @@ def reachable(calls: Calls) -> set[State]:
     return seen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rms", "distinct"), [(1, 12), (3, 288), (4, 1568)])
 def test_two_phase_commit_has_as_many_states_as_tlc_finds(rms: int, distinct: int) -> None:
     calls = Calls(compiled(two_phase_commit(rms)))
@@ -61,6 +62,7 @@ def test_two_phase_commit_has_as_many_states_as_tlc_finds(rms: int, distinct: in
     assert len(reachable(calls)) == distinct
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rms", "classes"), [(3, 80), (4, 166), (5, 314)])
 def test_classes_of_two_phase_commit_are_exact(rms: int, classes: int) -> None:
     calls = Calls(compiled(two_phase_commit(rms)))
@@ -86,6 +88,7 @@ def test_a_full_buffer_is_said_and_not_overrun() -> None:
     assert calls.expand(state, limit=most) == wanted  # type: ignore[arg-type]
 
 
+@pytest.mark.slow
 def test_steps_back_to_the_state_are_counted_and_left_out() -> None:
     calls = Calls(compiled(two_phase_commit(3)))
     for state in reachable(calls):
@@ -120,6 +123,7 @@ MESSAGES = """
 """
 
 
+@pytest.mark.slow
 def test_messages_of_a_huge_type_are_taken_from_the_set_that_holds_them() -> None:
     kind = "(set (union Append Vote) 3)"
     sorts = f"(sort nodes 3) {MESSAGES}"
@@ -168,6 +172,7 @@ def test_code_is_compiled_once(tmp_path: Path) -> None:
     assert not compile_instance(two_phase_commit(3), cache_dir=tmp_path, optimise=0).from_cache
 
 
+@pytest.mark.slow
 def test_the_cache_tells_every_difference_of_specs_apart() -> None:
     specs = [random_spec(seed) for seed in range(40)]
     assert len({fingerprint(spec) for spec in specs}) == len({repr(spec) for spec in specs})
@@ -186,6 +191,7 @@ def _same_values(native: NativeSpec, other: NativeSpec) -> Calls:
     return calls
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("damage", ["empty", "cut", "flipped", "header", "swapped"])
 def test_a_damaged_entry_is_compiled_again(tmp_path: Path, damage: str) -> None:
     spec = two_phase_commit(2)
@@ -240,6 +246,7 @@ def test_choices_inside_branches_and_loops() -> None:
     assert Agreement(parse_ir(CHOICES), optimise=2).check(limit=40) == 8
 
 
+@pytest.mark.slow
 def test_ties_that_matter_are_searched() -> None:
     # Every function from 4 nodes to themselves; in a cycle of 4, say, all nodes look alike.
     kind = "(map (node nodes) (node nodes))"

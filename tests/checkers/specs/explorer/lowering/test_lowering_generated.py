@@ -17,6 +17,8 @@ from quorate.tests.checkers.specs.explorer.native_calls import Calls
 from quorate.tests.depth import sample
 from quorate.tests.generated.ir.specs import random_spec
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("start", sample(range(0, 50, 10), 1))
 def test_compiled_specs_step_as_the_evaluator_says(start: int) -> None:

@@ -35,6 +35,7 @@ def _masks(predicate: str) -> tuple[list[tuple[tuple[Expr, ...], tuple[int, ...]
     return [(mask.keys, mask.rows) for mask in found], len(left)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("start", sample(range(0, 16, 4), 1))
 def test_selections_mean_the_same(start: int) -> None:
     reached = 0
@@ -63,6 +64,7 @@ def test_what_an_element_is_compared_with_is_a_key() -> None:
     assert left == 0
 
 
+@pytest.mark.slow
 def test_keys_are_told_apart() -> None:
     told = "(narrow :Told m)"
     either = f"(or (eq (field bal {told}) self.k) (contains self.some (field who {told})))"

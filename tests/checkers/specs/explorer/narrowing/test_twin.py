@@ -93,6 +93,7 @@ def widenings(search, monkeypatch):
     return len(made) - 1
 
 
+@pytest.mark.slow
 def test_generated_ir(monkeypatch):
     total = 0
     for seed in range(by_depth(15, 400)):
@@ -102,6 +103,7 @@ def test_generated_ir(monkeypatch):
     assert total > 3
 
 
+@pytest.mark.slow
 def test_generated_python(monkeypatch):
     total = 0
     for seed, source in product(
@@ -115,11 +117,13 @@ def test_generated_python(monkeypatch):
     assert total > 0
 
 
+@pytest.mark.slow
 def test_claims_of_progress(monkeypatch):
     made = (progress_instance(seed, claims=6) for seed in range(by_depth(2, 40)))
     assert sum(widenings(partial(explore, one, once=True), monkeypatch) for one in made)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", fast_instances("two-phase-commit/rms-3"))
 def test_built_in_instances(name, monkeypatch):
     widenings(checker(name), monkeypatch)
@@ -189,6 +193,7 @@ class Hopeless(Elected):
         return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spec", [Elected, Hopeless])
 def test_a_renamed_state_may_need_more_room_than_its_representative(spec, monkeypatch):
     widenings(

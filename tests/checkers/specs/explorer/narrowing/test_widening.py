@@ -98,6 +98,7 @@ def wide():
     return {symmetry: explore(journal(), symmetry=symmetry) for symmetry in (False, True)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_ints_and_collections_widen_without_beginning_anew(symmetry, wide, searches, monkeypatch):
     squeeze(monkeypatch, most=512)
@@ -114,6 +115,7 @@ def test_ints_and_collections_widen_without_beginning_anew(symmetry, wide, searc
     assert searches == ["_start"]
 
 
+@pytest.mark.slow
 def test_a_checkpoint_outlives_a_widening_whose_save_fails(wide, searches, monkeypatch, tmp_path):
     folder = tmp_path / "saved"
     explore(journal(), checkpoint=folder, max_depth=25)
@@ -127,6 +129,7 @@ def test_a_checkpoint_outlives_a_widening_whose_save_fails(wide, searches, monke
     assert "_start" not in searches
 
 
+@pytest.mark.slow
 def test_a_checkpoint_outlives_a_recoding_without_memory(wide, searches, monkeypatch, tmp_path):
     def cut_off(sizes, *rest, cut=local.cut_at_levels):
         yield from islice(cut(sizes, *rest), 2)
@@ -143,6 +146,7 @@ def test_a_checkpoint_outlives_a_recoding_without_memory(wide, searches, monkeyp
     assert short.generated_states >= short.distinct_states >= before.distinct_states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_kept_checkpoints_of_version_1_are_resumed(symmetry, wide, searches, tmp_path):
     with tarfile.open(KEPT) as kept:
@@ -204,6 +208,7 @@ class Stuck(Counter):
         require(self.count < 0)
 
 
+@pytest.mark.slow
 def test_a_lack_of_room_beyond_a_bound_does_not_hide_a_deadlock(searches):
     result = explore(instantiate(Stuck), deadlock=True)
     assert result.properties["deadlock"] is PropertyVerdict.VIOLATED

@@ -31,6 +31,8 @@ from quorate.tests.generated.ir.specs import random_spec
 from quorate.tests.language.feature_specs import SPECS
 from quorate.tests.reference_search import reference_search
 
+pytestmark = pytest.mark.slow
+
 MOST = 300
 
 

@@ -71,6 +71,7 @@ def test_a_resumed_search_gives_the_same_runs(tmp_path):
     assert ends_of_runs(resume=tmp_path) == SHORTEST
 
 
+@pytest.mark.slow
 def test_a_checkpoint_without_counts_of_branches_is_resumed(tmp_path, monkeypatch):
     def without_branches(counters):
         return asdict(counters) | {"coverage": [*counters.coverage[:3], *counters.coverage[5:]]}

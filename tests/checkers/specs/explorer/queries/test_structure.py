@@ -51,6 +51,7 @@ OTHER = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("what", SAME)
 def test_what_does_not_change_the_meaning(tmp_path: Path, what: str) -> None:
     before, after = (spec_digests(ir_of(tmp_path, t)) for t in (LOCK, edited(LOCK, *SAME[what])))
@@ -61,6 +62,7 @@ def test_what_does_not_change_the_meaning(tmp_path: Path, what: str) -> None:
     assert (after.places == before.places) is not moved
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("what", OTHER)
 def test_what_changes_the_meaning(tmp_path: Path, what: str) -> None:
     before, after = (spec_digests(ir_of(tmp_path, t)) for t in (LOCK, edited(LOCK, *OTHER[what])))
@@ -73,6 +75,7 @@ def test_a_guard_that_a_flaw_opens_counts_where_the_flaw_is_on(tmp_path: Path) -
     assert spec_digests(after).structure != spec_digests(before).structure
 
 
+@pytest.mark.slow
 def test_every_mistake_has_a_meaning_of_its_own() -> None:
     model = registry.find("lock-service")
     ir = build(model, dict(model.instances[0].parameters), ()).ir

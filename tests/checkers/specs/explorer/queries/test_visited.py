@@ -16,6 +16,7 @@ def instance_of(name: str) -> Instance:
     return build(model, model.instances[0].parameters, ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["two-phase-commit", "distributed-lock"])
 def test_all_states_are_visited_once(name: str) -> None:
     instance = instance_of(name)

@@ -58,6 +58,7 @@ def codec_of(*kinds: Type) -> tuple[StateCodec, Universe]:
     return StateCodec(variables, StateLayout.of(variables), universe), universe
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS, ids=str)
 def test_codes_are_as_many_and_as_ordered_as_values(kind: Type) -> None:
     codec, universe = codec_of(kind)
@@ -68,6 +69,7 @@ def test_codes_are_as_many_and_as_ordered_as_values(kind: Type) -> None:
     assert sorted(set(packed)) == packed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("small", "dense"), [(6, 2), (12, 4)])
 @pytest.mark.parametrize("kind", KINDS, ids=str)
 def test_wide_values_come_back(kind: Type, small: int, dense: int) -> None:

@@ -34,6 +34,7 @@ from quorate.tests.generated.ir.specs import random_spec
 KEPT = Path(__file__).parents[4] / "compatibility" / "checkpoints-version-1.tar.xz"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", fast_instances("batch/chain"))
 def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
     plain = plain_result(name)
@@ -43,6 +44,7 @@ def test_built_in_instances_in_three_goes(name, monkeypatch, tmp_path):
     assert facts(checker(name)(resume=tmp_path)) == facts(plain)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(6, 300)))
 def test_generated_specs_level_by_level(seed, tmp_path):
     subject = widened(random_spec(seed)) if seed % 2 else Instance.from_ir(random_spec(seed))
@@ -58,6 +60,7 @@ def test_generated_specs_level_by_level(seed, tmp_path):
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, *when_deep(signal.SIGTERM)])
 def test_a_signal_saves_the_closed_levels(number, monkeypatch, tmp_path):
     plain = explore(instance(5))
@@ -80,6 +83,7 @@ def test_a_signal_saves_the_closed_levels(number, monkeypatch, tmp_path):
     assert facts(explore(instance(5), resume=tmp_path)) == facts(plain)
 
 
+@pytest.mark.slow
 def test_every_moment_of_a_save_leaves_a_checkpoint(monkeypatch, tmp_path):
     """A copy of the folder at a call of the system is what `kill -9` would leave there."""
     plain = plain_result("zab/two-servers")
@@ -112,6 +116,7 @@ def test_every_moment_of_a_save_leaves_a_checkpoint(monkeypatch, tmp_path):
         assert facts(checker("zab/two-servers")(resume=copy)) == facts(plain)
 
 
+@pytest.mark.slow
 def test_a_full_disk_leaves_the_last_checkpoint(monkeypatch, tmp_path, caplog):
     plain = explore(instance(4))
     left = iter(range(5))
@@ -157,6 +162,7 @@ def test_a_long_search_says_why_it_begins_anew(monkeypatch, caplog):
     assert "entries grows to 5 elements: the search starts again" in caplog.text
 
 
+@pytest.mark.slow
 def test_a_list_that_has_grown_keeps_its_room(tmp_path, monkeypatch):
     plain = explore(instantiate(Log))
     explore(instantiate(Log), checkpoint=tmp_path, max_depth=7)
@@ -165,6 +171,7 @@ def test_a_list_that_has_grown_keeps_its_room(tmp_path, monkeypatch):
     assert facts(explore(instantiate(Log), resume=tmp_path)) == facts(plain)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("subject", "options", "said"),
     [
@@ -192,6 +199,7 @@ def has_same_content(text, other):
     return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["checkpoint.json", "states"])
 def test_damage_is_never_taken_for_a_checkpoint(name, tmp_path):
     subject = instance(wide=True)

@@ -56,6 +56,7 @@ def test_a_path_leads_past_states_that_a_limit_left_unexpanded():
     assert lengths(result) == {"not_at_an_end": 3}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("during", ["reshape", "records"])
 def test_a_search_goes_on_after_workers_found_no_memory(during, monkeypatch, tmp_path):
     """Both a new shape and a save are given up then."""

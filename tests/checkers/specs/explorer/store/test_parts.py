@@ -72,6 +72,7 @@ def _without_ray(monkeypatch):
     monkeypatch.setattr(shard, "object_code", functools.cache(shard.object_code))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", fast_instances("raft-membership/two-servers"))
 def test_built_in_instances(name, monkeypatch):
     plain = plain_result(name)
@@ -82,6 +83,7 @@ def test_built_in_instances(name, monkeypatch):
     assert facts(checker(name)(cluster="local", actors=3, workers=None)) == facts(plain)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(12, 300)))
 def test_generated_specs(seed, monkeypatch):
     subject = widened(random_spec(seed)) if seed % 2 else Instance.from_ir(random_spec(seed))
@@ -91,6 +93,7 @@ def test_generated_specs(seed, monkeypatch):
     assert facts(explore(subject, cluster="local", actors=2, **options)) == facts(plain)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("worth", [0, 1])
 def test_parts_go_on_after_a_look_at_the_widths_and_after_a_widening(worth, monkeypatch):
     plain = explore(journal(), once=True)
@@ -102,6 +105,7 @@ def test_parts_go_on_after_a_look_at_the_widths_and_after_a_widening(worth, monk
     assert (parted.resources.state_bits < plain.resources.state_bits) == bool(worth)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("call", range(0, 110, by_depth(11, 1)))
 def test_a_part_may_be_lost_at_any_call(call, monkeypatch, caplog):
     plain = explore(instance(wide=True), witness_traces=True)
@@ -118,6 +122,7 @@ def test_parts_that_keep_dying_end_the_search(monkeypatch):
     assert result.reason == f"the cluster lost a worker 4 times at depth {result.depth}"
 
 
+@pytest.mark.slow
 def test_a_checkpoint_keeps_its_parts(tmp_path, monkeypatch):
     plain = plain_result("zab/two-servers")
     squeeze(monkeypatch)

@@ -25,6 +25,7 @@ def drawn(chance):
     return [min(key, 2**64 - 2) for key in keys]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(60, 3000)))
 def test_sorting_packing_and_subtracting(seed, monkeypatch, tmp_path):
     monkeypatch.setattr(sorting, "_ALONE", 1)

@@ -44,6 +44,7 @@ def two_phase(rms):
     return 6**rms + 4**rms + 2**rms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(12, 400)))
 def test_generated_specs(seed, monkeypatch):
     ir = random_spec(seed)
@@ -61,6 +62,7 @@ def test_generated_specs(seed, monkeypatch):
 FEW = "batch/chain", "paxos/acceptors-4-symmetric", "transaction-commit/rms-5"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", fast_instances(*FEW))
 def test_built_in_instances(name, monkeypatch):
     plain = plain_result(name)
@@ -68,6 +70,7 @@ def test_built_in_instances(name, monkeypatch):
     assert facts(checker(name)(workers=2)) == facts(plain)
 
 
+@pytest.mark.slow
 def test_the_stored_states_are_those_of_the_reference(monkeypatch):
     subject = checker("zab/two-servers").args[0]
     expected = reference_search(subject.evaluator(), []).states
@@ -84,6 +87,7 @@ def test_the_stored_states_are_those_of_the_reference(monkeypatch):
     assert len(set(states)) == len(expected)
 
 
+@pytest.mark.slow
 @shallow_cases("True")
 @pytest.mark.parametrize("wide", [False, True])
 def test_a_tenth_of_the_memory_is_kept(wide):
@@ -95,6 +99,7 @@ def test_a_tenth_of_the_memory_is_kept(wide):
     assert little.resources.engine_bytes < 1.1 * (3 << 19)
 
 
+@pytest.mark.slow
 def test_a_large_search_is_packed_and_takes_all_cores(monkeypatch):
     monkeypatch.setattr(memory, "usable_cores", lambda: 3)
     assert explore(instance(3), properties=[]).resources.workers == 1
@@ -104,6 +109,7 @@ def test_a_large_search_is_packed_and_takes_all_cores(monkeypatch):
     assert result.resources.engine_bytes < 10 * result.distinct_states
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("most", [1, 7, 100, 287, 288])
 def test_a_limit_of_states_is_exact(most, workers, monkeypatch):
@@ -134,12 +140,14 @@ class Grid(Spec):
         return self.x == 0
 
 
+@pytest.mark.slow
 def test_states_of_all_earlier_levels_are_known_after_merges(monkeypatch):
     squeeze(monkeypatch, most=200)
     result = explore(instantiate(Grid), workers=2)
     assert (result.verdict, result.distinct_states, result.depth) == (Verdict.HOLDS, 41 * 41, 81)
 
 
+@pytest.mark.slow
 def test_a_graph_that_will_not_fit_is_announced(monkeypatch, caplog):
     monkeypatch.setattr(growth, "_GRAPH", 1 << 24)
     squeeze(monkeypatch, most=200)
@@ -160,6 +168,7 @@ class Endless(Spec):
         self.y += not first
 
 
+@pytest.mark.slow
 def test_a_search_that_keeps_growing_does_not_fill_the_disk(monkeypatch):
     monkeypatch.setattr(growth, "_ENDLESS", 1)
     result = explore(instantiate(Endless), max_memory=4 << 20)
@@ -240,11 +249,13 @@ def test_a_save_that_runs_out_of_memory_stops_no_worker(monkeypatch, tmp_path, c
     assert (result.distinct_states, "not saved: out of memory" in caplog.text) == (288, True)
 
 
+@pytest.mark.slow
 def test_a_tree_that_does_not_fit_is_named():
     result = checker("zab/three-epochs")(properties=[], max_memory=1 << 20)
     assert result.reason.endswith("at 1 MiB: the parts that states share cannot go to disk")
 
 
+@pytest.mark.slow
 @shallow_cases("False-False", "True-True")
 @pytest.mark.parametrize("wide", [False, True])
 @pytest.mark.parametrize("small", [False, True])
@@ -284,6 +295,7 @@ def test_states_are_flat_while_they_take_a_small_part_of_the_memory(monkeypatch)
     assert len(seen) == 2
 
 
+@pytest.mark.slow
 @shallow_cases("1-1", "40-3", "150-1")
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("most", [1, 40, 150])
@@ -297,6 +309,7 @@ def test_flat_states_move_to_a_tree_within_a_level(most, workers, monkeypatch):
     assert waiting
 
 
+@pytest.mark.slow
 def test_flat_states_that_find_no_room_in_a_tree_stay_readable(monkeypatch, tmp_path, caplog):
     def failing(*_):
         raise MemoryError

@@ -150,6 +150,7 @@ class Stamps(Spec):
         return self.latest <= self.clock
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "printed"),
     [

@@ -60,6 +60,7 @@ def maker(name: str) -> Make:
     return make
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "goal"),
     [("two-phase-commit", "AC1"), *when_deep(("lock-service", "OneWriterPerToken"))],
@@ -72,12 +73,14 @@ def test_an_invariant_is_rediscovered_without_help(name: str, goal: str) -> None
     assert len(found.found.names) > 1
 
 
+@pytest.mark.slow
 def test_election_safety_of_raft_is_proved_without_help() -> None:
     found = inferred("raft-election", "ElectionSafety", ClauseTemplate(variables=4))
     assert found.result.verdict is Verdict.HOLDS, found.result.reason
     assert "is_quorum" in found.found.text
 
 
+@pytest.mark.slow
 def test_where_the_template_is_too_small_the_closest_and_a_step_are_shown() -> None:
     found = inferred("two-phase-commit", "AC1", ClauseTemplate(variables=1, literals=1))
     assert found.result.verdict is Verdict.INCONCLUSIVE
@@ -175,6 +178,7 @@ def learnt(
     return make, grammar, truth, candidates([truth], template, Deadline())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
@@ -206,6 +210,7 @@ def test_a_clause_is_weakened_whichever_way_round_it_compares_its_variables() ->
     assert failing(truth, [clause, *weakened]) == [True] + [False] * len(weakened)
 
 
+@pytest.mark.slow
 def test_the_search_for_a_clause_agrees_with_the_list_of_all() -> None:
     template = ClauseTemplate(variables=2, literals=2)
     _, grammar, truth, found = learnt("distributed-lock", template)
@@ -225,6 +230,7 @@ def test_the_search_for_a_clause_agrees_with_the_list_of_all() -> None:
     assert answers == {True, False}
 
 
+@pytest.mark.slow
 def test_no_clause_is_forgotten() -> None:
     make, grammar, truth, found = learnt(
         "two-phase-commit", ClauseTemplate(variables=1, literals=2)
@@ -249,6 +255,7 @@ def test_no_clause_is_forgotten() -> None:
     assert len(true) > len(tautologies)
 
 
+@pytest.mark.slow
 def test_a_time_limit_leaves_what_was_found(manual_clock) -> None:
     make = maker("lock-service")
     goal = {"goal": from_manifest(manifests()["lock-service"]).outside["OneWriterPerToken"]}

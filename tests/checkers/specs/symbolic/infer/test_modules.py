@@ -16,6 +16,7 @@ from quorate.checkers.specs.symbolic.infer.modules.pasting import pasted
 from quorate.language import UsageError
 from quorate.language.tlaplus.translation.inference.notation import ShapeNotation
 from quorate.tests.cli.tlc.test_against_tlc import tlc, with_tlc
+from quorate.tests.depth import quick_cases
 
 from .small_modules import MODULES, SmallModule
 
@@ -36,6 +37,10 @@ def with_lemmas(module: SmallModule, folder: Path) -> tuple[Path, list[Path]]:
     return path, [folder / f"{name}.cfg" for name in configurations]
 
 
+@quick_cases(
+    "keywords as keys, and a comment like the last line",
+    "a function whose domain grows, and a majority by counting",
+)
 @pytest.mark.parametrize("name", MODULES)
 def test_the_evaluator_confirms_the_pasted_lemmas(name: str, tmp_path: Path) -> None:
     path, configurations = with_lemmas(MODULES[name], tmp_path)
@@ -44,6 +49,7 @@ def test_the_evaluator_confirms_the_pasted_lemmas(name: str, tmp_path: Path) -> 
         assert result.verdict is Verdict.HOLDS, result.reason
 
 
+@pytest.mark.slow
 @with_tlc
 @pytest.mark.parametrize("name", [name for name in MODULES if "PlusCal" not in name])
 def test_tlc_confirms_the_pasted_lemmas(name: str, tmp_path: Path, monkeypatch) -> None:
@@ -93,12 +99,14 @@ def test_a_false_view_is_not_trusted(tmp_path: Path) -> None:
     assert report.evidence.result.verdict is Verdict.VIOLATED
 
 
+@pytest.mark.slow
 def test_a_violation_beyond_the_guessed_types_is_no_proof(tmp_path: Path) -> None:
     body = "\nEXTENDS Naturals\nVARIABLE n\nInit == n = 0\nNext == n' = n + 1\nSafe == n # 3000\n"
     report = api.infer(SmallModule(body, "", "").written(tmp_path), trace_dir=tmp_path).evidence
     assert report.result.verdict is Verdict.VIOLATED
 
 
+@pytest.mark.slow
 def test_a_sequence_without_a_bound_is_out_of_reach(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -116,6 +124,7 @@ Safe == copy # <<>> => log # <<>>
     assert "CONSTRAINT" in result.would_help[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("guard", "verdict"), [("TRUE", "inconclusive"), ("n < 150", "holds")])
 def test_a_counter_is_out_of_reach_only_if_runs_keep_outgrowing_it(tmp_path, guard, verdict):
     body = f"""
@@ -130,6 +139,7 @@ Safe == seen <= n
     assert result.reason.endswith("long runs outgrow every guess") == (guard == "TRUE")
 
 
+@pytest.mark.slow
 def test_the_step_that_is_left_is_shown(tmp_path: Path) -> None:
     path = TICKETS.written(tmp_path)
     report = api.infer(path, variables=0, literals=1, trace_dir=tmp_path).evidence
@@ -138,6 +148,7 @@ def test_the_step_that_is_left_is_shown(tmp_path: Path) -> None:
     assert any("--variables" in advice for advice in report.result.would_help)
 
 
+@pytest.mark.slow
 def test_a_text_that_the_evaluator_refutes_is_no_proof(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -147,6 +158,7 @@ def test_a_text_that_the_evaluator_refutes_is_no_proof(
     assert "does not confirm" in result.reason
 
 
+@pytest.mark.slow
 def test_the_lemmas_can_be_written_as_a_module(tmp_path: Path) -> None:
     path = TICKETS.written(tmp_path)
     out = tmp_path / "Lemmas.tla"
@@ -170,6 +182,7 @@ def test_no_module_is_written_that_needs_local_names(tmp_path: Path) -> None:
     assert not out.exists()
 
 
+@pytest.mark.slow
 def test_a_temporal_formula_is_no_goal(tmp_path: Path) -> None:
     body = TICKETS.body + "Always == [](served < 4)\n"
     path = SmallModule(body, "PROPERTY Always", "").written(tmp_path)
@@ -180,6 +193,7 @@ def test_a_temporal_formula_is_no_goal(tmp_path: Path) -> None:
         api.infer(path, properties=["Always"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("bound", "verdict"), [(1, Verdict.VIOLATED), (4, Verdict.HOLDS)])
 def test_an_invariant_whose_claim_is_renamed_is_a_goal(
     tmp_path: Path, bound: int, verdict: Verdict
@@ -191,6 +205,7 @@ def test_an_invariant_whose_claim_is_renamed_is_a_goal(
     assert "deadlock_2" in result.properties
 
 
+@pytest.mark.slow
 def test_a_false_lemma_is_no_violation(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(
         engine, "formulas_of", lambda _, some: {"L": ["issued < 2"]} if some else {}

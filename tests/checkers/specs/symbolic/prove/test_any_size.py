@@ -31,6 +31,7 @@ from quorate.language import (
     require,
 )
 from quorate.support.errors import UsageError
+from quorate.tests.depth import quick_cases
 
 Term = Annotated[int, between(0, "terms")]
 
@@ -210,6 +211,7 @@ class NoChoice(Spec):
 SPECS = [CapturedName, MapOfMap, ReadLate, HalfOfNodes, LastTerm, TermTwo, FewNodes, NoChoice]
 
 
+@quick_cases("NoChoice")
 @pytest.mark.parametrize("spec", SPECS)
 def test_what_a_larger_or_smaller_instance_breaks_is_not_proved(
     monkeypatch: pytest.MonkeyPatch, spec: type[Spec]

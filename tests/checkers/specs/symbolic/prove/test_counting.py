@@ -112,6 +112,7 @@ class Generated(Spec):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("guard", "most", "broken_with"),
     [

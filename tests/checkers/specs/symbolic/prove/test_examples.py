@@ -63,6 +63,7 @@ def test_a_missing_invariant_is_shown_by_a_step_of_the_smallest_instance() -> No
     assert reproduced("two-phase-commit", step.trace)
 
 
+@pytest.mark.slow
 def test_what_goes_wrong_in_other_sizes_only_is_found() -> None:
     """Half of three servers are two, a majority; half of two are one, and none."""
     result = proved("raft-election", None, "majority_half")
@@ -97,6 +98,7 @@ class Picks(Spec):
         )
 
 
+@pytest.mark.slow
 def test_what_only_the_logic_allows_is_not_blamed_on_the_spec() -> None:
     def resized(sizes: Mapping[str, Any]) -> Instance:
         return instantiate(Picks, {"nodes": 3, **sizes})
@@ -110,6 +112,7 @@ def test_what_only_the_logic_allows_is_not_blamed_on_the_spec() -> None:
     assert "are kept in 4 small instances (up to nodes=4)" in result.assumptions[-1]
 
 
+@pytest.mark.slow
 def test_what_z3_cannot_answer_quickly_gets_more_time(monkeypatch: pytest.MonkeyPatch) -> None:
     put = ProofQueryRunner._put
     rounds = []
@@ -124,6 +127,7 @@ def test_what_z3_cannot_answer_quickly_gets_more_time(monkeypatch: pytest.Monkey
     assert set(rounds) == {*QUICK, 2}
 
 
+@pytest.mark.slow
 def test_whether_z3_can_decide_it_is_said_first(monkeypatch: pytest.MonkeyPatch) -> None:
     put = ProofQueryRunner._put
     said = []

@@ -50,6 +50,7 @@ def is_proved(folder: Path, body: str, last: str = "terms", least: int = 2) -> b
     return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [

@@ -47,6 +47,7 @@ def proof(folder: Path, body: str) -> CheckResult:
     return engine.prove(build({"nodes": 1}), build, properties=["ok"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("template", "right", "wrong"),
     [
@@ -91,6 +92,7 @@ def test_only_the_true_claim_is_proved(
     assert proof(tmp_path, template.format(wrong)).verdict is Verdict.INCONCLUSIVE
 
 
+@pytest.mark.slow
 def test_an_assertion_that_fails_in_a_larger_instance_has_a_trace(tmp_path: Path) -> None:
     result = proof(tmp_path, "assert all(m == n for m in self.nodes)")
     assert result.properties["assertions"] is PropertyVerdict.VIOLATED

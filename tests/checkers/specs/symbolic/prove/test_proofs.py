@@ -37,6 +37,8 @@ from quorate.language.ir.nodes import If, Require, Stmt
 from quorate.support.errors import UsageError
 from quorate.tests.depth import by_depth, sample, when_deep
 
+pytestmark = pytest.mark.slow
+
 PROVED = (
     "transaction-commit",
     "two-phase-commit",

@@ -30,7 +30,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.ir.text.printer import print_ir
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.tests.depth import by_depth, when_deep
+from quorate.tests.depth import by_depth, quick_cases, when_deep
 from quorate.tests.generated.sources import instance_of, loaded
 from quorate.tests.language.ir.parser import parse_ir
 from quorate.tests.reference_progress import Answer, Runs
@@ -175,6 +175,7 @@ def judged(spec: str) -> tuple[dict[str, set[str]], dict[str, Answer]]:
     return unproved(source), Runs(three, three.evaluator()).answers()
 
 
+@quick_cases("guard_left_out")
 @pytest.mark.parametrize("name", RULES)
 def test_a_false_claim_fails_one_condition_and_a_true_one_none(name: str) -> None:
     spec, _, _, condition = RULES[name]
@@ -222,6 +223,7 @@ def test_a_ranking_survives_as_text() -> None:
     assert parse_ir(print_ir(ir)) == ir
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_one_size")
 @pytest.mark.parametrize("name", ["ends", *when_deep("commits_unless_aborted")])
 def test_two_phase_commit_ends_for_any_number(name: str) -> None:
@@ -265,6 +267,7 @@ def generated(seed: int) -> str:
     return source
 
 
+@pytest.mark.slow
 def test_the_twin_refutes_nothing_that_a_random_ranking_proves() -> None:
     proofs = 0
     refutations = 0

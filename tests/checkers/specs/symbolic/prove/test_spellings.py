@@ -97,6 +97,7 @@ def sampled(finite, count):
     return random.Random(1).sample(reached(finite.instance.evaluator(), 400), count)
 
 
+@pytest.mark.slow
 def test_claims_are_true_where_the_evaluator_says(finite):
     semantics = finite.instance.evaluator()
     answers = set()
@@ -125,6 +126,7 @@ def test_steps_have_the_successors_and_exceptions_of_the_evaluator(finite):
             assert finite.possible(here, move.raises) is (len(arrives) < len(ends)), move.name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", DEPENDENT)
 def test_what_depends_on_order_or_number_is_not_translated(step):
     with loaded(source([step])) as spec:
@@ -153,6 +155,7 @@ def one_size(monkeypatch):
     monkeypatch.setattr(engine, "evidence", lambda *_: engine.VacuityCheck(depth=1))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("one_size")
 @pytest.mark.parametrize(
     ("steps", "claim", "raising"),

@@ -45,6 +45,7 @@ def sampled(finite: Finite) -> list[State]:
     return random.Random(2).sample(found, STATES.get(finite.model.name, 3))
 
 
+@pytest.mark.slow
 def test_invariants_hold_where_the_evaluator_says(finite: Finite) -> None:
     semantics = finite.instance.evaluator()
     theory = finite.theory
@@ -58,6 +59,7 @@ def test_invariants_hold_where_the_evaluator_says(finite: Finite) -> None:
                 assert finite.possible(here, bits.negation(said)) is not expected, item.name
 
 
+@pytest.mark.slow
 def test_steps_are_those_of_the_evaluator(finite: Finite) -> None:
     semantics = finite.instance.evaluator()
     theory = finite.theory
