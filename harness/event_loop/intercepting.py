@@ -133,8 +133,10 @@ def _kill(real: Callable[[int, int], None], scheduler: Scheduler, pid: int, numb
 
 
 def _install() -> None:
-    heap.thaw_for_full_collections(on=False)  # A run would take the callback for its own code.
-    _undo.callback(heap.thaw_for_full_collections, on=True)
+    _undo.callback(heap.thaw_for_full_collections)
+    # A run would take them for its own code, and that of Hypothesis reads the clock.
+    _undo.callback(gc.callbacks.extend, [*gc.callbacks])
+    gc.callbacks.clear()
     if heap.is_slow_to_search():
         with heap.set_aside(kept=_SOUGHT, held=_LOCKS) as frozen:
             keep_hashes(frozen)

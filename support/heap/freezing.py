@@ -83,14 +83,14 @@ def thawed() -> Iterator[list[Any]]:
             _unfreeze(unfrozen + _list_and_freeze(_YOUNGEST))
 
 
-def thaw_for_full_collections(*, on: bool) -> None:
+def thaw_for_full_collections() -> None:
     """Let the next full collection end our freeze, so that the program's garbage is still freed.
 
     That collection costs more than the search after it. A program's own freeze stays.
     """
     with suppress(ValueError):
         gc.callbacks.remove(_thaw)
-    if on and _mark and not _is_frozen_by_others:
+    if _mark and not _is_frozen_by_others:
         gc.callbacks.append(_thaw)
 
 

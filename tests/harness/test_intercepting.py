@@ -36,6 +36,21 @@ def test_a_table_of_locks_is_as_before_but_for_what_the_program_changed():
     assert {key: id(lock) for key, lock in table.items()} == wanted
 
 
+def test_a_callback_of_the_collector_is_no_part_of_a_run():
+    """That of Hypothesis reads the clock, and then no search of threads was complete."""
+    phases = []
+    gc.callbacks.append(callback := lambda phase, _: phases.append(phase))
+    try:
+        with intercepting():
+            phases.clear()
+            gc.collect(0)
+            assert not phases
+        gc.collect(0)
+        assert phases
+    finally:
+        gc.callbacks.remove(callback)
+
+
 def test_an_interception_leaves_nothing_that_the_next_has_to_look_through():
     def holders():
         with intercepting():
