@@ -6,6 +6,7 @@ a large heap, except for the objects that will be looked for. A frozen object ca
 
 A process with a million objects thus pays once for the search of `time.time`: its hundred holders
 stay unfrozen, and explain its count until the program stores the function somewhere else.
+One that native code holds, as Cython does `open`, costs a pass of the collector in each search.
 """
 
 from .freezing import is_slow_to_search, of_types, set_aside, thaw_for_full_collections

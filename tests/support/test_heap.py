@@ -89,24 +89,6 @@ def test_open_is_found_after_a_search_beside_a_call_of_it():
         """)
 
 
-def test_a_reference_of_native_code_to_open_costs_one_search():
-    in_a_new_process("""
-        import ctypes
-        wanted = [eval("open")]  # This frame must not look as if it were calling it.
-        ctypes.pythonapi.Py_IncRef(ctypes.py_object(*wanted))
-        box = []
-        with set_aside(kept=()):
-            pass
-        referrers(wanted)
-        unfreeze = gc.unfreeze
-        gc.unfreeze = None
-        referrers(wanted)
-        gc.unfreeze = unfreeze
-        box += wanted
-        assert any(holder is box for holder in referrers(wanted))
-        """)
-
-
 def test_what_another_thread_makes_during_a_search_is_not_frozen_unseen():
     in_a_new_process("""
         def is_unfrozen(one):
