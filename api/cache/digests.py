@@ -98,8 +98,9 @@ _OF_CLASSES = (
     "__classdictcell__",
     "_hashable_values_",
     "_unhashable_values_map_",
+    "__msgspec_cache__",
 )
-"""Attributes that Python generates and that add no information."""
+"""Attributes that Python or msgspec generates and that add no information."""
 _PARTS = (
     # of types
     "__origin__",

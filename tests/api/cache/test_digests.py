@@ -5,12 +5,14 @@ from __future__ import annotations
 import itertools
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from quorate.api.cache.digests import identity
 from quorate.api.cache.entries import code_key
 from quorate.api.catalog import registry
 from quorate.api.catalog.model import Model
+from quorate.runtime.contract.identity import ClusterIdentity
 from quorate.support import lifeline
 from quorate.tests.cli.specs import LOCK, write
 
@@ -105,6 +107,13 @@ def test_an_object_counts_by_its_attributes_unless_it_has_slots(
     assert of_object("__slots__ = ('size', '__dict__')") is None
     assert None not in found
     assert found[0] == found[2] != found[1]
+
+
+def test_a_class_keeps_its_digest_when_msgspec_decodes_it() -> None:
+    before = identity((ClusterIdentity,))
+    msgspec.json.Decoder(ClusterIdentity)
+    assert before is not None
+    assert identity((ClusterIdentity,)) == before
 
 
 @pytest.mark.slow
