@@ -33,6 +33,7 @@ import importlib.util
 import os
 import pickle
 import select
+import shutil
 import signal
 import socket
 import struct
@@ -175,8 +176,9 @@ class _Server:
             pytest.skip("Ray is not installed: it has no wheels for this Python")
         if _refusal():
             pytest.skip(f"Ray runs only in a network namespace, and there is none: {_refusal()}")
-        self.folder = tempfile.TemporaryDirectory(prefix="q", dir="/tmp")  # short, for sockets
-        self.log = Path(self.folder.name, "output")
+        # The name is short, for sockets. A `TemporaryDirectory` would go with any fork's finalizers.
+        self.folder = tempfile.mkdtemp(prefix="q", dir="/tmp")
+        self.log = Path(self.folder, "output")
         self.line, theirs = socket.socketpair()
         outside = {k: v for k, v in os.environ.items() if not k.startswith("RAY_")}
         # The shell is process 1, which adopts and reaps orphans.
@@ -188,7 +190,7 @@ class _Server:
                 stdout=log,
                 stderr=log,
                 pass_fds=[theirs.fileno()],
-                env={**outside, "TMPDIR": self.folder.name},
+                env={**outside, "TMPDIR": self.folder},
             )
 
     def call(self, test, arguments):
@@ -207,8 +209,7 @@ class _Server:
         self.process.kill()
         self.process.wait()
         self.line.close()
-        with contextlib.suppress(OSError):  # the dying processes may still write
-            self.folder.cleanup()
+        shutil.rmtree(self.folder, ignore_errors=True)  # the dying processes may still write
 
 
 # In the namespace
