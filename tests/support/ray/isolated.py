@@ -176,7 +176,7 @@ class _Server:
             pytest.skip("Ray is not installed: it has no wheels for this Python")
         if _refusal():
             pytest.skip(f"Ray runs only in a network namespace, and there is none: {_refusal()}")
-        # The name is short, for sockets. A `TemporaryDirectory` would go with any fork's finalizers.
+        # Short, for sockets. A `TemporaryDirectory` could go with the finalizers of a fork.
         self.folder = tempfile.mkdtemp(prefix="q", dir="/tmp")
         self.log = Path(self.folder, "output")
         self.line, theirs = socket.socketpair()
