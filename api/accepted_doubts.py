@@ -1,14 +1,24 @@
-"""Applies a manifest's accepted doubts to the result of one check, campaign or replay."""
+"""Applies the accepted doubts of a manifest and its project to the result of one command."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
+from quorate.support.files import from_here
 from quorate.support.omissions import Omission, OmissionKind
-from quorate.support.omissions.acceptances import AcceptedDoubt, with_present_lines, with_reasons
+from quorate.support.omissions.acceptances import (
+    AcceptedDoubt,
+    advice_to_accept,
+    entries_for,
+    with_present_lines,
+    with_reasons,
+)
 
-from .catalog.manifest import Manifest
-from .running.instances import CORRECT
+if TYPE_CHECKING:
+    from .catalog.manifest import Manifest
+    from .catalog.model import Model
 
 
 def acceptances_for(manifest: Manifest, code: str, instance: str) -> tuple[AcceptedDoubt, ...]:
@@ -21,12 +31,42 @@ def acceptances_for(manifest: Manifest, code: str, instance: str) -> tuple[Accep
     return tuple(found)
 
 
-def as_accepted(
-    omissions: Sequence[Omission], manifest: Manifest | None, *, code: str = "", instance: str = ""
-) -> tuple[Omission, ...]:
-    """The omissions, with the manifest's reason in each doubt that it accepts."""
-    if manifest is None:
-        return tuple(omissions)
-    written = acceptances_for(manifest, code.removesuffix(CORRECT), instance)
-    entries = [with_present_lines(entry, written, omissions) for entry in written]
-    return tuple(with_reasons(omissions, entries))
+@dataclass(frozen=True)
+class Acceptances:
+    """The entries that apply to a result about a model, and about its `code` or an `instance`.
+
+    Without a model, they are those of the project around the current folder.
+    """
+
+    model: Model | None = None
+    code: str = ""
+    instance: str = ""
+
+    def applied(self, omissions: Sequence[Omission]) -> tuple[Omission, ...]:
+        """The omissions, with the reason in each doubt that is accepted. Raises ManifestError."""
+        if not any(omission.is_doubt for omission in omissions):
+            return tuple(omissions)
+        from .catalog.projects import project_acceptances  # A command without specs needs no more.
+
+        written = [x for x in project_acceptances(self.model) if x.is_for(self.code, self.instance)]
+        if self._manifest is not None:
+            written[:0] = acceptances_for(self._manifest, self.code, self.instance)
+        entries = [with_present_lines(entry, written, omissions) for entry in written]
+        return tuple(with_reasons(omissions, entries))
+
+    def advice(self, doubts: Sequence[Omission]) -> str:
+        """The entries that would accept some doubts, and the file that they belong in."""
+        from .catalog.built_in import is_built_in
+
+        manifest = self._manifest
+        is_listed = manifest and any(code.name == self.code for code in manifest.implementations)
+        entries = entries_for(doubts, self.code if is_listed else "")
+        if self.instance and not self.code:
+            entries = [replace(entry, instances=(self.instance,)) for entry in entries]
+        if manifest is None or is_built_in(manifest.path):
+            return advice_to_accept(entries, "")
+        return advice_to_accept(entries, from_here(str(manifest.path)))
+
+    @property
+    def _manifest(self) -> Manifest | None:
+        return self.model.manifest if self.model else None

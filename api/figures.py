@@ -47,7 +47,7 @@ def result_html(result: CommandResult[Any], notes: Iterable[str], figures: Itera
     if len(first) > MOST_FIGURES:
         remarks.append(f"Only the first {MOST_FIGURES} findings are shown; `evidence` has all.")
     return template("result.html").render(
-        outcome=plain(result.shown_outcome),
+        outcome=plain(result.outcome),
         reason="\n".join(_shortened(result.reason.splitlines())),
         remarks=_shortened(remarks),
         figures=[_bounded(figure) for figure in first[:MOST_FIGURES]],

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Self
+from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import doubt_lines, omission_keys
+from quorate.support.omissions import OmissionClass, doubt_lines, omission_keys
 from quorate.support.results import CommandResult, Evidence, Status
+from quorate.support.stopping import status_with, stopping_doubts, stopping_reason
 from quorate.traces.trace import Trace
 
+from .accepted_doubts import Acceptances
 from .calls import library_call
 from .figures import Figure, result_html, trace_figure
 from .observer import current_observer
@@ -25,6 +27,8 @@ if TYPE_CHECKING:
 
     from .catalog.model import Model
     from .running.nodes.verdict import NodeReport
+
+_OF_PROJECT = Acceptances()
 
 
 @dataclass(frozen=True)
@@ -56,10 +60,15 @@ class Result(CommandResult[Evidence]):
 
     notes: tuple[str, ...] = ()
     tested_files: tuple[str, ...] = field(default=(), kw_only=True)
+    is_stopped_by_doubts: bool = field(default=False, kw_only=True)
+    """True if the engines have found nothing wrong, and only doubts keep it from passing."""
+    _acceptances: Acceptances = field(default=_OF_PROJECT, kw_only=True)
+    _undecided: ClassVar[str] = "inconclusive"
+    """The command's word for status 3."""
 
     @classmethod
-    def of(cls, verdict: CommandResult[Evidence]) -> Self:
-        """A verdict with the notes of the call that has reached it, and with its doubts."""
+    def of(cls, verdict: CommandResult[Evidence], acceptances: Acceptances = _OF_PROJECT) -> Self:
+        """A verdict with the notes and the doubts of the call, which may keep it from passing."""
         observer = current_observer()
         known = {omission.subject for omission in verdict.omissions}
         tested = observer.tested.values()
@@ -67,16 +76,38 @@ class Result(CommandResult[Evidence]):
             [*observer.doubts, *(doubt for code in tested for doubt in code.doubts)]
         )
         doubts = (doubt for doubt in own if doubt.subject not in known)
-        return cls(
+        result = cls(
             status=verdict.status,
             outcome=verdict.outcome,
             reason=verdict.reason,
             evidence=verdict.evidence,
             covered=verdict.covered,
-            omissions=(*verdict.omissions, *doubts),
-            shows_bug=verdict.shows_bug,
+            omissions=acceptances.applied((*verdict.omissions, *doubts)),
             notes=tuple(observer.notes),
             tested_files=tuple(sorted({file for code in tested for file in code.files})),
+            _acceptances=acceptances,
+        )
+        return result._with_doubts_judged(is_gate=False)
+
+    def as_gate(self) -> Self:
+        """The result as a fixture takes it: what the setup hides keeps it from passing too."""
+        return self._with_doubts_judged(is_gate=True)
+
+    def _with_doubts_judged(self, *, is_gate: bool) -> Self:
+        doubts = stopping_doubts(self.omissions, is_gate=is_gate)
+        if not (doubts and (self.status is Status.HOLDS or self.is_stopped_by_doubts)):
+            return self
+        status = status_with(doubts)
+        is_open = status is Status.INCONCLUSIVE
+        # Work that was not done is seldom to be accepted, so a command leaves out its entries.
+        wanted = [doubt for doubt in doubts if is_gate or doubt.class_ is OmissionClass.FAILURE]
+        return replace(
+            self,
+            status=status,
+            outcome=self._undecided if is_open else "failed",
+            reason=stopping_reason(doubts),
+            advice=self._acceptances.advice(wanted) if is_open and wanted else "",
+            is_stopped_by_doubts=True,
         )
 
     @cached_property
@@ -89,6 +120,9 @@ class Result(CommandResult[Evidence]):
         """The object that the command writes for `--json`."""
         with library_call():
             document = dict(self._document())
+        if self.is_stopped_by_doubts:  # The engine's own verdict is a pass.
+            told = {"verdict": self.outcome, "reason": self.reason}
+            document |= {key: value for key, value in told.items() if key in document}
         if errors := distinct_errors(self._spec_errors()):
             document["spec_errors"] = errors
         if self.tested_files:
@@ -100,9 +134,9 @@ class Result(CommandResult[Evidence]):
         return self.status is Status.HOLDS
 
     def __str__(self) -> str:
-        verdict = f"{self.shown_outcome}: {self.reason}" if self.reason else self.shown_outcome
+        verdict = f"{self.outcome}: {self.reason}" if self.reason else self.outcome
         lines = dict.fromkeys([verdict, *doubt_lines(self.omissions), *self.notes])
-        return plain("\n".join(lines))
+        return plain("\n".join(filter(None, [*lines, self.advice])))
 
     def __repr__(self) -> str:
         return f"<Result {self}>"

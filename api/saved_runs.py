@@ -65,4 +65,4 @@ def doubts_about_runs(model: Model, name: str) -> Iterator[Omission]:
         state = "is older than the spec or its manifest" if saved else "is missing or damaged"
         doubt = OmissionKind.STALE_TRANSLATION.of(f"{from_here(os.path.normpath(file))} {state}")
         remedy = f"run `quorate init {from_here(str(spec))} --renew`"
-        yield replace(doubt, own_remedy=remedy, since="0.4")
+        yield replace(doubt, own_remedy=remedy)

@@ -37,7 +37,6 @@ _MARKER = "quorate"
 _CASE = "check_instance"
 _DOUBT = "quorate doubt"
 _LIMIT = "quorate not checked"
-_BUG = "quorate warning"
 _EVIDENCE = "quorate evidence"
 _LISTED = 5  # tests with the same doubt; more get one line, so that they hide no other doubt
 _MAX_LIMITS = 12  # lines on what was not checked, without -v
@@ -102,13 +101,11 @@ def _record(item: pytest.Item, omissions: Iterable[Omission]) -> None:
 def doubt_properties(omissions: Iterable[Omission]) -> list[tuple[str, object]]:
     """The doubts and the things that were not checked, as properties of a report."""
     from quorate.support.escaping import plain
-    from quorate.support.omissions import bug_phrase, doubt_lines, limit_lines
+    from quorate.support.omissions import doubt_lines, limit_lines
 
     omissions = tuple(omissions)
     found: list[tuple[str, object]] = [(_DOUBT, plain(line)) for line in doubt_lines(omissions)]
     found += [(_LIMIT, plain(line)) for line in limit_lines(omissions)]
-    if bug := bug_phrase(omissions):
-        found.append((_BUG, f"the code {bug}"))
     return found
 
 
@@ -135,16 +132,11 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
         terminalreporter.line("\n".join(lines))
 
 
-def _outcome(report: pytest.TestReport) -> str:
-    has_bug = report.passed and any(name == _BUG for name, _ in report.user_properties)
-    return "WARNING" if has_bug else report.outcome.upper()
-
-
 def _summary_lines(terminalreporter: pytest.TerminalReporter, wanted: str) -> list[str]:
     """A line for each value of a property, in all tests."""
     reports = (report for group in terminalreporter.stats.values() for report in group)
     found = dict.fromkeys(
-        (_outcome(report), report.nodeid, text)
+        (report.outcome.upper(), report.nodeid, text)
         for report in reports
         if isinstance(report, pytest.TestReport) and report.when == "call"
         for name, text in report.user_properties

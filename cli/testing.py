@@ -4,21 +4,22 @@ from __future__ import annotations
 
 import math
 import sys
-import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar, Unpack
 
 from quorate import api
 from quorate.api import arguments
-from quorate.api.accepted_doubts import as_accepted
 from quorate.api.arguments import AdapterLike
 from quorate.api.calls import library_call
+from quorate.api.catalog.configuration import CiConfiguration
 from quorate.api.catalog.named_code import replay_command
 from quorate.api.catalog.projects import code_time_of
 from quorate.api.functions.conform import ConformKeywords
+from quorate.api.judging.acceptance import with_acceptances
 from quorate.api.judging.implementations import TypedJobResult
-from quorate.api.judging.specs import SpecCheckJob, judge
+from quorate.api.judging.project import closed_by_other_parts
+from quorate.api.judging.specs import SpecCheckJob, cases_of, judge
 from quorate.api.running.campaign_verdict import cause_in, decisive, differs, further_details
 from quorate.api.running.conform import ConformRequest
 from quorate.api.running.engines import CheckLimits
@@ -31,8 +32,8 @@ from quorate.reports.findings import findings
 from quorate.reports.judged import JobResult
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
-from quorate.support.omissions import Omission, OmissionKind, sentences, within
-from quorate.support.results import Status
+from quorate.support.omissions import Omission, OmissionKind, doubt_lines, within
+from quorate.support.results import CommandResult, Status
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.render import diagram_text
 from quorate.traces.trace import Setting
@@ -59,6 +60,13 @@ def _evidence(result: api.Result[E], doubted: Doubted) -> E:
     doubted(result.omissions)
     sys.stderr.writelines(f"{plain(note)}\n" for note in result.notes)
     return result.evidence
+
+
+def _require_no_doubt(result: api.Result[Any]) -> None:
+    """Raise UnexpectedResult if nothing has failed, but a doubt is not accepted."""
+    if (gated := result.as_gate()).is_stopped_by_doubts:
+        lines = f"{gated.outcome}: {gated.reason}", *doubt_lines(gated.omissions), gated.advice
+        raise UnexpectedResult("\n".join(filter(None, lines)))
 
 
 def _positive(limit: float | None) -> float | None:
@@ -106,8 +114,7 @@ def checked(
     wanted = Verdict.HOLDS if violates is None else Verdict.VIOLATED
     if result.verdict is not wanted or (violates is not None and violates not in found):
         raise UnexpectedResult("\n".join(_told(report, violates)))
-    if not result.properties:
-        warnings.warn(f"{report.model.name}: {result.covered}", stacklevel=2)
+    _require_no_doubt(answer)
     return result
 
 
@@ -142,6 +149,7 @@ def conformed(
         spec, parameters, against=against, **options
     )
     report = _evidence(result, doubted)
+    _require_no_doubt(result)
     if not isinstance(report, api.ConformanceReport):
         if not result:
             lines = [f"{result.outcome}: {result.reason}", *_failed_nodes(report.summary)]
@@ -149,11 +157,6 @@ def conformed(
         return report.result
     if not result:
         raise UnexpectedResult("\n".join(_parted(report)))
-    kind = OmissionKind.HIDDEN_STATE
-    accepted = {doubt.subject for doubt in result.doubts if doubt.kind is kind and doubt.accepted}
-    hidden = (name for name in report.result.never_shown if name not in accepted)
-    for line in sentences(kind.each(hidden)):
-        warnings.warn(f"{report.asked.against}: {line}", stacklevel=2)
     return report.result
 
 
@@ -210,8 +213,11 @@ def judged_as_expected(
 ) -> JobResult:
     """Judge an instance of a manifest. Raises UnexpectedResult."""
     with library_call():
-        judged = judge(case, limits, trace_dir)
-    doubted(as_accepted(judged.omissions, case.manifest, instance=case.entry.name))
+        settings = CiConfiguration((str(case.manifest.path),), workers=1, trace_dir=str(trace_dir))
+        found = with_acceptances([judge(case, limits, trace_dir)], [case.manifest], settings)
+        others = cases_of([case.manifest], slow=False)
+        (judged,) = closed_by_other_parts(found, others, settings, cache=True, cluster=None)
+    doubted(judged.omissions)
     lines: list[str] = []
     for finding in findings([TypedJobResult(**vars(judged))]):
         lines += [finding.title, finding.text]
@@ -241,7 +247,10 @@ def replayed(
     if fixed and against is None:
         raise UsageError("`fixed` needs an implementation: name it with `against`")
     if not paths:
-        doubted([OmissionKind.NOTHING_REPLAYED.of("no trace was given")])
+        doubt = OmissionKind.NOTHING_REPLAYED.of("no trace was given")
+        empty = api.Result.of(CommandResult(Status.HOLDS, "passed", "", 0, omissions=(doubt,)))
+        doubted(empty.omissions)
+        _require_no_doubt(empty)
         return 0
     wrong: list[str] = []
 
@@ -262,6 +271,7 @@ def replayed(
             raise UsageError(outcome.reason)
         else:  # Only an interrupt keeps a usable trace from running.
             raise KeyboardInterrupt
+    _require_no_doubt(result)
     if not result:
         raise UnexpectedResult("\n".join(wrong))
     return len(result.evidence)
@@ -301,6 +311,7 @@ def linearized(
     if (found := judged.found) is None:
         raise UsageError(judged.error)
     doubted(result.omissions)
+    _require_no_doubt(result)
     if result:
         return found
     page = folder / "history.html"

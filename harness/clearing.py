@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import chain
 
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
@@ -28,8 +27,7 @@ from .false_guards import GuardTrials
 from .flaw_findings import FlawEvidence, FlawFinding
 from .replay import PARTED, ReplayResult, omitting
 
-RULES = "0.4"
-"""The first rules under which such a replay does not pass."""
+_UNFOUNDED = OmissionKind.UNCLEARED_TRACE, OmissionKind.HIDDEN_STATE
 _CALL_IT = "let `apply` leave this step to the code, or list its action in the adapter's `plays`"
 
 
@@ -52,8 +50,8 @@ def with_audit_of(alone: ReplayResult, together: ReplayResult, record: StepRecor
     together = replace(together, code_evidence=evidence)
     if not alone.unfounded:
         return together
-    result = replace(together, unfounded=alone.unfounded, ran_no_code=alone.ran_no_code)
-    return omitting(result, [doubt for doubt in alone.omissions if doubt.since == RULES])
+    result = replace(together, unfounded=alone.unfounded)
+    return omitting(result, [doubt for doubt in alone.omissions if doubt.kind in _UNFOUNDED])
 
 
 def _with_lines_of(other: Evidence, evidence: Evidence) -> Evidence:
@@ -87,7 +85,6 @@ class ClearingAudit:
         false_states = [x for x in self._reader.false_states() if x.subject not in self._unrelated]
         doubts = [*map(self._played_doubt, undeclared[:1]), *false_states]
         if doubts:
-            result = replace(result, ran_no_code=self._ran_no_code())
             first = doubts[0]
             reason = first.detail if undeclared else f"as for {first.subject}, {first.detail}"
             finding = result.finding and FlawFinding(FlawEvidence.NOT_SHOWN, reason)
@@ -97,15 +94,6 @@ class ClearingAudit:
             detail = f"the adapter plays {action}, in which the flaw acts"
             return replace(result, finding=FlawFinding(FlawEvidence.ASSUMED, detail))
         return omitting(result, [*self._reader.undecided(self._unrelated), *self._guesses[:1]])
-
-    def _ran_no_code(self) -> bool:
-        """False if an action of another lane or key, which the trace lacks, may have run some."""
-        about = self.trace.meta
-        others = [label for _, label in about.keys.steps] if about.keys else []
-        if about.overlap:
-            others += chain(*about.overlap.lanes, about.overlap.then)
-        taken = {label.action for label in self._labels}
-        return self._reader.ran_no_code and all(label.action in taken for label in others)
 
     @cached_property
     def _reader(self) -> RecordReader:
@@ -203,7 +191,7 @@ class ClearingAudit:
         verb = "refused" if self.result.step_evidence[step].is_refused else "played"
         detail = f"the adapter has {verb} {step_text(label)} without the code"
         doubt = OmissionKind.UNCLEARED_TRACE.of(self.trace.meta.property or "conformance", detail)
-        return replace(doubt, steps=(label.action,), own_remedy=_CALL_IT, since=RULES)
+        return replace(doubt, steps=(label.action,), own_remedy=_CALL_IT)
 
     @cached_property
     def _unrelated(self) -> set[str]:

@@ -44,14 +44,12 @@ class LaterDivergence:
 class FlawFinding:
     """The evidence, with a `detail` that says in words where it was seen.
 
-    If it rests on a result that the adapter need not return, it `may_be_accident`. `way_out` is the
-    step by which the code has gone on where the flawed design is stuck.
+    `way_out` is the step by which the code has gone on where the flawed design is stuck.
     """
 
     evidence: FlawEvidence
     detail: str
     later: LaterDivergence | None = None
-    may_be_accident: bool = False
     way_out: Label | None = None
 
     @property

@@ -71,15 +71,13 @@ class FlawTester:
     """Tests code for the flaws of a trace.
 
     `design` gives the trace's instance with other flaws. `switches` are passed to the adapter.
-    `detours` keeps the searches for each flaw, so testers of one trace can share it. With
-    `strict`, the results of steps count with every `Control`.
+    `detours` keeps the searches for each flaw, so testers of one trace can share it.
     """
 
     design: Callable[[Flaws], Instance]
     adapter: AnyAdapter
     switches: tuple[str, ...] = ()
     detours: dict[str, Trace | None] = field(default_factory=dict)
-    strict: bool = False
 
     def judged(self, trace: Trace, result: ReplayResult) -> ReplayResult:
         """Add the finding to the result of a replay that has reached the code."""
@@ -179,7 +177,6 @@ class FlawTester:
                 adapter=self.adapter,
                 switches=self.switches,
                 must_refuse=must_refuse,
-                strict=self.strict,
             )
             found.append(test.run())
             if found[-1].finding is None:

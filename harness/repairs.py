@@ -73,7 +73,6 @@ class RepairTester:
     design: Instance
     adapter: AnyAdapter
     switches: tuple[str, ...] = ()
-    strict: bool = False
 
     def result(self) -> ReplayResult:
         """The replay on the code, with its finding."""
@@ -206,7 +205,7 @@ class RepairTester:
                 break
         else:
             result = self._on_code(run)
-        tester = FlawTester(lambda _: self.design, self.adapter, self.switches, strict=self.strict)
+        tester = FlawTester(lambda _: self.design, self.adapter, self.switches)
         return tester.judged_after_repair(self.trace, run, result, self._must_refuse)
 
     def _on_code(self, run: Trace) -> ReplayResult:

@@ -125,8 +125,6 @@ class ReplayResult:
     """The lines and actions that ran, if the code was about to be cleared."""
     unfounded: str = ""
     """The reason why a replay that has ended well says nothing about the code."""
-    ran_no_code: bool = False
-    """True if no step of such a replay has run any of the code."""
 
     @property
     def as_expected(self) -> bool:
@@ -350,8 +348,7 @@ _OF_WHAT_FOLLOWS = ("always_possible", "deadlock")
 class CodeReplay:
     """Proposes a trace to the runner, once, and judges its claim. `replay` explains the fields.
 
-    Without a `universe`, no way out of a loop is tried. With `strict`, a wrong result of a step is
-    a divergence with every `Control`.
+    Without a `universe`, no way out of a loop is tried.
     """
 
     trace: Trace
@@ -363,12 +360,10 @@ class CodeReplay:
     universe: Universe | None = None
     instance: Instance | None = None
     judge: Judge | None = None
-    strict: bool = False
     seed: int = 0
 
     def __post_init__(self) -> None:
         self._flaws = self.trace.meta.flaws if self.flaws is None else self.flaws
-        self._is_strict = self.strict and not self.trace.meta.flaws
         self._evidence: dict[int, StepEvidence] = {}
         self._seen: list[Named] = []
         self._step = 0  # the number of the one that is under way
@@ -457,7 +452,7 @@ class CodeReplay:
                 step = step._replace(torn_from=trace.states[-2])
             yield step
             has_result = runner.session.result is not None
-            if (is_last and trace.meta.needs_result) or (self._is_strict and has_result):
+            if (is_last and trace.meta.needs_result) or (has_result and not trace.meta.flaws):
                 runner.session.require_result()
             self._note_agreed(runner)
         every = tuple(self._seen)

@@ -68,7 +68,7 @@ class WholeTraceTest:
     """A `trace` of the `flawed` design, and the `correct` one that the code is to follow.
 
     Steps that the correct design refuses are left out, unless the code `must_refuse` them: that
-    gets the step's number and the correct design's state. With `strict`, all results count.
+    gets the step's number and the correct design's state.
     """
 
     trace: Trace
@@ -77,7 +77,6 @@ class WholeTraceTest:
     adapter: AnyAdapter
     switches: tuple[str, ...]
     must_refuse: Callable[[int, State], bool]
-    strict: bool = False
 
     def run(self) -> WholeTraceResult:
         """Take the code through the trace, in a new session."""
@@ -287,16 +286,15 @@ class _Walk:
             if differences:
                 self._found.doubts.append(OmissionKind.UNCOMPARED_RESULT.of(label.action))
             return
-        counts = results.are_binding or self._test.strict
         flawed = self._flawed_results()
         is_contested = not flawed or any(answer(value)[1] for value in flawed)
         is_as_flawed = any(not result_differences(value, result) for value in flawed)
         if not differences:
-            if counts and flawed and not is_as_flawed:
+            if flawed and not is_as_flawed:
                 self._found.told_by_result.append(self._step)
         elif is_as_flawed:
-            raise self._relapse(shown, differences, may_be_accident=not counts)
-        elif counts and is_contested:
+            raise self._relapse(shown, differences)
+        elif is_contested:
             told = "it returns the result of neither design where the two differ"
             raise self._not_cleared(told, shown, differences)
         else:
@@ -330,12 +328,10 @@ class _Walk:
     ) -> _End:
         return _End(FlawFinding(FlawEvidence.NEITHER, detail, self._later(shown, differences)))
 
-    def _relapse(
-        self, shown: Named, differences: tuple[FieldDiff, ...], *, may_be_accident: bool = False
-    ) -> _End:
+    def _relapse(self, shown: Named, differences: tuple[FieldDiff, ...]) -> _End:
         detail = f"it looks right at first, but it does what the flawed design does{self._place}"
         later = self._later(shown, differences)
-        return _End(FlawFinding(FlawEvidence.FLAWED, detail, later, may_be_accident))
+        return _End(FlawFinding(FlawEvidence.FLAWED, detail, later))
 
 
 def only(these: frozenset[Mismatch], those: frozenset[Mismatch]) -> Iterator[Mismatch]:

@@ -47,7 +47,7 @@ class InstanceBounds:
         if excused and not self._only_limits(guard):
             doubt = OmissionKind.GUESSED_ROLE.of(f"`{guard.name}` is taken to be a bound", effect)
             remedy = "repair the code, or give a declared bound a guard of its own, as in `n < Max`"
-            yield replace(doubt, since="0.4", own_remedy=remedy)
+            yield replace(doubt, own_remedy=remedy)
 
     def _only_limits(self, guard: Guard) -> bool:
         if guard.is_fixed_limit:

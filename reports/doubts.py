@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from quorate.support.omissions import Omission, OmissionKind, gravest_first, merged
-from quorate.support.omissions.acceptances import TIME_KINDS, AcceptedDoubt, without_lines
+from quorate.support.omissions.acceptances import AcceptedDoubt, entries_for
 from quorate.support.plurals import counted
 
 from .judged import JobResult
@@ -14,7 +14,6 @@ from .repository import shown
 from .summaries import CheckSummary
 
 _NAMED = 3  # instances in a scope
-_EXCUSED = "a lack of time does not stop a strict pass"
 
 
 def with_doubts_closed(judged: Sequence[JobResult]) -> list[JobResult]:
@@ -64,43 +63,11 @@ def placed_doubts(judged: Sequence[JobResult]) -> Iterator[Omission]:
             yield replace(doubt, place=shown([*filter(None, (doubt.place, own[0].described))]))
 
 
-def stopping_reason(job: JobResult) -> str:
-    """Say why a result that is otherwise as expected does not pass."""
-    kinds = dict.fromkeys(doubt.kind.name.lower() for doubt in job.stopping_doubts)
-    doubts = "a doubt" if len(kinds) == 1 else "some doubts"
-    return f"the project is strict, and its manifest does not accept {doubts} ({', '.join(kinds)})"
-
-
-def omissions_of_pass(judged: Sequence[JobResult]) -> tuple[Omission, ...]:
-    """The omissions of a project that passes. One doubt says why `strict` has let it through."""
-
-    def is_late(omission: Omission) -> bool:
-        return omission.kind in TIME_KINDS and omission.is_doubt and not omission.accepted
-
-    omissions = omissions_of(judged)
-    first = next(filter(is_late, omissions), None)
-    if first is None or not any(job.is_strict for job in judged):
-        return omissions
-
-    def explained(omission: Omission) -> Omission:
-        # Doubts of one kind and scope share a line only if their remedies are the same.
-        if is_late(omission) and (omission.kind, omission.scope) == (first.kind, first.scope):
-            return replace(omission, own_remedy=f"{omission.remedy} ({_EXCUSED})")
-        return omission
-
-    return tuple(map(explained, omissions))
-
-
 def missing_acceptances(judged: Iterable[JobResult]) -> list[AcceptedDoubt]:
     """The narrowest entries that would let the results of one model pass. They lack reasons."""
     instances: dict[AcceptedDoubt, list[str]] = {}
     for job in judged:
-        subjects: dict[str, list[str]] = {}
-        for doubt in job.stopping_doubts:
-            subjects.setdefault(doubt.kind.name.lower(), []).extend(filter(None, doubt.subjects))
-        for kind, names in subjects.items():
-            lasting = dict.fromkeys(map(without_lines, names))
-            entry = AcceptedDoubt(kind, "", tuple(lasting), job.implementation)
+        for entry in entries_for(job.stopping_doubts, job.implementation):
             instances.setdefault(entry, []).append(job.instance)
     return [
         entry if entry.implementation else replace(entry, instances=tuple(filter(None, names)))

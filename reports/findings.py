@@ -8,12 +8,14 @@ from pathlib import Path
 
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.growth import explanation_lines
-from quorate.support.omissions import SourceLine
+from quorate.support.omissions import SourceLine, gravest_first
+from quorate.support.omissions.acceptances import advice_to_accept
 from quorate.support.plurals import counted
+from quorate.support.stopping import stopping_reason
 from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.trace import AT_THE_END, Trace, TraceError
 
-from .doubts import manifest_of, missing_acceptances, stopping_reason
+from .doubts import manifest_of, missing_acceptances
 from .judged import CiVerdict, JobResult
 
 INSTANCE = "instance"
@@ -83,6 +85,8 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
                 lines = [f"inconclusive: {case.reason}", *explanation_lines(case.result)]
                 place = case.place if case.implementation else _place(case, case.violates)
                 yield ReportedFinding(case, about, "\n".join(lines), place, open=True)
+            case CiVerdict.SURPRISING if case.stopping_doubts:
+                yield ReportedFinding(case, about, str(gravest_first(case.stopping_doubts)[0]))
             case CiVerdict.SURPRISING if case.implementation:
                 lines = [*case.surprises, *_cause(case), *case.details]
                 if case.model in broken:
@@ -94,14 +98,13 @@ def findings(judged: Iterable[JobResult]) -> Iterator[ReportedFinding]:
 
 def _unaccepted(case: JobResult, judged: Sequence[JobResult]) -> str:
     """The reason why doubts stop a result. The first result of its spec or code has the advice."""
-    text = f"inconclusive: {stopping_reason(case)}"
+    text = f"inconclusive: {stopping_reason(case.stopping_doubts)}"
     owner = (case.model, case.implementation)
     own = [job for job in judged if (job.model, job.implementation) == owner]
     if case is not next(job for job in own if job.stopping_doubts):
         return text
-    entries = "\n\n".join(entry.as_toml() for entry in missing_acceptances(own))
-    advice = f"Remove the cause, or add this to {manifest_of(case)} and fill in `because`:"
-    return f"{text}\n{advice}\n\n{entries}"
+    manifest = manifest_of(case) if case.has_own_manifest else ""
+    return f"{text}\n{advice_to_accept(missing_acceptances(own), manifest)}"
 
 
 def is_broken(judged: JobResult) -> bool:

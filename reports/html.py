@@ -31,7 +31,7 @@ from .evidence.words import evidence_lines
 from .judged import CiVerdict
 from .measures import dependency_rows, method_text
 from .pictures.layout import LINE, machine_layout
-from .problems import assurance, broken_by_code, problems, promise, quoted_claim, suspected_bug
+from .problems import assurance, broken_by_code, problems, promise, quoted_claim
 from .repository import short_name
 
 PAGE = Path(__file__).parent / "page"
@@ -168,7 +168,6 @@ def _summary(contents: ReportContents, protocol: ProtocolReport | None = None) -
         change_headline=review_headline(contents.review),
         problems=problems(protocols),
         assurance=assurance(protocols),
-        suspected_bug=suspected_bug(protocols),
         doubts=doubt_lines(doubts, advice=False),
         advice=doubt_lines(doubts),
         limits=limit_lines(contents.omissions),

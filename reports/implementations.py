@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from quorate.harness.judgement import CodeGrade
-from quorate.support.omissions import bug_phrase
 
 from .evidence.words import evidence_lines
 from .judged import CiVerdict, JobResult
@@ -70,10 +69,7 @@ class ImplementationResults:
     def word(self) -> str:
         """A short summary of its results."""
         wrong = [one for one in self.judged if one.ci_verdict is CiVerdict.SURPRISING]
-        bug = bug_phrase(omission for job in self.judged for omission in job.omissions)
         match self.ci_verdict:
-            case CiVerdict.EXPECTED | CiVerdict.INCONCLUSIVE if bug:
-                return bug
             case CiVerdict.FAILED:
                 return "cannot be judged"
             case CiVerdict.INCONCLUSIVE:

@@ -11,9 +11,9 @@ from quorate.harness.evidence.summary import Evidence
 from quorate.harness.judgement import ReplayVerdict
 from quorate.support.limits import Limit, kind_of
 from quorate.support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
-from quorate.support.omissions.acceptances import AcceptedDoubt, open_doubts, with_reasons
-from quorate.support.omissions.strictness import Strictness, has_rules
+from quorate.support.omissions.acceptances import AcceptedDoubt, with_reasons
 from quorate.support.results import Status, TestedCode, VerdictEnum
+from quorate.support.stopping import status_with, stopping_doubts
 from quorate.traces.itf.document import ItfDocument
 from quorate.traces.itf.untyped import as_trace
 from quorate.traces.statements import StatementRow
@@ -34,8 +34,8 @@ class CiVerdict(VerdictEnum):
     """A result compared with the manifest's expectation.
 
     EXPECTED: as it should be, which may be a flaw that was found. SURPRISING: another verdict,
-    another property, other counts. INCONCLUSIVE: a limit was reached, or a strict project has a
-    doubt. FAILED: it cannot be judged.
+    another property, other counts. INCONCLUSIVE: a limit was reached, or a doubt is not
+    accepted. FAILED: it cannot be judged.
     """
 
     EXPECTED = "expected", Status.HOLDS
@@ -124,10 +124,10 @@ class JobResult:
     """The manifest's acceptances that apply to this result."""
     unneeded: tuple[AcceptedDoubt, ...] = ()
     """The manifest's acceptances that no doubt needs, which a model's first result carries."""
-    is_strict: bool = False
-    """True if a doubt keeps this result from passing."""
-    rules: Strictness = True
-    """The value of `strict`, which says which doubts do so."""
+    is_gated: bool = False
+    """True if the acceptances are applied, so that any other doubt keeps it from passing."""
+    has_own_manifest: bool = True
+    """False if the user has no manifest to edit, and accepts doubts in `[tool.quorate]`."""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "reason", with_stop_kind(self.reason))
@@ -199,10 +199,9 @@ class JobResult:
     @property
     def stopping_doubts(self) -> tuple[Omission, ...]:
         """The doubts that keep a result from passing which is otherwise as expected."""
-        if not self.is_strict or self.as_expected is not CiVerdict.EXPECTED:
+        if not self.is_gated or self.as_expected is not CiVerdict.EXPECTED:
             return ()
-        doubts = open_doubts(self.omissions)
-        return tuple(doubt for doubt in doubts if has_rules(self.rules, doubt.since))
+        return stopping_doubts(self.omissions, is_gate=True)
 
     @property
     def document(self) -> Json:
@@ -249,8 +248,10 @@ class JobResult:
 
     @property
     def ci_verdict(self) -> CiVerdict:
-        """The verdict compared with the expectation and, in a strict project, its doubts."""
-        return CiVerdict.INCONCLUSIVE if self.stopping_doubts else self.as_expected
+        """The verdict compared with the expectation and with its doubts."""
+        if not (doubts := self.stopping_doubts):
+            return self.as_expected
+        return next(verdict for verdict in CiVerdict if verdict.status is status_with(doubts))
 
     @property
     def as_expected(self) -> CiVerdict:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from xml.etree import ElementTree
 
 from quorate.checkers.result import PropertyVerdict
-from quorate.support.omissions import OmissionKind, bug_phrase, doubt_lines, limit_lines
+from quorate.support.omissions import OmissionKind, doubt_lines, limit_lines
 
 from .doubts import unneeded_lines
 from .evidence.words import evidence_lines
@@ -22,8 +22,9 @@ _UNPRINTABLE = re.compile("[^\t\n\r -\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 def junit(judged: Sequence[JobResult]) -> str:
     """Render a suite per model, a class per instance and a case per property or implementation.
 
-    Inconclusive results are skipped, never passed. Properties left undecided by an expected
-    violation are omitted. The omissions of an instance are the output of each of its cases.
+    An inconclusive result is an error, since pipelines pass over a skipped case. Properties left
+    undecided by an expected violation are omitted. The omissions of an instance are the output of
+    each of its cases.
     """
     root = ElementTree.Element("testsuites", name="quorate")
     for model in sorted({one.model for one in judged}):
@@ -62,15 +63,11 @@ def _case(
     title = f"{name} ({judged.engine})"
     case = ElementTree.Element("testcase", classname=group, name=title, time="0.000")
     if finding is not None:
-        kind = "skipped" if finding.open else _FAILED
-        kind = "error" if judged.ci_verdict is CiVerdict.FAILED else kind
+        kind = "error" if finding.open or judged.ci_verdict is CiVerdict.FAILED else _FAILED
         text = _UNPRINTABLE.sub("?", finding.text)
         result = ElementTree.SubElement(case, kind, message=text.partition("\n")[0])
-        if judged.stopping_doubts:
-            result.text = text
-        elif kind != "skipped":
-            result.set("type", judged.ci_verdict.value)
-            result.text = "\n".join([text, *_next(finding)])
+        result.set("type", judged.ci_verdict.value)
+        result.text = text if judged.stopping_doubts else "\n".join([text, *_next(finding)])
     elif judged.is_untested:
         ElementTree.SubElement(case, "skipped", message=judged.reason or "no instance")
     unneeded = [f"warning: {line}" for line in unneeded_lines([judged])]
@@ -79,8 +76,7 @@ def _case(
     premises = () if finding else judged.premises.get(name, ())
     lines = [*doubts, *(one for one in premises if one not in "".join(doubts)), *unneeded]
     if isinstance(test := judged.evidence, ConformanceSummary):
-        word = bug_phrase(judged.omissions) or test.verdict.value
-        lines += [f"{name} {word}: {test.result.tried}"]
+        lines += [f"{name} {test.verdict.value}: {test.result.tried}"]
     elif isinstance(test, NodeSummary):
         lines += [f"{name} {test.verdict.value}: {test.tried}", test.claims_judged(brief=False)]
     lines += evidence_lines(judged.code_evidence)

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import bug_phrase, doubt_lines, limit_lines
+from quorate.support.omissions import doubt_lines, limit_lines
 from quorate.support.plurals import counted
 from quorate.traces.display.mermaid import mermaid
 
@@ -78,9 +78,7 @@ def _head(judged: Sequence[JobResult], review: ChangeReview, *, with_models: boo
     doubts = doubt_lines((*omissions_of(judged), *review.omissions))
     also = f", with {counted(len(doubts), 'doubt')}" if doubts else ""
     first = f"{review_headline(review)}; " if review.promises else ""
-    if bug := bug_phrase(omissions_of(judged)):
-        first = f"the code {bug}; {first}"
-    is_broken = bug or any(promise.fails for promise in review.promises)
+    is_broken = any(promise.fails for promise in review.promises)
     yield f"## Quorate: {first}{headline(judged, says_passed=not is_broken)}{also}"
     yield ""
     sentences = [text for text, _ in promise_sentences(review, with_models=with_models)]

@@ -7,15 +7,14 @@ from dataclasses import dataclass
 
 from quorate.checkers.specs.review.result import FindingKind
 from quorate.harness.judgement import CodeGrade
-from quorate.support.omissions import OmissionKind, SourceLine, bug_phrase
-from quorate.support.omissions.lists import failing_setting
+from quorate.support.omissions import OmissionKind, SourceLine
 from quorate.support.plurals import counted
+from quorate.support.stopping import stopping_reason
 from quorate.traces.differences import FieldDiff
 from quorate.traces.trace import Outcome
 
 from .contents import GOOD, PropertyRow, ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
-from .doubts import stopping_reason
 from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, JobResult
 from .summaries import ConformanceSummary, FlawVerdict, NodeSummary, ReplayPair, ViolationSummary
@@ -69,19 +68,8 @@ def problems(protocols: Sequence[ProtocolReport]) -> list[ReportedProblem]:
     )
 
 
-def suspected_bug(protocols: Sequence[ProtocolReport]) -> str:
-    """The words for the doubts that show a bug in the code; empty if there is none."""
-    jobs = (job for protocol in protocols for job in protocol.judged)
-    bug = bug_phrase(omission for job in jobs for omission in job.omissions)
-    return bug and f"The code {bug}"
-
-
 def assurance(protocols: Sequence[ProtocolReport]) -> str:
     """The sentence for a report in which nothing has failed."""
-    if bug := suspected_bug(protocols):
-        jobs = (job for protocol in protocols for job in protocol.judged)
-        setting = failing_setting(omission for job in jobs for omission in job.omissions)
-        return f"{bug}. That is no failure only because the project lacks `{setting}`."
     claims = [claim for protocol in protocols for claim in protocol.claims]
     kept = [claim for claim in claims if claim.verdict in GOOD]
     code = _code_clause(protocols)
@@ -163,7 +151,7 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
             told = f"The design could not be checked: {judged.problem}"
             yield ReportedProblem(WRONG, told, link, judged.place)
         elif judged.stopping_doubts:
-            told = f"The check of {judged.instance} does not pass: {stopping_reason(judged)}."
+            told = _undecided(protocol, judged, f"The check of {judged.instance}")
             yield ReportedProblem(OPEN, told, link)
         elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
             told = f"The check of {judged.instance} has no answer: {judged.reason}."
@@ -174,7 +162,7 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
             for violation in judged.check.violations:
                 yield _violation(protocol, case, violation, KNOWN, link)
     for judged in protocol.unchecked:
-        told = f"The design has no instance: {stopping_reason(judged)}."
+        told = f"The design has no instance: {stopping_reason(judged.stopping_doubts)}."
         yield ReportedProblem(OPEN, told, protocol.name)
     yield from _of_review(protocol)
 
@@ -275,7 +263,7 @@ def _case_of(protocol: ProtocolReport, judged: JobResult) -> ReportedInstance | 
 
 def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str:
     if judged.stopping_doubts:
-        return f"{subject} does not pass: {stopping_reason(judged)}."
+        return f"{subject} does not pass: {stopping_reason(judged.stopping_doubts)}."
     reason = judged.reason
     case = _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):

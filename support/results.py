@@ -77,12 +77,8 @@ class CommandResult(Generic[Evidence]):
     evidence: Evidence
     covered: str = ""
     omissions: tuple[Omission, ...] = ()
-    shows_bug: bool = field(default=False, kw_only=True)
-
-    @property
-    def shown_outcome(self) -> str:
-        """The first word for people, who must not read of a pass beside a bug."""
-        return "warning" if self.shows_bug and self.status is Status.HOLDS else self.outcome
+    advice: str = field(default="", kw_only=True)
+    """The entries that would accept the doubts which keep it from passing."""
 
     @property
     def doubts(self) -> tuple[Omission, ...]:

@@ -25,7 +25,7 @@ from typing import Any
 from quorate.api.catalog.schema import descriptions
 from quorate.language.declare.temporal import ClaimDecorator
 from quorate.support.installation import ROOT
-from quorate.support.omissions import Cause, OmissionKind
+from quorate.support.omissions import Cause, OmissionClass, OmissionKind
 
 from .public_modules import PUBLIC, PublicModule
 
@@ -81,18 +81,18 @@ def _public() -> Iterator[str]:
 
 
 def _doubts() -> Iterator[str]:
-    """A row for each kind of omission, under its cause. The doubts come first."""
-    kinds = sorted(OmissionKind, key=lambda kind: (not kind.is_doubt, kind.name))
+    """A row for each kind of omission, under its cause. The gravest classes come first."""
+    classes = list(OmissionClass)
+    kinds = sorted(OmissionKind, key=lambda kind: (classes.index(kind.class_), kind.name))
     for cause in Cause:
-        yield _section(str(cause).capitalize(), "kind", "shown as", "meaning", "remedy")
+        yield _section(str(cause).capitalize(), "kind", "class", "meaning", "remedy")
         yield from (_kind_row(x) for x in kinds if x.cause is cause)
 
 
 def _kind_row(kind: OmissionKind) -> str:
-    shown = "doubt" if kind.is_doubt else "not checked"
     remedy = re.sub(r"`.*?`|--[a-z-]+", lambda code: f"`{code[0].strip('`')}`", kind.remedy)
     remedy = remedy[0].upper() + remedy[1:]
-    return f"| `{kind.name.lower()}` | {shown} | {kind.meaning} | {remedy}. |"
+    return f"| `{kind.name.lower()}` | {kind.class_.value} | {kind.meaning} | {remedy}. |"
 
 
 def _entry(module: ModuleType, asked: str) -> Iterator[str]:

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import dataclasses
 import os
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.checkers.code.stages import stages_named
 from quorate.support import toml
 from quorate.support.errors import UsageError
-from quorate.support.omissions.strictness import Strictness, validate_strictness
+from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
 
 from ..folders import DEFAULT_TRACE_DIR
 from .built_in import manifests_in
@@ -19,6 +18,8 @@ from .loading import PROJECT
 from .manifest import Manifest, ManifestError, describes_a_model, load
 
 _EXAMPLE = '[tool.quorate]\nmanifests = ["specs"]'
+_NO_FIELDS = ACCEPTED_DOUBTS, "strict"
+"""The first is decoded apart. The second, which stored projects have, decides nothing."""
 
 
 @dataclass(frozen=True)
@@ -30,10 +31,7 @@ class CiConfiguration:
     `time_limit` applies to each search, `code_time` to each implementation and `total_time` to the
     whole run; they are in seconds, and 0 means no limit. `max_states` applies to each instance.
     `stages`, `seed`, `fail_fast`, `quick` and `soak` are those of the campaigns on code.
-
-    With `strict`, a missing guard or a wrong result fails, and any other doubt that no manifest
-    accepts keeps the project from passing. "0.4" has the rules of that version, and True those of
-    0.3. None leaves the choice to the `pyproject.toml` above each manifest.
+    `accepted_doubts` apply to every model, beside those of its manifest.
     """
 
     manifests: tuple[str, ...]
@@ -46,10 +44,10 @@ class CiConfiguration:
     code_time: int = 60
     stages: tuple[str, ...] | None = None
     seed: int = 0
-    strict: Strictness | None = None
     fail_fast: bool = False
     quick: bool = False
     soak: bool = False
+    accepted_doubts: tuple[AcceptedDoubt, ...] = ()
 
     def validate(self) -> None:
         """Raise ManifestError for an invalid value."""
@@ -61,7 +59,6 @@ class CiConfiguration:
             raise ManifestError("max_states = 0 (leave it out for no limit)")
         if self.seed >= 1 << 31:
             raise ManifestError(f"seed = {self.seed} (allowed: 0 to {(1 << 31) - 1})")
-        validate_strictness(self.strict)
         if self.stages is not None:
             try:
                 stages_named(self.stages)
@@ -90,8 +87,16 @@ def configuration_file(given: Path | None) -> Path:
 
 def configured(file: Path) -> CiConfiguration | None:
     """Read Quorate's settings from a file, if it has any. Raises ManifestError."""
-    own = _settings(file)
-    return None if own is None else own.decoded(CiConfiguration)
+    if (own := _settings(file)) is None:
+        return None
+    accepted = acceptances_in(own.table())
+    own.value = {key: value for key, value in own.value.items() if key not in _NO_FIELDS}
+    return replace(own.decoded(CiConfiguration), accepted_doubts=accepted)
+
+
+def acceptances_in(settings: toml.TomlTable) -> tuple[AcceptedDoubt, ...]:
+    """The doubts that a project's settings accept. Raises ManifestError."""
+    return tuple(row.decoded(AcceptedDoubt) for row in settings.entry(ACCEPTED_DOUBTS, []).rows())
 
 
 def settings_in(file: Path) -> toml.TomlTable | None:
@@ -171,4 +176,4 @@ def _ours(path: Path) -> bool:
 def overridden(configuration: CiConfiguration, **options: object) -> CiConfiguration:
     """Override the configuration with the options that are not None."""
     given = {name: value for name, value in options.items() if value is not None}
-    return dataclasses.replace(configuration, **given)  # type: ignore[arg-type]
+    return replace(configuration, **given)  # type: ignore[arg-type]

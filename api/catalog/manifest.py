@@ -20,7 +20,7 @@ from quorate.language.declare.flaws import MANIFEST as MANIFEST
 from quorate.language.roles.table import Role, SpecRoles
 from quorate.support import toml
 from quorate.support.errors import FileError
-from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, RETIRED_KINDS, AcceptedDoubt
+from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
 from quorate.support.suggestions import unknown
 from quorate.traces.trace import Outcome, Setting
 
@@ -780,18 +780,12 @@ def _by_flaw(table: toml.TomlTable, key: str, what: str) -> dict[str, str]:
     return whole.value
 
 
-def _accepts_retired_kind(row: toml.TomlEntry) -> bool:
-    return isinstance(row.value, dict) and row.value.get("kind") in RETIRED_KINDS
-
-
 def _entries(table: toml.TomlTable, family: str, kind: type[T]) -> tuple[T, ...]:
     rows = table.entry(family, [])
     if not isinstance(rows.value, list):
         raise rows.error(f"write each of the {family} as [[{family}]]")
     found: dict[str | int, T] = {}
     for number, row in enumerate(rows.rows()):
-        if kind is AcceptedDoubt and _accepts_retired_kind(row):
-            continue
         entry = row.decoded(kind)
         if (name := row.value.get("name", number)) in found:  # survivors have no names
             raise row.error(f"{name!r}: the name is taken")

@@ -9,11 +9,11 @@ from pathlib import Path
 from quorate.support.errors import UsageError
 from quorate.support.files import relative_path
 from quorate.support.installation import ROOT
-from quorate.support.omissions.strictness import Strictness
+from quorate.support.omissions.acceptances import AcceptedDoubt
 from quorate.support.toml import TomlTable
 
 from .built_in import manifests_in
-from .configuration import CiConfiguration, configured, manifests_of, settings_in
+from .configuration import acceptances_in, configured, manifests_of, settings_in
 from .loading import PROJECT
 from .manifest import Manifest, ManifestError, describes_a_model, load
 from .model import Model
@@ -67,16 +67,13 @@ def _configured(folder: Path) -> Iterable[tuple[Path, Manifest | ManifestError]]
     return ()
 
 
-def strictness(model: Model | Manifest, configuration: CiConfiguration | None = None) -> Strictness:
-    """The setting `strict` that applies to a model. Raises ManifestError.
+def project_acceptances(model: Model | Manifest | None) -> tuple[AcceptedDoubt, ...]:
+    """The doubts that the nearest `[tool.quorate]` accepts. Raises ManifestError.
 
-    A `configuration` that has the key decides. Otherwise the nearest `[tool.quorate]` does, at or
-    above the model's files, or else at or above the current folder.
+    That is the one at or above the model's files, or else at or above the current folder.
     """
-    if configuration is not None and configuration.strict is not None:
-        return configuration.strict
     settings = _nearest_settings(model)
-    return False if settings is None else settings.take("strict", Strictness, False)
+    return () if settings is None else acceptances_in(settings)
 
 
 def code_time_of(model: Model) -> int | None:
@@ -85,8 +82,8 @@ def code_time_of(model: Model) -> int | None:
     return None if settings is None else settings.take("code_time", int, None)
 
 
-def _nearest_settings(model: Model | Manifest) -> TomlTable | None:
-    for folder in (*_own_folder(model), Path.cwd()):
+def _nearest_settings(model: Model | Manifest | None) -> TomlTable | None:
+    for folder in (*(_own_folder(model) if model else ()), Path.cwd()):
         for place in (folder, *folder.parents):
             if (found := settings_in(place / PROJECT)) is not None:
                 return found

@@ -14,7 +14,7 @@ from quorate.support.limits import Deadline, limited_overall
 from quorate.support.system import require_unix
 
 from .. import arguments
-from ..accepted_doubts import as_accepted
+from ..accepted_doubts import Acceptances
 from ..apart.calls import apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -27,6 +27,7 @@ from ..results import Counterexample, Result
 from ..running.check import run
 from ..running.check_verdict import check_result
 from ..running.engines import EXPLORE, INDUCTION, CheckLimits, require_options
+from ..running.instances import CORRECT
 from ..running.results import CheckReport, instance_of
 from ..running.saving import say_unsaved
 from ..spec_errors import SpecErrorEntry, failures_of
@@ -169,8 +170,7 @@ def check(
         )
     report = replace(report, result=replace(report.result, total_seconds=clock.elapsed))
     say_unsaved(report.unsaved, folder)
-    result = CheckedSpec.of(check_result(report))
     entry = settings.entry
     listed = entry.name if entry and entry.parameters == settings.parameters else ""
-    omissions = as_accepted(result.omissions, model.manifest, code=against or "", instance=listed)
-    return replace(result, omissions=omissions)
+    code = (against or "").removesuffix(CORRECT)
+    return CheckedSpec.of(check_result(report), Acceptances(model, code, listed))

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from quorate.reports.changes import review_headline, review_json
 from quorate.reports.contents import ChangeReview
-from quorate.reports.doubts import omissions_of, omissions_of_pass, stopping_reason, unneeded_lines
+from quorate.reports.doubts import omissions_of, unneeded_lines
 from quorate.reports.findings import ReportedFinding, findings
 from quorate.reports.implementations import instances
 from quorate.reports.json_objects import Json
@@ -17,10 +17,9 @@ from quorate.reports.judged import JobResult
 from quorate.reports.markdown import headline
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
-from quorate.support.omissions import bug_phrase
-from quorate.support.omissions.lists import failing_setting
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status, gravest
+from quorate.support.stopping import stopping_reason
 from quorate.traces.statements import statements_json
 
 from .. import arguments
@@ -194,9 +193,7 @@ def _judge_project(
     verdict = _verdict(judged, time.perf_counter() - began)
     if review is not None and review.promises:
         reason = f"{review_headline(review)}; {verdict.reason}"
-        if any(promise.fails for promise in review.promises):
-            verdict = replace(verdict, shows_bug=True)
-        elif verdict.status is Status.HOLDS and not verdict.shows_bug:
+        if verdict.status is Status.HOLDS:
             reason = f"but {reason}"
         verdict = replace(verdict, reason=reason, omissions=(*verdict.omissions, *review.omissions))
     return replace(JudgedProject.of(verdict), _traces=traces, review=review)
@@ -210,7 +207,6 @@ def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:
 def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequence[JobResult]]:
     """The result of the whole project. Its reason is the first finding, if there is one."""
     covered = f"{headline(judged)}, {seconds:.1f} s"
-    bug = bug_phrase(omissions_of(judged))
     if found := sorted_findings(judged):
         outcome = "inconclusive" if found[0].open else "failed"
         reason = _in_one_line(found[0])
@@ -219,17 +215,13 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
     else:
         outcome = "passed"
         reason = f"{headline(judged, says_passed=False)}, {seconds:.1f} s"
-        if bug:
-            setting = failing_setting(omissions_of(judged))
-            reason = f"the code {bug}, which would fail with `{setting}`; {reason}"
     return CommandResult(
         status=gravest([job.ci_verdict.status for job in judged]),
         outcome=outcome,
-        shows_bug=bool(bug),
         reason=reason,
         evidence=judged,
         covered=covered,
-        omissions=omissions_of(judged) if found else omissions_of_pass(judged),
+        omissions=omissions_of(judged),
     )
 
 
@@ -237,7 +229,7 @@ def _in_one_line(finding: ReportedFinding) -> str:
     job = finding.judged
     text = job.reason if finding.open else finding.text
     if job.stopping_doubts:
-        text = stopping_reason(job)
+        text = stopping_reason(job.stopping_doubts)
     first_line = text.partition("\n")[0]
     if job.diverges and not (job.readings or job.stopping_doubts):  # the instance has passed
         return f"the code of {job.model}: {first_line}"

@@ -15,7 +15,7 @@ from quorate.traces.display.statements import statement_lines
 from quorate.traces.formatting import step_text
 
 from .. import arguments
-from ..accepted_doubts import as_accepted
+from ..accepted_doubts import Acceptances
 from ..apart.calls import apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -208,7 +208,7 @@ def conform(
         )
         tested = campaign.run(plan, replace(asked, by_itself=not is_unlimited), folder, quiet=False)
         say_unsaved(tested.unsaved, folder, "traces")
-        return _accepting(JudgedNodes.of(tested.verdict()), asked.against)
+        return JudgedNodes.of(tested.verdict(), Acceptances(tested.model, asked.name))
     model, settings, asked = resolved(named, asked, instance, assignments, flaws)
     if runs is not None:
         implementation(model, asked.against, flaws)  # A name that is wrong has a better message.
@@ -217,11 +217,4 @@ def conform(
     say_unsaved(unsaved, folder, "traces")
     if (group := decisive(report.result)) is not None:
         report.cause(group)  # This runs the code again, which reading a result must not do.
-    return _accepting(ConformedCode.of(conformance_result(report)), asked.against)
-
-
-def _accepting(
-    result: Result[ConformanceReport | NodeReport], code: str
-) -> Result[ConformanceReport | NodeReport]:
-    manifest = result.evidence.model.manifest
-    return replace(result, omissions=as_accepted(result.omissions, manifest, code=code))
+    return ConformedCode.of(conformance_result(report), Acceptances(model, asked.name))

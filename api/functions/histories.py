@@ -54,8 +54,11 @@ class JudgedHistory:
 class JudgedHistories(Result[Sequence[JudgedHistory]]):
     """The result of `histories`."""
 
+    _undecided = "not decided"
+
     def _document(self) -> dict[str, Any]:
-        word = next(history.word for history in self.evidence if history.status is self.status)
+        status = gravest([history.status for history in self.evidence])
+        word = next(history.word for history in self.evidence if history.status is status)
         return {"verdict": word, "histories": [history.document for history in self.evidence]}
 
     def _figures(self) -> Iterator[Figure]:

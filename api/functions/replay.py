@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -19,7 +18,7 @@ from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.trace import Trace, TraceError
 
 from .. import arguments
-from ..accepted_doubts import as_accepted
+from ..accepted_doubts import Acceptances
 from ..apart.calls import Arguments, apart_if, is_name
 from ..arguments import AdapterLike, PathLike, SpecLike
 from ..calls import api_function
@@ -143,6 +142,12 @@ def replay(
     outcomes: list[ReplayedFile] = []
     kept: list[FinishedReplay] = []
     failed_nodes: list[NodeReport] = []
+    about: dict[tuple[str, str], Acceptances] = {}
+
+    def accepting(outcome: ReplayedFile, model: Model) -> ReplayedFile:
+        name = ((outcome.summary and outcome.summary.against) or "").removesuffix(CORRECT)
+        return _accepting(outcome, about.setdefault((model.name, name), Acceptances(model, name)))
+
     for number, source in enumerate(sources):
         try:
             with doing(f"replaying trace {number + 1} of {len(sources)}"):
@@ -150,11 +155,11 @@ def replay(
                 if on_replay is not None:
                     on_replay(finished)
                 if not isinstance(finished, FinishedReplay):
-                    outcomes.append(_accepting(finished.judged(fixed=fixed), finished.report.model))
+                    outcomes.append(accepting(finished.judged(fixed=fixed), finished.report.model))
                     if finished.report.result.failures and len(failed_nodes) < _KEPT:
                         failed_nodes.append(finished.report)
                     continue
-                outcome = _accepting(ReplayedFile.of(finished), finished.loaded.model)
+                outcome = accepting(ReplayedFile.of(finished), finished.loaded.model)
         except KeyboardInterrupt:
             notify("interrupted: inconclusive")
             outcomes += unfinished(map(_path_of, sources[number:]))
@@ -169,18 +174,20 @@ def replay(
             kept = sorted([*kept, finished], key=lambda done: done.status is Status.HOLDS)[:_KEPT]
     if fixed and code:
         code = corrected(code)
-    result = ReplayedTraces.of(replay_result(outcomes, fixed=fixed))
+    # The entries of one manifest must not cover the traces of another.
+    common = next(iter(about.values())) if len(about) == 1 else Acceptances()
+    result = ReplayedTraces.of(replay_result(outcomes, fixed=fixed), common)
     notes = result.notes if code else (*result.notes, *_what_has_run(outcomes))
     return replace(
         result, against=code, replays=tuple(kept), failed_nodes=tuple(failed_nodes), notes=notes
     )
 
 
-def _accepting(outcome: ReplayedFile, model: Model) -> ReplayedFile:
+def _accepting(outcome: ReplayedFile, acceptances: Acceptances) -> ReplayedFile:
     """The outcome with the manifest's reasons, also for the doubts about the code's files."""
     summary = outcome.summary
     assert summary is not None
-    accept = partial(as_accepted, manifest=model.manifest, code=summary.against or "")
+    accept = acceptances.applied
     of_files = (doubt for code in current_observer().tested.values() for doubt in code.doubts)
     accepted = (doubt for doubt in accept(tuple(of_files)) if doubt.accepted)
     omissions = *accept(summary.omissions), *accepted

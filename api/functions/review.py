@@ -11,6 +11,7 @@ from quorate.reports.json_objects import Json
 from quorate.support.results import CommandResult
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
@@ -72,4 +73,4 @@ def review(
         covered=rated.tally,
         omissions=(*omissions, *doubts),
     )
-    return ReviewedSpec.of(verdict)
+    return ReviewedSpec.of(verdict, Acceptances(model))

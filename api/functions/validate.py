@@ -25,6 +25,7 @@ from quorate.traces.claims.lassos import finite_runs_note
 from quorate.traces.trace import Setting, TraceError
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
@@ -191,7 +192,7 @@ def judge_log(
         trials = ParameterTrials(model, instance, deadline.within(_TRIAL_SECONDS))
         with running_user_code():
             report = replace(report, advice=trials.advice(found, unlogged, judged))
-    return ValidatedLog.of(_verdict(report))
+    return ValidatedLog.of(_verdict(report), Acceptances(model))
 
 
 def _unjudged_claims(instance: Instance) -> Iterator[Omission]:

@@ -1,4 +1,4 @@
-"""Applies the manifests' accepted doubts, and the setting `strict`, to a project's results."""
+"""Applies the accepted doubts to a project's results, which their other doubts then stop."""
 
 from __future__ import annotations
 
@@ -9,18 +9,17 @@ from quorate.checkers.code.stages import CampaignStage, stages_named
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.omissions.acceptances import (
-    TIME_KINDS,
     AcceptedDoubt,
     spellings,
     with_present_lines,
 )
-from quorate.support.omissions.strictness import Strictness
+from quorate.support.stopping import TIME_KINDS
 
 from ..accepted_doubts import acceptances_for
 from ..catalog.built_in import is_built_in
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest, load
-from ..catalog.projects import strictness
+from ..catalog.projects import project_acceptances
 from ..observer import current_observer, notify
 from ..running.conform import ENGINE
 from ..running.engines import EXPLORE, INDUCTION, PROVE
@@ -37,20 +36,23 @@ def with_acceptances(
     of_caller = tuple(doubt for doubt in current_observer().doubts if doubt.subject not in known)
     for written in manifests:
         own = [at for at, job in enumerate(found) if job.model == written.name]
-        if not own or is_implied(written):
+        if not own:
             continue
-        stops = doubts_stop(written, configuration)
         first = own[0]
-        if stops and of_caller:
+        if of_caller:
             found[first] = replace(found[first], further_doubts=of_caller)
             of_caller = ()
         manifest = _with_present_lines(written, [found[at] for at in own])
+        of_project = configuration.accepted_doubts or project_acceptances(written)
         for at in own:
             job = found[at]
-            # `ci` runs no proof, and a report has the verdict of `ci`.
-            is_strict = bool(stops) and job.engine not in (PROVE, INDUCTION)
+            general = (x for x in of_project if x.is_for(job.implementation, job.instance))
             found[at] = replace(
-                job, accepted=_accepted(manifest, job), is_strict=is_strict, rules=stops
+                job,
+                accepted=(*_accepted(manifest, job), *general),
+                # `ci` runs no proof, and a report has the verdict of `ci`.
+                is_gated=job.engine not in (PROVE, INDUCTION),
+                has_own_manifest=not (is_implied(written) or is_built_in(written.path)),
             )
         jobs = [found[at] for at in own]
         for warning in outdated_expectations(manifest, jobs):
@@ -58,13 +60,6 @@ def with_acceptances(
         if manifest.accepted_doubts and _is_complete(manifest, jobs, configuration):
             found[first] = replace(found[first], unneeded=tuple(_unneeded(manifest, jobs)))
     return found
-
-
-def doubts_stop(manifest: Manifest, configuration: CiConfiguration) -> Strictness:
-    """The rules by which doubts stop a model. Users cannot edit a built-in manifest."""
-    if is_built_in(manifest.path):
-        return configuration.strict or False
-    return strictness(manifest, configuration)
 
 
 def _with_present_lines(manifest: Manifest, jobs: Sequence[JobResult]) -> Manifest:
@@ -101,11 +96,10 @@ def _is_complete(
 
 def _unneeded(manifest: Manifest, jobs: Sequence[JobResult]) -> Iterator[AcceptedDoubt]:
     """Yield each entry that covers no doubt, or the part of it whose subjects have none."""
-    has_slow = not all(instance.fast for instance in manifest.instances)
 
     def is_needed(omission: Omission) -> bool:
-        # A slow instance may take the action, and a run without it then has the doubt.
-        return omission.is_doubt or (has_slow and omission.kind is OmissionKind.UNTAKEN_ACTION)
+        # Another instance may have taken the action, and a run without that one has the doubt.
+        return omission.is_doubt or omission.kind is OmissionKind.UNTAKEN_ACTION
 
     for entry in manifest.accepted_doubts:
         own = (job for job in jobs if entry in job.accepted)

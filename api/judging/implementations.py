@@ -34,8 +34,7 @@ from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPai
 from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
 from quorate.support.limits import is_lasting
-from quorate.support.omissions import OmissionKind, SourceLine, bug_phrase, sentences
-from quorate.support.omissions.strictness import Strictness
+from quorate.support.omissions import OmissionClass, OmissionKind, SourceLine, sentences
 from quorate.support.plurals import counted
 from quorate.support.processes import was_task_interrupted
 from quorate.support.results import Status, TestedCode
@@ -84,7 +83,7 @@ class ConformanceJob:
     """An implementation to run a campaign on, or to replay `trace` on.
 
     A campaign chooses its instances, and `entry` only names it until then. `asked` has the
-    options that all campaigns of the project share. `strict` is the project's setting.
+    options that all campaigns of the project share.
     """
 
     manifest: Manifest
@@ -94,7 +93,6 @@ class ConformanceJob:
     asked: conform.ConformRequest = _USUAL
     is_saved: bool = False
     """True for a `trace` that an earlier run has left, which `entry` only names."""
-    strict: Strictness = False
     meter: SharedMeter | None = None
     """Receives the progress of a campaign that runs on this machine."""
     failures: tuple[str, ...] = ()
@@ -313,7 +311,8 @@ def _keep(key: str, judged: JobResult) -> None:
     campaign that was cut short, since the next one may get further, or one whose doubts name a
     saved trace, since the cache does not keep that file.
     """
-    if bug_phrase(judged.omissions) or was_task_interrupted():
+    has_trace = any(doubt.class_ in _SEEN for doubt in judged.omissions)
+    if has_trace or was_task_interrupted():
         return
     control = None
     if isinstance(judged.evidence, ConformanceSummary):
@@ -321,10 +320,11 @@ def _keep(key: str, judged: JobResult) -> None:
         control = None if result.is_cut_short else result.control
     elif isinstance(judged.evidence, ReplayPair):
         control = judged.evidence.with_flaws.control
-    if judged.ci_verdict is CiVerdict.EXPECTED and not judged.counterexamples and control in _HERE:
+    if judged.as_expected is CiVerdict.EXPECTED and not judged.counterexamples and control in _HERE:
         write_entry(key, judged)
 
 
+_SEEN = OmissionClass.BUG, OmissionClass.FAILURE
 _HERE = Control.IN_PROCESS, Control.SCHEDULED
 
 
@@ -342,7 +342,7 @@ def _key(case: ConformanceJob, model: Model, limits: CheckLimits, source: str) -
         campaign = (case.manifest.instances, code.instance, counts, case.failures)
         campaign += case.asked.stages, case.asked.seed, case.asked.quick
     facts = case.engine, model.name, entry.name, given, far, str(case.trace), trace, known
-    return hashlib.sha256(repr((source, facts, campaign, case.strict)).encode()).hexdigest()
+    return hashlib.sha256(repr((source, facts, campaign)).encode()).hexdigest()
 
 
 # -- the campaign ---------------------------------------------------------------------------------
@@ -361,7 +361,6 @@ def _driven(
         max_states=limits.max_states,
         listed=True,
         cache=cache,
-        strict=case.strict,
     )
     report, unsaved = conform.run(model, resolve_settings(model), asked, trace_dir, quiet=True)
     listed_as = case.entry.name
@@ -433,14 +432,11 @@ def _with_divergence(
 def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> JobResult:
     began = time.perf_counter()
     loaded = replay.load(trace, anywhere=True)  # the manifest names the code
-    loaded = replace(loaded, strict=case.strict)
     name = case.code.name
     about = loaded.trace.meta
     flawed = replay.run(loaded, name)
     correct = replay.run(loaded, f"{name}{CORRECT}") if about.flaws else flawed
     correct = _with_lone_flaws_settled(correct, case.lone_flaws)
-    if correct.finding is not None and correct.finding.may_be_accident:
-        return _replayed_once(case, loaded, correct, began, OmissionKind.WRONG_RESULT)
     readings = [of_correct(about, correct, accepted=replay.accepted(loaded))]
     if about.flaws:
         readings.append(judge_replay(about, flawed, correct))
@@ -449,7 +445,7 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
             return case.failed(result.reason)
     surprises = tuple(dict.fromkeys(_surprises(case, readings, flawed, correct)))
     undecided = [reading.text for reading in readings if reading.mark is CodeGrade.OPEN]
-    if correct.unfounded:  # It has a doubt instead, which stops only the newest rules.
+    if correct.unfounded:  # It has a doubt instead, which the manifest can accept.
         undecided = [text for text in undecided if text != readings[0].text]
     only_differs = correct.finding is not None and correct.finding.only_differs
     reason = ""
@@ -522,7 +518,7 @@ def _surprises(
 def _of_saved(case: ConformanceJob, model: Model) -> JobResult:
     """Run a saved counterexample on the code if the spec no longer has it.
 
-    Otherwise the result has no evidence. Only code that goes wrong in a strict project fails.
+    Otherwise the result has no evidence.
     """
     began = time.perf_counter()
     path = case.trace
@@ -533,7 +529,7 @@ def _of_saved(case: ConformanceJob, model: Model) -> JobResult:
         system.close()
         return skipped
     try:
-        loaded = replace(replay.load(path, model, for_code=True), strict=case.strict)
+        loaded = replay.load(path, model, for_code=True)
         if not replay.is_outdated(loaded):
             return skipped
         result = replay.run(loaded, name)
@@ -544,11 +540,8 @@ def _of_saved(case: ConformanceJob, model: Model) -> JobResult:
         return _replayed_once(case, loaded, result, began)
     reading = of_correct(loaded.trace.meta, result)
     is_wrong = reading.mark is CodeGrade.BAD and result.finding is not None
-    if reading.mark is not CodeGrade.GOOD and not (is_wrong and case.strict):
-        kind = (
-            OmissionKind.REPEATED_MISTAKE if has_mistake(result) else OmissionKind.UNCLEARED_TRACE
-        )
-        return _replayed_once(case, loaded, result, began, kind)
+    if reading.mark is not CodeGrade.GOOD and not is_wrong:
+        return _replayed_once(case, loaded, result, began, is_uncleared=True)
     found = _replayed_once(case, loaded, result, began)
     if not is_wrong:
         return found
@@ -562,12 +555,10 @@ def _replayed_once(
     loaded: replay.LoadedTrace,
     result: ReplayResult,
     began: float,
-    doubt: OmissionKind | None = None,
+    *,
+    is_uncleared: bool = False,
 ) -> JobResult:
-    """The result of a replay without flaws, as one that passes.
-
-    Code that the replay has not cleared gets a `doubt` of some kind.
-    """
+    """The result of a replay without flaws, as one that passes, with a doubt if `is_uncleared`."""
     about = loaded.trace.meta
     name = case.code.name
     reading = of_correct(about, result)
@@ -575,12 +566,11 @@ def _replayed_once(
     if isinstance(case.trace, Path):
         command = f"{replay_command(case.trace, about.model, name)} --fixed"
     doubts = []
-    if doubt is not None:
-        subject = about.property
-        if doubt is OmissionKind.WRONG_RESULT and result.finding and result.finding.later:
-            subject = result.finding.later.label.action
+    if is_uncleared:
         parts = reading.detail, result.repair, command and f"see `{command}`"
-        doubts.append(doubt.of(subject, "; ".join(filter(None, parts))))
+        doubts.append(
+            OmissionKind.UNCLEARED_TRACE.of(about.property, "; ".join(filter(None, parts)))
+        )
     done = replay.summarise(loaded, omitting(result, doubts), name)
     pair = ReplayPair(
         command=command,

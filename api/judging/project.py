@@ -23,7 +23,6 @@ from quorate.support.system import fork_obstacle, usable_cores
 
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
-from ..catalog.projects import strictness
 from ..folders import DEFAULT_TRACE_DIR, as_warnings, require_writable
 from ..observer import SharedMeter, notify, progress_meter
 from ..running.conform import ENGINE, ConformRequest
@@ -87,7 +86,7 @@ def closed_by_other_parts(
 ) -> list[JobResult]:
     """Check further `cases` for as long as a shard is stopped by an action that they may take.
 
-    A strict project then passes in parts exactly if it passes as a whole.
+    A project then passes in parts exactly if it passes as a whole.
     """
     found = list(judged)
     done = {(job.model, job.instance) for job in judged}
@@ -141,7 +140,6 @@ def judge_implementations(
             case,
             failures=tuple(x.name for x in earlier if x.match(f"{case.manifest.name}.*{ENGINE}.*")),
             asked=asked,
-            strict=strictness(case.manifest, configuration),
             meter=SharedMeter() if cluster is None and case.trace is None else None,
         )
         for case in cases

@@ -38,7 +38,7 @@ from quorate.reports.listing import CoverageListing, listing
 from quorate.reports.summaries import ConformanceSummary, NodeSummary, counted_nodes
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
-from quorate.support.omissions import OmissionKind, bug_phrase, merged, sentences
+from quorate.support.omissions import OmissionKind, merged, sentences
 from quorate.support.plurals import counted
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.itf.document import ItfDocument
@@ -282,9 +282,9 @@ def _has_row(judged: JobResult) -> bool:
 
 def _answer(judged: JobResult, word: str) -> str:
     """The word of a campaign's verdict, unless its doubts speak against that."""
-    if bug_phrase(judged.omissions):
-        return "diverged"
-    return CiVerdict.INCONCLUSIVE.value if judged.stopping_doubts else word
+    if not judged.stopping_doubts:
+        return word
+    return "diverged" if judged.ci_verdict is CiVerdict.SURPRISING else judged.ci_verdict.value
 
 
 def _code_row(judged: JobResult) -> ConformanceRow:

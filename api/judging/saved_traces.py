@@ -19,7 +19,6 @@ from quorate.traces.trace import TraceMeta
 from ..catalog.manifest import InstanceEntry, Manifest
 from ..catalog.named_code import model_reference
 from ..catalog.registry import spec_place
-from ..running.conform import ENGINE
 from ..running.saving import SUFFIX
 from .implementations import ConformanceJob
 
@@ -44,7 +43,6 @@ def saved_cases(
     """Yield a case for each old counterexample, and each implementation that has passed so far.
 
     A trace is old if it was there `earlier`, and nothing that was `judged` has found it again.
-    A campaign's own traces of missing guards say nothing new while it still finds one.
     """
     fresh = {path for job in judged for path in job.traces.values()}
     now = write_times(folder)
@@ -52,24 +50,18 @@ def saved_cases(
     failed = {
         (job.model, job.implementation)
         for job in judged
-        if job.is_untested or job.ci_verdict in (CiVerdict.FAILED, CiVerdict.SURPRISING)
+        if job.is_untested or job.as_expected in (CiVerdict.FAILED, CiVerdict.SURPRISING)
     }
     passed = [
         case
         for case in campaigns
         if case.code.expected != "diverges" and (case.manifest.name, case.code.name) not in failed
     ]
-    lacking = {
-        (job.model, job.implementation)
-        for job in judged
-        if any(omission.kind is OmissionKind.MISSING_GUARD for omission in job.omissions)
-    }
     for path, about in _counterexamples(old if passed else ()):
         name = path.relative_to(folder).as_posix().removesuffix(SUFFIX)
         entry = InstanceEntry(name, {}, violates=about.property)
         for case in passed:
-            is_known = about.engine == ENGINE and (case.manifest.name, case.code.name) in lacking
-            if not is_known and _is_of(case.manifest, about, path):
+            if _is_of(case.manifest, about, path):
                 yield replace(case, entry=entry, trace=path, is_saved=True, meter=None)
 
 

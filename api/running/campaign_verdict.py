@@ -10,7 +10,6 @@ from quorate.checkers.code.conformance.result import Divergence
 from quorate.checkers.code.stages import CampaignStage
 from quorate.harness.replay import ReplayResult
 from quorate.reports.json_objects import Json
-from quorate.support.omissions import bug_phrase
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 from quorate.traces.display.contrasts import contrast
@@ -35,7 +34,6 @@ def conformance_result(report: ConformanceReport) -> CommandResult[ConformanceRe
     return CommandResult(
         status=verdict.status,
         outcome=verdict.value,
-        shows_bug=bool(bug_phrase(report.omissions)),
         reason=summary(report),
         evidence=report,
         covered=coverage_line(report),
@@ -80,10 +78,6 @@ def summary(report: ConformanceReport) -> str:
         if group is not None:
             reasons.append(f"{counted(len(result.divergences), 'step')} undecided")
         agreed = f"{name} agreed with the spec after every step"
-        if any(tolerated.guard for tolerated in result.tolerated):
-            agreed = f"{name} takes the steps that the spec allows, but lacks a needed guard"
-        elif bug := bug_phrase(report.omissions):
-            agreed = f"{name} reaches the states of the spec, but {bug}"
         if report.asked.quick:
             agreed += " in a small pass"
         return "; ".join(reasons) or f"{agreed}: {result.tried}"

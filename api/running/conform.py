@@ -37,7 +37,6 @@ from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Cause, Omission, OmissionKind, as_limits
-from quorate.support.omissions.strictness import Strictness
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.support.suggestions import unknown
@@ -51,7 +50,7 @@ from ..catalog.layers import layer_implementation, select_layer
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import replay_command
-from ..catalog.projects import code_time_of, strictness
+from ..catalog.projects import code_time_of
 from ..catalog.releases.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
@@ -109,8 +108,6 @@ class ConformRequest:
     cores: int | None = None
     runs: int | None = None
     """The number of runs of free nodes."""
-    strict: Strictness | None = None
-    """None stands for the setting of the model's project."""
     code_time: float | None = None
     """The project's time for a campaign, which applies without a `time_limit`. 0 is no limit."""
     fail_fast: bool = False
@@ -124,6 +121,11 @@ class ConformRequest:
     """False to draw the runs of the spec anew."""
     clock: Deadline | None = field(default=None, compare=False, repr=False)
     """Runs since the caller's `time_limit` began, if that was before the campaign."""
+
+    @property
+    def name(self) -> str:
+        """The implementation, as its manifest calls it."""
+        return self.against.removesuffix(CORRECT)
 
     @property
     def most_workers(self) -> int:
@@ -282,7 +284,7 @@ class ConformanceReport:
             inputs=inputs_of(self.model, self.settings, self.parameters, self.command),
             against=self.asked.against,
             verdict=result.agreement,
-            result=replace(result, divergences=(), groups=(), tolerated=(), overlaps=overlaps),
+            result=replace(result, divergences=(), groups=(), doubted=(), overlaps=overlaps),
             omissions=self.omissions,
             divergences=len(result.divergences),
             groups=tuple(map(self._group, range(len(result.groups)))),
@@ -367,7 +369,7 @@ def resolved(
 ) -> tuple[Model, CheckSettings, ConformRequest]:
     """Settle the options of the command or the fixture. Raises UsageError."""
     if not instance:
-        named = named.for_code(asked.against.removesuffix(CORRECT))
+        named = named.for_code(asked.name)
     model, settings = select_layer(named, instance, set_, flaws)
     listed = model is named and not (instance or set_)  # a layer's flaw needs its option on
     against = layer_implementation(asked.against, named, model)
@@ -385,8 +387,6 @@ def run(
     """Run a campaign. Return the report, and the reason if traces were not saved."""
     asked.validate()
     clock = Deadline()
-    if asked.strict is None:
-        asked = replace(asked, strict=strictness(model))
     with asked.meter or progress_meter(quiet=quiet) as progress:
         folder = trace_dir or DEFAULT_TRACE_DIR
         chosen, found = past_finally(
@@ -411,18 +411,18 @@ def run(
     traces = {str(number): group.trace for number, group in enumerate(groups)}
     saved, problem = save(traces, names, lambda _: instance, folder)
     places = tuple(saved.get(str(number)) for number in range(len(groups)))
-    tolerated = []
+    doubted = []
     taken = set(names.values())
-    for group in result.tolerated:
+    for group in result.doubted:
         kept, unsaved = _saved_doubt(model, chosen, asked, group, command, folder, taken)
-        tolerated.append(kept)
+        doubted.append(kept)
         problem = problem or unsaved
     report = ConformanceReport(
         model=model,
         settings=settings,
         asked=asked,
         parameters=parameters,
-        result=replace(result, groups=groups, tolerated=tuple(tolerated)),
+        result=replace(result, groups=groups, doubted=tuple(doubted)),
         saved=places,
         command=command,
         instance=instance,
@@ -443,7 +443,7 @@ def _saved_doubt(
     folder: Path,
     taken: set[str],
 ) -> tuple[DivergenceGroup, str]:
-    """Save the trace of a tolerated finding, and name it in its doubt. Return any problem too.
+    """Save the trace of a doubted finding, and name it in its doubt. Return any problem too.
 
     The file gets a name that is not yet `taken`, since an action may lack several guards.
     """
@@ -505,7 +505,6 @@ def _campaign(
         seed=asked.seed,
         stages=asked.selected,
         are_stages_named=bool(asked.stages),
-        strict=asked.strict or False,
         fail_fast=asked.fail_fast,
         quick=asked.quick,
         soak=asked.soak,
@@ -515,7 +514,7 @@ def _campaign(
         family = replace(family, kept=kept_runs(model))
     module = None
     if not isinstance(adapter, RemoteAdapter):
-        module = model.adapter_module(asked.against.removesuffix(CORRECT))
+        module = model.adapter_module(asked.name)
         family = replace(family, threshold=partial(_threshold, module))
         defining = module, *(sys.modules.get(base.__module__) for base in type(adapter).__mro__)
         glue = [Path(file) for each in defining if (file := getattr(each, "__file__", None))]

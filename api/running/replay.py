@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field, replace
-from functools import cached_property, partial
+from functools import partial
 from itertools import chain
 from pathlib import Path
 
@@ -30,7 +30,6 @@ from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
 from quorate.reports.summaries import ReplaySummary
 from quorate.support.errors import UsageError
-from quorate.support.omissions.strictness import Strictness
 from quorate.support.processes import CannotFork
 from quorate.support.results import Status
 from quorate.traces import itf
@@ -44,7 +43,6 @@ from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import model_reference
-from ..catalog.projects import strictness
 from ..catalog.registry import find
 from ..observer import (
     running_user_code,
@@ -64,8 +62,6 @@ class LoadedTrace:
     model: Model
     instance: Instance
     trace: Trace
-    strict: Strictness | None = None
-    """The rules by which code is judged; None for those of the model's project."""
     searched: dict[str, tuple[TraceLifter, LiftedTrace | str]] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
@@ -76,11 +72,6 @@ class LoadedTrace:
     detours: dict[str, Trace | None] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
-
-    @cached_property
-    def is_strict(self) -> bool:
-        """True if a wrong result of a step is a failure with every `Control`."""
-        return bool(strictness(self.model) if self.strict is None else self.strict)
 
     def design(self, flaws: frozenset[str]) -> Instance:
         """The trace's instance with these flaws."""
@@ -181,9 +172,7 @@ def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> R
     lifting, found = loaded.searched[lift.entry.name]
     if isinstance(found, str):
         return ReplayResult(Outcome.INCONCLUSIVE, IMPLEMENTATION, 0, None, found, ended.expected, 0)
-    concrete = LoadedTrace(
-        loaded.path, lift.target, lifting.chain.concrete, found.run, loaded.is_strict
-    )
+    concrete = LoadedTrace(loaded.path, lift.target, lifting.chain.concrete, found.run)
     result = lifting.judged(run(concrete, lift.implementation + suffix))
     return replace(result, expected=ended.expected, lifted=found)
 
@@ -258,17 +247,16 @@ def _replayed(
             semantics=semantics,
             universe=instance.universe,
             instance=instance,
-            strict=loaded.is_strict,
         ).after(result)
         if is_repaired(trace, result):
             design = correct or loaded.design(frozenset(flaws))
-            return RepairTester(trace, result, design, adapter, flaws, loaded.is_strict).result()
+            return RepairTester(trace, result, design, adapter, flaws).result()
         if result.on != IMPLEMENTATION or not about.flaws:
             return result
         if correct is not None:
             tester = FlawTester(lambda flawed: instance if flawed else correct, adapter)
             return tester.judged(trace, result)
-        tester = FlawTester(loaded.design, adapter, flaws, loaded.detours, loaded.is_strict)
+        tester = FlawTester(loaded.design, adapter, flaws, loaded.detours)
         if not flaws:
             return tester.judged(loaded.trace, result)
         # Code without a switch for the flaws follows a run that gets stuck, too. If it then
@@ -336,7 +324,7 @@ def _repeated(
     from quorate.harness.programs import Program
 
     if (overlap := loaded.trace.meta.overlap) is None:
-        return replayed(loaded.trace, loaded.instance, adapter, flaws, strict=loaded.is_strict)
+        return replayed(loaded.trace, loaded.instance, adapter, flaws)
     if adapter.control is Control.SCHEDULED:
         repeated = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated
     elif isinstance(adapter, Program):

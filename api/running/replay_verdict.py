@@ -10,20 +10,17 @@ from pathlib import Path
 from typing import Any
 
 from quorate.checkers.result import INTERRUPTED
-from quorate.harness.clearing import RULES
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.judgement import CodeGrade, ReplayVerdict
 from quorate.harness.replay import IMPLEMENTATION, PARTED, ReplayResult
 from quorate.reports.json_objects import Json, evidence_json, nodes_json, replay_json
 from quorate.reports.summaries import NodeSummary, ReplaySummary
 from quorate.support.omissions import Omission, within
-from quorate.support.omissions.strictness import has_rules
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status, gravest
 from quorate.traces.formatting import step_text
 from quorate.traces.trace import Outcome
 
-from ..catalog.projects import strictness
 from ..spec_errors import SpecErrorEntry
 from .code_claims import ClaimsInCode, claims_after
 from .instances import CORRECT
@@ -133,17 +130,9 @@ def judged_replay(loaded: LoadedTrace, against: str | None, *, fixed: bool) -> F
     status = status_of(result)
     if fixed or (result.repair and loaded.trace.meta.engine == "conform"):
         status = _status_if_fixed(result, reading)
-        if result.unfounded and _is_only_doubt(loaded, result):
-            status = Status.HOLDS
     elif result.repair and status is not Status.USAGE:  # It cannot end as it was recorded.
         status = Status.VIOLATED
     return FinishedReplay(loaded, result, against, reading, status)
-
-
-def _is_only_doubt(loaded: LoadedTrace, result: ReplayResult) -> bool:
-    """True if a project's rules let an unfounded replay pass. Some step must have run code."""
-    rules = strictness(loaded.model) if loaded.strict is None else loaded.strict
-    return not (has_rules(rules, RULES) or result.ran_no_code)
 
 
 def corrected(against: str) -> str:
@@ -192,11 +181,7 @@ def replay_result(
 def _tally(done: list[ReplayedFile], total: int, *, fixed: bool) -> str:
     counts = Counter(outcome.status for outcome in done)
     good = "passed" if fixed or any(outcome.must_pass for outcome in done) else "ended as recorded"
-    readings = (outcome.reading for outcome in done if outcome.status is Status.HOLDS)
-    doubted = sum(reading.mark is CodeGrade.OPEN for reading in readings if fixed and reading)
-    told = [f"{counts[Status.HOLDS] - doubted:,} of {counted(total, 'trace')} {good}"]
-    if doubted:
-        told.append(f"{doubted:,} did not clear the code")
+    told = [f"{counts[Status.HOLDS]:,} of {counted(total, 'trace')} {good}"]
     told += [f"{counts[status]:,} {word}" for status, word in _COUNTED.items() if counts[status]]
     if left := total - len(done):
         told.append(f"{left:,} not replayed")

@@ -21,7 +21,7 @@ from quorate.api.running.replay import load
 from quorate.reports.annotations import in_github, without_commands, workflow_commands
 from quorate.reports.changes import promise_sentences
 from quorate.reports.contents import ChangeReview
-from quorate.reports.doubts import omissions_of, unneeded_lines
+from quorate.reports.doubts import unneeded_lines
 from quorate.reports.evidence.words import lines_that_ran
 from quorate.reports.findings import ReportedFinding
 from quorate.reports.implementations import implementations, instances
@@ -31,7 +31,7 @@ from quorate.reports.markdown import markdown, tally
 from quorate.reports.sarif import sarif
 from quorate.reports.summaries import NodeSummary
 from quorate.support.errors import UsageError
-from quorate.support.omissions import OmissionKind, bug_phrase
+from quorate.support.omissions import OmissionKind
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.diagram import MOST_STEPS, sketch, steps_heading
 from quorate.traces.display.fitting import TextSizeLimit
@@ -144,7 +144,7 @@ def command(
     if not writers.on_stdout:
         with tolerating_closed_output(), without_commands(sys.stdout):
             details = partial(_details, result, review)
-            present(result, details, closing=_closing(result.evidence))
+            present(result, details)
     _tell_github(result.evidence, review, sys.stderr if writers.on_stdout else sys.stdout)
     writers.write(result)
     return result
@@ -184,12 +184,6 @@ def _details(
         yield from limits
     if review is not None:
         yield from review_details(review, with_models=several)
-
-
-def _closing(judged: Sequence[JobResult]) -> Iterator[Text]:
-    """The last line of a pass in which the code has shown a bug."""
-    if bug := bug_phrase(omissions_of(judged)):
-        yield Text(f"\nThe code {bug}: read the first doubt above.", style="bold red")
 
 
 def _warnings(judged: Sequence[JobResult]) -> Iterator[Text]:

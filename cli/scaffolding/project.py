@@ -19,7 +19,6 @@ from quorate.support import toml
 from quorate.support.errors import UsageError
 from quorate.support.files import write_whole
 from quorate.support.installation import ROOT
-from quorate.support.omissions.strictness import NEWEST_STRICT
 
 from . import requirement
 from .languages import language_named
@@ -41,7 +40,6 @@ _FILLED_IN = {
 """The same for the files that the projects of nodes share."""
 IGNORING_NOTE = "counterexamples go to quorate-traces/, which .gitignore can leave out"
 SKILL = ".agents/skills/quorate/SKILL.md"
-_STRICT = f"{NEWEST_STRICT}  # A doubt stops `quorate ci`, unless the manifest accepts it."
 _WORKFLOW = ".github/workflows/quorate.yml"
 _REQUIREMENTS = "specs/requirements.txt"
 
@@ -175,16 +173,14 @@ def configure(plan: ProjectScaffold, place: str, above: Path | None = None, more
     file = (above or plan.folder) / PROJECT
     name = os.path.relpath(file) if above else PROJECT
     entry = quoted(place)
-    text = f"[tool.quorate]\nmanifests = [{entry}]\n{_STRICT}\n{more}"
+    text = f"[tool.quorate]\nmanifests = [{entry}]\n{more}"
     if not os.path.lexists(file):
         plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
     elif (own := configured(file)) is not None:
         if not {Path(place), *Path(place).parents} & set(map(Path, own.manifests)):
             plan.notes.append(f"first add {entry} to `manifests` in {name}")
-        if own.strict is None:
-            plan.notes.append(f"with `{NEWEST_STRICT}` in {name}, no doubt passes unnoticed")
     elif not _takes_configuration(file, text):
-        settings = f"tool.quorate.manifests = [{entry}] and tool.quorate.{NEWEST_STRICT}"
+        settings = f"tool.quorate.manifests = [{entry}]"
         plan.notes.append(f"first set {settings} in {name}")
     elif above:
         plan.to_paste[name] = text

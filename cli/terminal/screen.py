@@ -108,9 +108,9 @@ def present(
     The details are followed by the files that were tested, and then by the `closing` lines.
     """
     file = file or sys.stdout
-    first = verdict(result.shown_outcome, result.status, result.reason)
+    first = verdict(result.outcome, result.status, result.reason)
     if result.doubts and result.status is Status.HOLDS:
-        first.stylize("yellow", 0, len(result.shown_outcome))
+        first.stylize("yellow", 0, len(result.outcome))
     doubts = [Text(line, "yellow") for line in doubt_lines(result.omissions, advice=not is_quiet())]
     if is_quiet():
         if doubts:
@@ -123,7 +123,10 @@ def present(
         # Under -v, the details are too long to look below them.
         parts = [*tested, *parts] if is_verbose() else [*parts, *tested]
         parts += closing
-        lines = _laid_out([first, *doubts], parts, file, whole=whole)
+        advice = [Text(line, no_wrap=True) for line in result.advice.splitlines()]
+        lines = _laid_out(
+            [first, *doubts, *advice, *[Text()] * bool(advice)], parts, file, whole=whole
+        )
     end()
     with tolerating_closed_output():
         if has_colour(file):

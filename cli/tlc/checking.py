@@ -39,6 +39,15 @@ _BELOW_LEVEL = (
     'IN Quorate_N!<(Quorate_T!TLCGet("level"), {})'
 )
 
+_WARNINGS = (
+    OmissionKind.MODULE_WARNING,
+    OmissionKind.STALE_TRANSLATION,
+    OmissionKind.UNCHECKED_FORMULA,
+    OmissionKind.UNASSUMED_FORMULA,
+    OmissionKind.NO_BEHAVIOUR,
+)
+"""The omissions by which the verdict may differ from TLC's, or of which TLC warns too."""
+
 
 class TlcRun:
     """One call of TLC."""
@@ -112,16 +121,16 @@ class TlcRun:
         return status
 
     def _tell_omissions(self, omissions: Sequence[Omission]) -> None:
-        """Print all omissions. Scripts may fail on a warning, so only TLC's own are new ones."""
-        later = [x for x in omissions if x.since and x.kind is not OmissionKind.MODULE_WARNING]
-        for doubt in omissions:
-            if doubt.is_doubt and doubt not in later:
-                self._warn(f"{doubt} [{doubt.cause}]\n(Remedy: {doubt.remedy})")
+        """Print all omissions. Scripts may fail on a warning, so few of them are one."""
+        for one in omissions:
+            if one.kind in _WARNINGS:
+                self._warn(f"{one} [{one.cause}]\n(Remedy: {one.remedy})")
+        others = [one for one in omissions if one.kind not in _WARNINGS]
         omitted = {omission.kind: omission for omission in omissions}
         excluded = omitted.get(OmissionKind.EXCLUDED_STATES)
         if excluded and OmissionKind.CONSTRAINT in omitted:  # TLC judges the states beyond, too.
             self._warn(f"Quorate has not checked {excluded}")
-        lines = doubt_lines(later) + limit_lines(omissions)
+        lines = doubt_lines(others) + limit_lines(others)
         if lines and self._options.warns:
             self._console.say(Message.GENERAL, "\n".join(lines))
 

@@ -26,7 +26,6 @@ from .syntax import Work, called_name, nodes_in
 
 _ONLY_PERIODIC = "a loop that sleeps did run, but its lines count for no step"
 NO_CODE = "no step ran any of the code, apart from its constructors: let the adapter call it"
-_RULES = "0.4"
 
 
 class RecordReader:
@@ -166,7 +165,7 @@ class RecordReader:
         for name in names:
             has_beaten = self._table.has(Fact.HEARTBEAT, name)
             doubt = OmissionKind.UNDRIVEN_ACTION.of(name, _ONLY_PERIODIC if has_beaten else "")
-            yield replace(doubt, own_remedy=remedy, since=_RULES)
+            yield replace(doubt, own_remedy=remedy)
 
     def _survivors(self) -> Iterator[Omission]:
         crashes = tuple(name for name, kind in self._kinds.items() if kind in REBOOTS)
@@ -174,9 +173,7 @@ class RecordReader:
             detail = "the object has outlived the crash of its host"
             doubt = OmissionKind.HIDDEN_STATE.of(f"the memory of {name}", detail)
             remedy = f"after `crash()`, replace it with a new `{name}(...)`"
-            yield replace(
-                doubt, steps=crashes, own_cause=Cause.NEVER_REACHED, own_remedy=remedy, since=_RULES
-            )
+            yield replace(doubt, steps=crashes, own_cause=Cause.NEVER_REACHED, own_remedy=remedy)
 
     @cached_property
     def _echo_search(self) -> EchoSearch:
@@ -243,9 +240,7 @@ class RecordReader:
             if name == RESULT:
                 remedy = "let `apply` return the code's own answer"
             steps = tuple(action for variable, action in changes if variable == name)
-            yield replace(
-                doubt, steps=steps, own_cause=Cause.NEVER_REACHED, own_remedy=remedy, since=_RULES
-            )
+            yield replace(doubt, steps=steps, own_cause=Cause.NEVER_REACHED, own_remedy=remedy)
 
     def _dropped(self) -> Iterator[Omission]:
         for action, error, function, file, line in self._table.notes(Fact.DROPPED):
@@ -256,7 +251,7 @@ class RecordReader:
                 "let the adapter pass it on; if it is the code's answer, write "
                 f"`except {error}: return ...` with the spec's result"
             )
-            yield replace(doubt, own_remedy=remedy, since=_RULES)
+            yield replace(doubt, own_remedy=remedy)
 
     def _misspelt(self) -> Iterator[Omission]:
         for name in self._record.declared:

@@ -45,7 +45,7 @@ class WrongResult:
 
     @property
     def doubt(self) -> Omission:
-        """The doubt that stands for that divergence in a project that is not strict."""
+        """The doubt that stands for it beside another divergence."""
         return wrong_result_doubt(self.label, self.returned)
 
 
@@ -86,7 +86,7 @@ class ResultRecord:
         known = self._missing if result is None else self._wrong
         if differences and (action not in known or length < known[action].length):
             known[action] = WrongResult(run(), length, show(result), differences)
-            announce_finding(wrong_result_reason(show(result)))  # A strict project may fail.
+            announce_finding(wrong_result_reason(show(result)))
 
     def add(self, other: ResultRecord) -> None:
         """Merge another record into this one."""

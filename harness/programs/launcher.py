@@ -166,7 +166,7 @@ class Launcher:
             except Unwatchable as reason:
                 self._is_unwatchable = True
                 doubt = OmissionKind.UNFOLLOWED_WRITE.of(f"none can be watched, as {reason}")
-                self.file_doubts[replace(doubt, since="0.4", own_remedy=ON_LINUX)] = None
+                self.file_doubts[replace(doubt, own_remedy=ON_LINUX)] = None
         return self.take()
 
     def _watched(self) -> Channel:

@@ -93,7 +93,7 @@ class Program(NodeSystem, ExternalAdapter):
             if source := self._launcher.sources.newer_than(binary):
                 text = f"{from_here(binary)} is older than {from_here(source)}"
                 remedy = "build it again, or give the manifest a `build` command"
-                yield replace(OmissionKind.OTHER_MODULE.of(text), own_remedy=remedy, since="0.4")
+                yield replace(OmissionKind.OTHER_MODULE.of(text), own_remedy=remedy)
 
     def has_nodes(self) -> bool:
         """False for a step-by-step adapter. The program is built and started to find out."""

@@ -63,7 +63,7 @@ class NameReadings:
         for text, variable in ambiguous.items():
             doubt = OmissionKind.AMBIGUOUS_VALUE.of(f"{variable}: {text}")
             remedy = "let the code or `project` give a value of its own for each"
-            yield replace(doubt, since="0.4", own_remedy=remedy)
+            yield replace(doubt, own_remedy=remedy)
         for name in sorted(filter(self.absent.get, self.absent)):
             effect = "the code has None in its place"
             yield SpecRoles().doubt(Role.NO_VALUE, name, effect, sorted(self.absent))

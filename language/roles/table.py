@@ -126,7 +126,7 @@ class SpecRoles:
             f"and `{role.line(others)}` if not"
         )
         doubt = OmissionKind.GUESSED_ROLE.of(f"`{name}` is taken to be {role.noun}", effect)
-        return replace(doubt, since="0.4", own_remedy=remedy)
+        return replace(doubt, own_remedy=remedy)
 
     def unrecognised(self, role: Role, name: str, effect: str, among: Iterable[str]) -> Omission:
         """The same for a name that might play a role, but is none of the usual ones."""
@@ -136,7 +136,7 @@ class SpecRoles:
             f"and `{role.line(others)}` if not"
         )
         doubt = OmissionKind.GUESSED_ROLE.of(f"`{name}` is not taken to be {role.noun}", effect)
-        return replace(doubt, since="0.4", own_remedy=remedy)
+        return replace(doubt, own_remedy=remedy)
 
 
 UNDECLARED = SpecRoles()

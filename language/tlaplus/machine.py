@@ -316,7 +316,7 @@ class ModuleMachine:
         found += OmissionKind.IGNORED_ALGORITHM.each(module.ignored_algorithms)
         for file, line, text in sorted(self._evaluator.warnings):
             warning = Diagnostic(Code.DECLARATION, text, SourceSpan(file, line, 1, line, 1))
-            found.append(replace(_doubt(warning), since="0.4"))
+            found.append(_doubt(warning))
         return [*found, *map(_doubt, module.warnings)]
 
     @property

@@ -1,10 +1,10 @@
 """Omissions: the things that a result does not cover, as data."""
 
 from ..limits import Cause
+from .classes import OmissionClass
 from .kinds import INTERRUPTION, OmissionKind
 from .lists import (
     as_limits,
-    bug_phrase,
     collected,
     doubt_lines,
     doubt_text,
@@ -26,10 +26,10 @@ __all__ = [
     "Cause",
     "CodeLine",
     "Omission",
+    "OmissionClass",
     "OmissionKind",
     "SourceLine",
     "as_limits",
-    "bug_phrase",
     "collected",
     "doubt_lines",
     "doubt_text",

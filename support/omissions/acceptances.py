@@ -1,4 +1,4 @@
-"""Doubts that a manifest accepts, and the kinds that need no acceptance or allow none."""
+"""Doubts that a project accepts, each with its reason."""
 
 from __future__ import annotations
 
@@ -10,31 +10,16 @@ from dataclasses import dataclass, replace
 
 from ..errors import UsageError
 from ..suggestions import unknown
+from .classes import OmissionClass
 from .kinds import OmissionKind
-from .lists import BUG_KINDS
 from .omission import Omission
 
 ACCEPTED_DOUBTS = "accepted_doubts"
 """The name of the table in a manifest."""
-TIME_KINDS = frozenset({OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK, OmissionKind.CUT_RUNS})
-"""The doubts that depend on the machine's speed, and so never stop a pass."""
-_UNREACHED_KINDS = frozenset(
-    {
-        OmissionKind.UNCRASHED_HOST,
-        OmissionKind.UNPLACED_CRASH,
-        OmissionKind.UNOWNED_STEP,
-        OmissionKind.UNINTERRUPTED,
-        OmissionKind.UNSHARED_STEP,
-        OmissionKind.UNREACHED_WITNESS,
-        OmissionKind.CONSTANT_VARIABLE,
-    }
-)
-"""The doubts that the next run of a sample may close."""
-ACCEPTABLE_KINDS = tuple(
-    kind.name.lower() for kind in OmissionKind if kind.is_doubt and kind not in BUG_KINDS
-)
-RETIRED_KINDS = "guessed_network", "library_state", "uncalled_function"
-"""No result has these. A stored manifest may accept one, and that entry is dropped on reading."""
+_ACCEPTABLE = OmissionClass.FAILURE, OmissionClass.UNDONE, OmissionClass.HIDDEN
+ACCEPTABLE_KINDS = tuple(kind.name.lower() for kind in OmissionKind if kind.class_ in _ACCEPTABLE)
+_RETIRED_KINDS = "guessed_network", "library_state", "uncalled_function"
+"""No result has these, but a stored manifest may accept one."""
 _WIDTH = 90
 _FILE_AND_LINE = re.compile(r"(\.(?:py[iwx]?|tla|cfg|toml|sql|jsonl?)|>)(?::\d+)+")
 _LINE = re.compile(r"\bline \d+")
@@ -42,7 +27,7 @@ _LINE = re.compile(r"\bline \d+")
 
 @dataclass(frozen=True)
 class AcceptedDoubt:
-    """A doubt that the authors know of. It is still shown, but a strict project can pass."""
+    """A doubt that the authors know of. It is still shown, but the result can pass."""
 
     kind: str
     """The kind of doubt, as the JSON names it, such as `hidden_state`."""
@@ -59,12 +44,10 @@ class AcceptedDoubt:
         """Raise UsageError unless the kind can be accepted, and there is a reason."""
         kinds = {kind.name.lower(): kind for kind in OmissionKind}
         kind = kinds.get(self.kind)
-        if kind is None:
+        if kind is None and self.kind not in _RETIRED_KINDS:
             error = unknown("doubt", self.kind, ACCEPTABLE_KINDS, only_close=True)
             raise UsageError(f"{error}\n  `quorate ci --json -` gives the kind of each doubt")
-        if not kind.is_doubt:
-            raise UsageError(f"{self.kind!r} is not a doubt, so it needs no acceptance")
-        if kind in BUG_KINDS:
+        if kind is not None and kind.class_ is OmissionClass.BUG:
             raise UsageError(f"{self.kind!r} cannot be accepted: {kind.remedy}")
         if not self.because.strip():
             raise UsageError("'because' is empty: say why this doubt hides no bug")
@@ -85,11 +68,31 @@ class AcceptedDoubt:
             self.subjects
         )
 
-    def as_toml(self) -> str:
-        """The entry as a manifest has it."""
+    def as_toml(self, table: str = ACCEPTED_DOUBTS) -> str:
+        """The entry as a row of a table."""
         keys = ("kind", "subjects", "implementation", "instances")
         lines = [_assignment(key, getattr(self, key)) for key in keys if getattr(self, key)]
-        return "\n".join([f"[[{ACCEPTED_DOUBTS}]]", *lines, _assignment("because", self.because)])
+        return "\n".join([f"[[{table}]]", *lines, _assignment("because", self.because)])
+
+
+def entries_for(doubts: Iterable[Omission], implementation: str = "") -> list[AcceptedDoubt]:
+    """The narrowest entries that would accept some doubts. They lack reasons."""
+    subjects: dict[str, dict[str, None]] = {}
+    for doubt in doubts:
+        lasting = map(without_lines, filter(None, doubt.subjects))
+        subjects.setdefault(doubt.kind.name.lower(), {}).update(dict.fromkeys(lasting))
+    return [
+        AcceptedDoubt(kind, "", tuple(names), implementation) for kind, names in subjects.items()
+    ]
+
+
+def advice_to_accept(entries: Iterable[AcceptedDoubt], manifest: str) -> str:
+    """Some entries to paste: into the file of a manifest or, without one, into `pyproject.toml`."""
+    table = ACCEPTED_DOUBTS if manifest else f"tool.quorate.{ACCEPTED_DOUBTS}"
+    advice = (
+        f"Remove the cause, or add this to {manifest or 'pyproject.toml'} and fill in `because`:"
+    )
+    return "\n\n".join([advice, *(entry.as_toml(table) for entry in entries)])
 
 
 def _assignment(key: str, value: str | tuple[str, ...]) -> str:
@@ -150,7 +153,7 @@ def with_reasons(
     """Give each accepted doubt its reason. A list is split if only some of it is accepted."""
     for omission in omissions:
         by_reason: dict[str, list[str]] = {}
-        for subject in omission.subjects if omission.is_doubt else ():
+        for subject in omission.subjects if omission.is_doubt and not omission.accepted else ():
             reasons = (entry.because for entry in accepted if entry.covers(omission, subject))
             by_reason.setdefault(" ".join(next(reasons, "").split()), []).append(subject)
         if not any(by_reason):
@@ -160,12 +163,3 @@ def with_reasons(
             yield replace(
                 omission, subject=", ".join(subjects), parts=tuple(subjects), accepted=reason
             )
-
-
-def open_doubts(omissions: Sequence[Omission]) -> tuple[Omission, ...]:
-    """The doubts of one result that are neither accepted nor due to a lack of time."""
-    excused = TIME_KINDS
-    if any(omission.kind in TIME_KINDS for omission in omissions):
-        excused |= _UNREACHED_KINDS
-    doubts = (omission for omission in omissions if omission.is_doubt)
-    return tuple(doubt for doubt in doubts if not (doubt.accepted or doubt.kind in excused))

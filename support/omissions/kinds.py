@@ -9,10 +9,10 @@ from .omission import BaseKind
 
 
 class OmissionKind(BaseKind):
-    """The kinds of omission. Each has a `cause`, a `meaning` and a `remedy`.
+    """The kinds of omission. Each has a `class_`, a `cause`, a `meaning` and a `remedy`.
 
-    A doubt could turn the verdict. Any other omission is shown as "not checked", and has the key
-    `limits` in JSON.
+    Information is shown as "not checked", and has the key `limits` in JSON. An omission of any
+    other class is a doubt.
     """
 
     # Of any check
@@ -139,7 +139,6 @@ class OmissionKind(BaseKind):
     HIDDEN_INPUT = auto()
     NOTHING_REPLAYED = auto()
     UNREACHED_FLAW = auto()
-    REPEATED_MISTAKE = auto()
     UNCLEARED_TRACE = auto()
     UNUSABLE_TRACE = auto()
     WRONG_RESULT = auto()

@@ -9,30 +9,9 @@ from contextlib import contextmanager
 from dataclasses import replace
 
 from ..limits import Cause, Limit, cause_of, kind_of
+from .classes import OmissionClass
 from .kinds import OmissionKind
 from .omission import Omission
-from .strictness import NEWEST_STRICT
-
-TURNING_FAILURES = frozenset(
-    {
-        OmissionKind.UNASSUMED_FORMULA,
-        OmissionKind.WRITTEN_OUTSIDE_RUNS,
-        OmissionKind.OLDER_CONNECTION,
-        OmissionKind.KEPT_SCHEMA,
-        OmissionKind.DATED_ROWS,
-        OmissionKind.UNCONTROLLED_SERVER,
-        OmissionKind.SERVER_TIMING,
-        OmissionKind.SLOWED_POLLING,
-    }
-)
-"""The doubts that remain beside a failure, since they may be its cause."""
-
-BUG_KINDS = {
-    OmissionKind.MISSING_GUARD: "breaks a claim",
-    OmissionKind.REPEATED_MISTAKE: "breaks a claim",
-    OmissionKind.WRONG_RESULT: "returns a wrong result",
-}
-"""The doubts that are failures in a strict project, each with what it says of the code."""
 
 _collectors: list[list[Omission]] = []
 
@@ -58,7 +37,14 @@ def omit(omission: Omission) -> None:
 def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     """The omissions beside a verdict that they cannot turn, such as a confirmed counterexample."""
     return tuple(
-        one if one.kind in TURNING_FAILURES else replace(one, is_doubt=False) for one in omissions
+        one if _outlasts_failure(one) else replace(one, is_doubt=False) for one in omissions
+    )
+
+
+def _outlasts_failure(omission: Omission) -> bool:
+    """True for a further bug, and for a doubt that may be the cause of the failure."""
+    return (
+        omission.class_ is OmissionClass.BUG or omission.kind is OmissionKind.WRITTEN_OUTSIDE_RUNS
     )
 
 
@@ -81,20 +67,13 @@ def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     )
 
 
-def _distinct(omissions: Iterable[Omission]) -> list[Omission]:
-    """Each omission once. One that the oldest rules have too is not repeated with a version."""
-    every = dict.fromkeys(omissions)
-    oldest = {replace(x, own_remedy="") for x in every if not x.since}
-    return [x for x in every if not (x.since and replace(x, since="", own_remedy="") in oldest)]
-
-
 def merged(omissions: Iterable[Omission]) -> list[Omission]:
     """Make one omission of those whose subjects form a list, at its first place in the project.
 
     The list names each thing once.
     """
     groups: dict[tuple[Omission, Cause], list[Omission]] = {}
-    for one in _distinct(omissions):
+    for one in dict.fromkeys(omissions):
         is_listed = one.kind.template != "{}" and not one.detail
         key = replace(one, subject="", place=None) if is_listed else one
         groups.setdefault((key, one.cause), []).append(one)
@@ -120,21 +99,9 @@ def sentences(omissions: Iterable[Omission]) -> tuple[str, ...]:
 
 
 def gravest_first(omissions: Iterable[Omission]) -> list[Omission]:
-    """Sort omissions: those that show a bug come first, and the accepted ones last."""
-    return sorted(omissions, key=lambda doubt: (doubt.kind not in BUG_KINDS, bool(doubt.accepted)))
-
-
-def bug_phrase(omissions: Iterable[Omission]) -> str:
-    """Say what doubts show the code to do, as in "breaks a claim"; empty if they show no bug."""
-    kinds = {omission.kind for omission in omissions if omission.is_doubt}
-    phrases = (phrase for kind, phrase in BUG_KINDS.items() if kind in kinds)
-    return " and ".join(dict.fromkeys(phrases))
-
-
-def failing_setting(omissions: Iterable[Omission]) -> str:
-    """The mildest setting under which the doubts that show a bug would be a failure."""
-    is_old = bug_phrase(omission for omission in omissions if not omission.since)
-    return "strict = true" if is_old else NEWEST_STRICT
+    """Sort omissions by their classes, and the accepted ones last."""
+    classes = list(OmissionClass)
+    return sorted(omissions, key=lambda one: (bool(one.accepted), classes.index(one.class_)))
 
 
 def doubt_text(doubt: Omission) -> str:
@@ -146,7 +113,7 @@ def doubt_text(doubt: Omission) -> str:
 
 def _advice(doubt: Omission) -> str:
     """The remedy and the cause. A bug that was seen has no use for a cause."""
-    return doubt.remedy if doubt.kind in BUG_KINDS else f"{doubt.remedy} [{doubt.cause}]"
+    return doubt.remedy if doubt.class_ is OmissionClass.BUG else f"{doubt.remedy} [{doubt.cause}]"
 
 
 def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[str]:
@@ -198,10 +165,11 @@ def limit_lines(omissions: Iterable[Omission]) -> list[str]:
 def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, object]]]:
     """The keys `doubts` and `limits`, which the JSON object of every command has."""
     keys: dict[str, list[dict[str, object]]] = {"doubts": [], "limits": []}
-    for one in _distinct(omissions):
+    for one in dict.fromkeys(omissions):
         keys["doubts" if one.is_doubt else "limits"].append(
             {
                 "kind": one.kind.name.lower(),
+                "class": one.class_.value,
                 "cause": one.cause.value,
                 "subject": one.subject,
                 "place": one.place and {"file": one.place.file, "line": one.place.line},
@@ -209,7 +177,6 @@ def omission_keys(omissions: Iterable[Omission]) -> dict[str, list[dict[str, obj
                 "text": str(one),
                 "remedy": one.remedy,
                 **({"accepted": one.accepted} if one.accepted else {}),
-                **({"since": one.since} if one.since and one.is_doubt else {}),
             }
         )
     return keys

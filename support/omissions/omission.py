@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum
 
 from ..limits import Cause
+from .classes import OmissionClass
 from .places import SourceLine
 from .table import RECORDS
 
@@ -23,7 +24,8 @@ class BaseKind(Enum):
         self.short = record.short
         self.meaning = record.meaning
         self.remedy = record.remedy
-        self.is_doubt = record.is_doubt
+        self.class_ = record.class_
+        self.is_doubt = record.class_ is not OmissionClass.INFORMATION
 
     def of(
         self,
@@ -54,8 +56,7 @@ class Omission:
     files. In a result of several runs, `scope` names those that it is true of. If the subject is a
     list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
     `accepted` is the reason with which a manifest accepts a doubt. `own_remedy` and `own_cause`
-    replace those of its kind. A doubt with a version in `since` stops only projects whose `strict`
-    names that version or a later one.
+    replace those of its kind.
     """
 
     kind: BaseKind
@@ -68,8 +69,12 @@ class Omission:
     steps: tuple[str, ...] = field(default=(), compare=False, repr=False)
     accepted: str = field(default="", repr=False)
     own_remedy: str = field(default="", repr=False)
-    since: str = field(default="", repr=False)
     own_cause: Cause | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def class_(self) -> OmissionClass:
+        """The class of its kind, or information where it cannot turn the verdict."""
+        return self.kind.class_ if self.is_doubt else OmissionClass.INFORMATION
 
     @property
     def cause(self) -> Cause:

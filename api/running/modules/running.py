@@ -99,7 +99,7 @@ class ModuleRunner:
         known = {(omission.kind, omission.subject) for omission in result.omissions}
         every = omissions_of(self._model, self._settings, stored(self._instance.parameters), result)
         added = (omission for omission in every if (omission.kind, omission.subject) not in known)
-        return result.omitting(*(replace(omission, since="0.4") for omission in added))
+        return result.omitting(*added)
 
     def _within_specification(self, result: CheckResult) -> CheckResult:
         """See `within_specification`. A further search must not print again."""

@@ -184,9 +184,7 @@ def _uncleared(replay: NodeReplay, step: int) -> NodeReplay:
     lack = f"the code was not led to step {step}, where the mistake would show"
     reading = ReplayVerdict(CodeGrade.OPEN, "not judged", f"{lack}: {replay.reading.detail}")
     claim = replay.document.required_header().property
-    doubt = replace(
-        OmissionKind.UNCLEARED_TRACE.of(claim, lack), since="0.4", own_remedy=_LEAD_FURTHER
-    )
+    doubt = replace(OmissionKind.UNCLEARED_TRACE.of(claim, lack), own_remedy=_LEAD_FURTHER)
     return replace(replay, reading=reading, own_doubts=replay.own_doubts or (doubt,))
 
 

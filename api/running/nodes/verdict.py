@@ -277,10 +277,7 @@ def _untried_faults(result: NodeResult, options: NodeOptions) -> Iterator[Omissi
         (options.lasting_partitions, LASTING_PARTITIONS, _FOR_LASTING_PARTITIONS),
     ):
         if is_wanted and not result.happened[fault]:
-            untried = OmissionKind.OUT_OF_SCOPE.of(
-                f"{fault} were asked for, but none has happened", cause=Cause.NEVER_REACHED
-            )
-            yield replace(untried, is_doubt=True, own_remedy=remedy)
+            yield replace(OmissionKind.UNSTRUCK_FAULT.of(fault), own_remedy=remedy)
 
 
 def _untried_races(result: NodeResult, tester: NodeTester) -> str:

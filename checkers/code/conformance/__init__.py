@@ -18,7 +18,6 @@ from collections.abc import Callable, Iterable
 from quorate.harness.adapter import Adapter
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
-from quorate.support.omissions.strictness import Strictness, validate_strictness
 
 from ..result_parts import (
     CoverageGoal,
@@ -62,7 +61,6 @@ def conform(
     schedules: int | None = None,
     seed: int = 0,
     stages: Iterable[str] | None = None,
-    strict: Strictness = False,
 ) -> Conformance:
     """Drive an implementation along few runs of the spec that together cover its state graph.
 
@@ -80,8 +78,7 @@ def conform(
     steps forbidden only by bounds are counted separately. `workers` is the number of processes.
 
     `max_states` limits the graph, `time_limit` the whole check and `step_limit` each adapter call,
-    both in seconds. `progress` is called up to a few times a second. With `strict`, a missing guard
-    or a wrong result is a failure, and not only a doubt.
+    both in seconds. `progress` is called up to a few times a second.
 
     Raises UsageError, SpecErrors, and SpecProblem if a step of the spec traps.
     """
@@ -90,7 +87,6 @@ def conform(
     for name, limit in (("max_states", max_states), ("time_limit", time_limit)):
         if limit is not None and limit <= 0:
             raise UsageError(f"{name} is {limit}; it has to be above 0")
-    validate_strictness(strict)
     if flaws is None:
         flaws = instance.flaws
     options = ConformanceOptions(
@@ -107,6 +103,5 @@ def conform(
         seed=seed,
         stages=tuple(CampaignStage) if stages is None else stages_named(stages),
         are_stages_named=stages is not None,
-        strict=strict,
     )
     return run_from(instance, adapter, options)

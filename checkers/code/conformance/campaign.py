@@ -239,7 +239,7 @@ class _Campaign:
         return Finding(CampaignStage.LARGER, work.nearest(instance), instance, group)
 
     def _failures(self) -> CampaignResult:
-        """The transitions with the plainest finding. A wrong result fails a strict project."""
+        """The transitions with the plainest finding."""
         work = self._work
         transitions = self._transitions
         result = transitions.result()
@@ -248,10 +248,10 @@ class _Campaign:
         found = next((x for x in findings if not transitions.has_failed_before(x.stage)), None)
         if not (found or result.divergences):
             found = self._saved
-        if wrong and work.options.strict and not (found or result.divergences):
+        if wrong and not (found or result.divergences):
             found = self._wrong_result(wrong.pop(0))
         groups = (replace(result_group(x, work.whole.instance), doubt=x.doubt) for x in wrong)
-        result = replace(result, tolerated=(*result.tolerated, *groups))
+        result = replace(result, doubted=(*result.doubted, *groups))
         if found is None:
             named = [tester for tester in transitions.testers if tester.explored.is_named]
             main = (transitions.failed or named or transitions.testers)[-1]

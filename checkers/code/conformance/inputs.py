@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 
 from quorate.language.instance import Instance
 from quorate.support.limits import Deadline
-from quorate.support.omissions.strictness import Strictness
 from quorate.traces.trace import Setting, Trace
 
 from ...specs.explorer.queries.graph import StateGraph, graph_of
@@ -35,8 +34,6 @@ class ConformanceOptions:
     seed: int = 0
     stages: tuple[CampaignStage, ...] = tuple(CampaignStage)
     are_stages_named: bool = False
-    strict: Strictness = False
-    """True if a missing guard or a wrong result is a failure, and not only a doubt."""
     fail_fast: bool = False
     """True if a stage ends at its first failure, and looks for no other or shorter one."""
     quick: bool = False

@@ -26,11 +26,9 @@ from .campaign import InstanceFamily, run
 from .inputs import ConformanceOptions
 from .result import Conformance, with_evidence
 
-_NO_FAMILY = Omission(
-    OmissionKind.OUT_OF_SCOPE,
-    is_doubt=True,
-    subject="larger instances, which need the spec's class",
-    detail="give it to `quorate.api.conform`",
+_NO_FAMILY = replace(
+    OmissionKind.UNRUN_STAGE.of(CampaignStage.LARGER.value, "it needs the spec's class"),
+    own_remedy="give the class to `quorate.api.conform`",
 )
 
 

@@ -129,8 +129,8 @@ class DivergenceGroup:
 
     `trace` is a run to it: the shortest that shows it. A step beyond the spec is not in it, but
     comes after its last state. If steps overlapped, `race` has their delays and their table,
-    and `shown` is the code's state in place of the trace's last. A finding that only a strict
-    project takes for a failure has the `doubt` that stands for it in others. The trace of a missing
+    and `shown` is the code's state in place of the trace's last. A finding that the verdict
+    does not rest on has the `doubt` that stands for it. The trace of a missing
     `guard` is the code's own run, with the forbidden steps, up to the violation.
     """
 
@@ -221,8 +221,8 @@ class Conformance:
     """Every step on which the code and the spec disagreed."""
     groups: tuple[DivergenceGroup, ...]
     """The divergences, grouped by action, outcome and variables."""
-    tolerated: tuple[DivergenceGroup, ...] = ()
-    """The findings that are only doubts, since the project is not strict."""
+    doubted: tuple[DivergenceGroup, ...] = ()
+    """The findings that are shown as doubts: further bugs, and runs that right code might take."""
     reasons: tuple[str, ...]
     """The reasons why coverage is incomplete."""
     stages: tuple[CampaignStage, ...] = (CampaignStage.TRANSITIONS,)
@@ -342,7 +342,7 @@ class Conformance:
 
     def omissions(self, *, beyond: bool) -> Iterator[Omission]:
         """List the omissions. `beyond` is true if forbidden steps were to be tried."""
-        yield from (group.doubt for group in self.tolerated if group.doubt)
+        yield from (group.doubt for group in self.doubted if group.doubt)
         undecided = list(self._undecided())
         if self.transitions.sessions or not undecided:  # Otherwise nothing was asked of `project`.
             yield from map(self._hidden_state, self.never_shown)

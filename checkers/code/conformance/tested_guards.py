@@ -40,8 +40,8 @@ class TestedGuard:
 
     An assumption about all guards of an action has no `condition`. `refusals` counts the steps that
     the code refused, and `because` is the reason for an assumption or for the lack of a verdict.
-    `since` is that of its doubt. A played guard has none if the adapter declares it.
-    `played` counts the harmful steps that the adapter has refused in place of the code.
+    `played` counts the harmful steps that the adapter has refused in place of the code, and
+    `is_declared` is true if the adapter says that it does so.
     """
 
     __test__ = False
@@ -53,7 +53,7 @@ class TestedGuard:
     place: SourceLine | None = None
     refusals: int = 0
     because: str = ""
-    since: str = ""
+    is_declared: bool = False
     played: int = 0
 
     @property
@@ -89,11 +89,11 @@ class TestedGuard:
         match self.verdict:
             case GuardVerdict.KEPT | GuardVerdict.HARMLESS if self.played:
                 why = "in some states the adapter refuses the step without asking the code"
-                yield replace(doubt, detail=why, since="0.4", own_remedy=remedy)
+                yield replace(doubt, detail=why, own_remedy=remedy)
             case GuardVerdict.UNDECIDED:
-                yield replace(doubt, since=self.since)
-            case GuardVerdict.PLAYED if self.since:
-                yield replace(doubt, since=self.since, own_remedy=remedy)
+                yield doubt
+            case GuardVerdict.PLAYED if not self.is_declared:
+                yield replace(doubt, own_remedy=remedy)
             case GuardVerdict.UNTRIED:
                 yield OmissionKind.UNTESTED_WORK.of(f"the guard `{self.name}`")
             case GuardVerdict.ASSUMED | GuardVerdict.PLAYED:
@@ -106,7 +106,7 @@ def combined(guards: Iterable[TestedGuard]) -> tuple[TestedGuard, ...]:
     found: dict[str, TestedGuard] = {}
     for guard in guards:
         known = found.get(guard.name, replace(guard, refusals=0, played=0))
-        worse = min(known, guard, key=lambda each: (order.index(each.verdict), each.since))
+        worse = min(known, guard, key=lambda each: (order.index(each.verdict), each.is_declared))
         found[guard.name] = replace(
             worse, refusals=known.refusals + guard.refusals, played=known.played + guard.played
         )

@@ -35,7 +35,7 @@ def total(parts: Sequence[Conformance], specs: Iterable[SpecIR] = ()) -> Conform
     variables = dict(item for part in parts for item in part.comparison.variables.items())
     return replace(
         last,
-        **_sums(parts, ("divergences", "groups", "tolerated"), start=()),
+        **_sums(parts, ("divergences", "groups", "doubted"), start=()),
         transitions=_total_transitions([part.transitions for part in parts], specs),
         forbidden=_total_forbidden([part.forbidden for part in parts]),
         comparison=replace(last.comparison, variables=variables),
@@ -115,7 +115,7 @@ def with_broken_claims(
     result: Conformance, record: OutsideRecord, claims: Collection[str] | None, roles: SpecRoles
 ) -> Conformance:
     """Add what runs have excused: some claims, or all, that were false, and unjudged steps."""
-    found = {group.guard.claim for group in result.tolerated if group.guard}
+    found = {group.guard.claim for group in result.doubted if group.guard}
     excused = sorted(record.broken_claims().keys() & record.excused_claims())
     limits = [excused_claims_limit(f"{claim} in overlaps past a bound") for claim in excused]
     found.update(excused)

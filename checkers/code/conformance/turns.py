@@ -160,7 +160,7 @@ class Turns:
     def _scout_final(self) -> None:
         """Give the final parts their small pass in a fork, and at once here if they fail there."""
         work = self._work
-        if not (work.options.strict and work.plan.fail_fast and can_fork()):
+        if not (work.plan.fail_fast and can_fork()):
             return  # A finding would not end the campaign.
         for task in (task for task in self._open() if task.part.is_final):
             turn = Turn(Deadline(self._time_for(task, self._open()).remaining * FIRST_SHARE))

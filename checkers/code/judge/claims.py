@@ -68,4 +68,4 @@ def broken_claim_doubt(claim: str, when: str) -> Omission:
     """The doubt about a claim that was false in a run which is no proof of a mistake."""
     doubt = OmissionKind.UNDECIDED_STEP.of(f"{claim} was false in the code's own state", when)
     remedy = "repair the code or the adapter; accept this doubt if that run cannot happen"
-    return replace(doubt, own_remedy=remedy, own_cause=Cause.GUESSED, since="0.4")
+    return replace(doubt, own_remedy=remedy, own_cause=Cause.GUESSED)

@@ -71,7 +71,6 @@ class Validation:
     limit: str = ""
     unused: tuple[EventOrder, ...] = ()
     """The orders, besides `order`, for which the log has data."""
-    is_chosen: bool = False  # the order, by the user
     unverified: tuple[str, ...] = ()
     """The events that may not have added what they are logged to have added."""
     ambiguous: tuple[str, ...] = ()
@@ -82,7 +81,6 @@ class Validation:
     def omissions(self) -> tuple[Omission, ...]:
         """The data that the verdict is without. More variables could only refute more logs."""
         orders = OmissionKind.UNUSED_ORDER.each(one.value for one in self.unused)
-        orders = [replace(one, is_doubt=not self.is_chosen) for one in orders]
         hidden = [
             *OmissionKind.UNLOGGED_STATE.each(self.untold),
             *OmissionKind.UNVERIFIED_ADDITION.each(self.unverified),
@@ -137,7 +135,7 @@ def validate(
     if events and events[0].receivers:
         guesses += events[0].receivers.guesses(is_refused=found.verdict is Verdict.INVALID)
     found = replace(found, guessed_roles=tuple(guesses))
-    return replace(found, events=len(events), passed=passed, untold=untold, is_chosen=bool(order))
+    return replace(found, events=len(events), passed=passed, untold=untold)
 
 
 @dataclass(frozen=True)

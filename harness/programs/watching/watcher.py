@@ -107,7 +107,6 @@ class Watcher:
             replace(
                 OmissionKind.UNFOLLOWED_WRITE.of(text),
                 is_doubt=is_doubt,
-                since="0.4",
                 own_remedy=_REMEDY,
             )
             for text, is_doubt in texts.items()

@@ -434,7 +434,7 @@ class CrashTester(CaseRunner):
             begun = list[FaultTrial]()
             test = partial(self._test, replace(case, loss=loss), begun=begun.append)
             is_judged, ending = self.run_case(case, test)
-            struck.doubts.extend(_dated(doubt, case) for trial in begun for doubt in trial.doubts)
+            struck.doubts.extend(doubt for trial in begun for doubt in trial.doubts)
             if (begun and begun[-1].is_void) or (case.is_forced and ending):
                 return
             point = begun[-1].point_kind if begun else None
@@ -539,18 +539,13 @@ def _guesses(results: Results, plan: CampaignPlan) -> Iterator[Omission]:
             yield OmissionKind.INFERRED_NODE.of(f"{node} in {crash}")
 
 
-def _dated(doubt: Omission, case: OverlapCase) -> Omission:
-    """A doubt with the version that has added its kind of case."""
-    return replace(doubt, since="0.4") if case.has_slow_jobs or case.is_forced else doubt
-
-
 def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
     """The doubts of the trials, and those about the points of an inferred node."""
     unjudged = {}
-    for case, run in sorted(runs, key=lambda pair: not pair[0].has_slow_jobs):
+    for case, run in runs:
         if run.ending in _UNJUDGED:
             action = case.steps[0].action
-            unjudged[action] = _dated(OmissionKind.UNJUDGED_FAULT.of(action, run.text), case)
+            unjudged[action] = OmissionKind.UNJUDGED_FAULT.of(action, run.text)
     yield from unjudged.values()
     for case, struck in results:
         action = case.steps[0].action
@@ -597,7 +592,7 @@ def _unstruck(results: Results, runs: Runs, instance: Instance) -> Iterator[Omis
             subject = f"`{action}` is taken by its docstring to be no step of a node"
             remedy = 'name who takes it, with `by="ROLE"` in its decorator, or declare the hosts'
             doubt = OmissionKind.GUESSED_ROLE.of(subject, effect)
-            yield replace(doubt, since="0.4", own_remedy=remedy)
+            yield replace(doubt, own_remedy=remedy)
         elif case.is_of_crashing_node:
             yield OmissionKind.UNSTRUCK_STEP.of(action)
         else:

@@ -109,7 +109,7 @@ def _unmet(every: Sequence[CrashCoverage]) -> Iterator[Omission]:
         OmissionKind.UNCRASHED_HOST: striking,
         OmissionKind.UNOWNED_STEP: {action for found in every for action in found.struck},
     }
-    for note in {(note.kind, note.subject, note.since): note for note in notes}.values():
+    for note in {(note.kind, note.subject): note for note in notes}.values():
         action = note.subject.partition(",")[0]
         if action not in met.get(note.kind, ()):
             yield note

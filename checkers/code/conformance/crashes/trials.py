@@ -554,7 +554,7 @@ class CrashInRestart(FaultTrial):
             elif twice and all(state_differences({name: end[name]}, shown) for end in twice):
                 doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {label.action}")
                 remedy = "let the restart complete what an interrupted one has begun"
-                self.doubts.append(replace(doubt, since="0.4", own_remedy=remedy))
+                self.doubts.append(replace(doubt, own_remedy=remedy))
 
     def _complaint(self, shown: Named) -> str:
         return "and the next restart finds something lost"
@@ -621,7 +621,7 @@ class CrashInOverlap(FaultTrial):
         for name in sorted(self._lasting.intersection(judgement.excused) - outside):
             doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {self._step.label.action}")
             remedy = f"let {self.case.steps[1].action} wait for that write before it answers"
-            self.doubts.append(replace(doubt, since="0.4", own_remedy=remedy))
+            self.doubts.append(replace(doubt, own_remedy=remedy))
 
     def _complaint(self, shown: Named) -> str:
         done = self._ends(self._step.label, *self.case.then)[0]

@@ -15,7 +15,6 @@ from collections import Counter
 from collections.abc import Callable, Generator, Hashable, Iterable, Iterator
 from random import Random
 
-from quorate.language.guards import Guard
 from quorate.traces.formatting import step_text
 
 from ...judge.reactions import Reaction
@@ -55,7 +54,6 @@ class GuardProposer:
         """Yield the runs. An empty one asks for a new session."""
         self._record.is_sample = not self._graph.is_whole
         self._record.is_followed = False
-        self._record.is_followed_to_counters = False
         for edges, _ in list(self._needed.values()):
             if all(edge.seen is None and self._is_open(edge) for edge in edges if edge.dropped):
                 yield from self._lead(edges)
@@ -147,21 +145,14 @@ class GuardProposer:
         return ""
 
     def _outside(self) -> Runs:
-        """Explore the code's states outside the design, where no other stage has compared it.
-
-        The states past bounded counters come last, since older rules do not ask for them.
-        """
+        """Explore the code's states outside the design, where no other stage has compared it."""
         record = self._record
         if self._unneeded.issuperset(record.lacked):
             self._end = min(self._end, record.steps + 2 * _UNNEEDED_STEPS)
-        record.is_followed_to_counters = yield from self._explored(until=record.is_older_bound)
-        if any(map(record.is_older_bound, record.lacked)):
-            record.is_followed = yield from self._explored(until=lambda _: False)
-        else:
-            record.is_followed = record.is_followed_to_counters
+        record.is_followed = yield from self._explored()
 
-    def _explored(self, until: Callable[[Guard], bool]) -> Generator[list[Edge], None, bool]:
-        """Ask for each step in those states, but not past some guards. True if all were asked."""
+    def _explored(self) -> Generator[list[Edge], None, bool]:
+        """Ask for each step in those states. True if all were asked."""
         graph = self._graph
         record = self._record
         came: dict[int, Edge] = {}
@@ -171,8 +162,6 @@ class GuardProposer:
             if edge.reaction is not Reaction.TAKEN or not self._is_open(edge):
                 continue
             if end is None or end in came or end in graph.came or self._leaves_bounds(edge):
-                continue
-            if any(map(until, edge.dropped)):
                 continue
             run = graph.run_over(edge, came)
             outside_steps = sum(not graph.is_of_design(step) for step in run)

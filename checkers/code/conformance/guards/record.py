@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
@@ -41,7 +41,7 @@ class GuardRecord:
 
     `violations` are the runs that have broken a claim, and the `undecided` guards have a reason.
     The code has taken a step without those that it `lacked`. It `is_followed` if all that follows
-    was tried, and `is_followed_to_counters` if that is true for the older rules.
+    was tried.
     A forbidden step of the `blocking` actions has not returned. `misrouted` says what came of each
     guard that is guessed to route, unless the code has kept it.
     """
@@ -59,11 +59,8 @@ class GuardRecord:
         self.is_late = True
         self.is_sample = False
         self.is_followed = False
-        self.is_followed_to_counters = False
         self.is_asking_again = False
         self._failed: dict[Guard, str] = {}
-        self._lacked_before_counters: set[Guard] = set()
-        self._failed_before_counters: set[Guard] = set()
         self._unsteady: dict[Guard, str] = {}  # The code's reaction depends on its history.
         self._refusals = Counter[frozenset[Guard]]()
         self._played: dict[Guard, bool] = {}  # each true if the adapter declares that
@@ -72,21 +69,12 @@ class GuardRecord:
         self._broken: dict[str, list[Edge]] = {}
         self._differing: list[Edge] = []  # a run of the spec that the code has not followed
         self.fates: dict[str, DivergenceGroup] = {}  # the first of each action
-        self._named: set[str] = set()  # the broken claims that an undecided guard names
 
     @property
     def missing(self) -> dict[Guard, str]:
         """The guards that the code lacks to its harm, each with the claim that broke."""
         runs = self.violations.values()
         return {guard: run[-1].violation for run in runs for guard in guards_of(run)}
-
-    def is_older_bound(self, guard: Guard) -> bool:
-        """True for a guard on a bounded counter that no claim needs. Older rules stop at it."""
-        return guard not in self.needs.needed and self.graph.rule.bounds.reads_counter(guard)
-
-    def _before_counters(self, run: Sequence[Edge]) -> Iterable[Guard]:
-        """The guards that a run drops, if older rules take that run too."""
-        return () if any(map(self.is_older_bound, guards_of(run[:-1]))) else guards_of(run)
 
     def note_step(self, session: list[Edge]) -> None:
         """Note the latest step of a session. If it has broken a claim, the result will say so."""
@@ -121,7 +109,6 @@ class GuardRecord:
             self._note_unsteady([edge], f"it refuses the step, but not after {_steps(run[:-1])}")
         else:
             self.lacked |= dict.fromkeys(guards_of([edge]))
-            self._lacked_before_counters.update(self._before_counters(run))
         edge.seen = step.seen
         edge.end = step.end
         edge.way = run[:-1]
@@ -132,7 +119,6 @@ class GuardRecord:
         for guard in guards_of([step]):
             if claim := step.violation:
                 self.misrouted[guard] = f"the code lacks `{guard.name}`, and breaks {claim}"
-                self._named.add(claim)
             elif step.reaction is not Reaction.REFUSED or evidence.decided_by is Refuser.ADAPTER:
                 self.misrouted[guard] = f"the code was not seen to keep `{guard.name}`"
 
@@ -175,7 +161,6 @@ class GuardRecord:
             self._note_unsteady(run, f"in the run {_steps(run)}: {why}")
         else:
             self._failed = dict.fromkeys(guards_of(run), why) | self._failed
-            self._failed_before_counters.update(self._before_counters(run))
 
     def note_fate(
         self, run: list[Edge], refused: list[Edge], stopped: ReplayStopped, *, has_answered: bool
@@ -204,7 +189,6 @@ class GuardRecord:
         if needed and claim in self._broken:
             why = f"the code refuses the step, but {claim} breaks later in the same session"
             self.undecided = dict.fromkeys(needed, why) | self.undecided
-            self._named.add(claim)
         elif last.reaction is Reaction.TAKEN:
             self._note_unsteady([last], "the code takes the step only after some refused ones")
 
@@ -248,18 +232,15 @@ class GuardRecord:
         """Give the guards that a run drops no verdict, unless they turn out to be missing."""
         reasons = self._unsteady if self.is_asking_again else self.undecided
         for guard in guards_of(run):
-            if reasons.setdefault(guard, why) == why:
-                self._named.add(run[-1].violation)
+            reasons.setdefault(guard, why)
 
     def coverage(self) -> GuardCoverage:
         """The verdict on each guard that is needed, or that the code may lack to its harm."""
         graph = self.graph
         every = {*self.needs.needed, *self.needs.withheld, *self.missing, *self.undecided}
         every.update(self._unfollowed(), self._unsteady)
-        joint = self._jointly_needed(self._unasked) - every
-        every |= joint
-        newer = joint | self._past_counters()
-        guards = [self._tested(x, "0.4" if x in newer else "") for x in sorted(every, key=in_order)]
+        every |= self._jointly_needed(self._unasked)
+        guards = [self._tested(guard) for guard in sorted(every, key=in_order)]
         waiting = sorted((graph.rule.waiting | graph.rule.routing) - every, key=in_order)
         findings = [finding_of(graph, run) for run in self.violations.values()]
         return GuardCoverage(
@@ -270,33 +251,18 @@ class GuardRecord:
             is_late=self.is_late,
         )
 
-    def _past_counters(self) -> set[Guard]:
-        """The guards that may be undecided only since one on a bounded counter is no bound.
-
-        Older rules take that for a bound, and do not ask what follows without it.
-        """
-        reads_counter = self.graph.rule.bounds.reads_counter
-        found = {x for x, claim in self.needs.withheld.items() if reads_counter(x) and not claim}
-        if not any(map(self.is_older_bound, self.lacked)):
-            return found
-        older = set(self._failed_before_counters)
-        if not self.is_followed_to_counters:
-            older |= self._lacked_before_counters
-        newer = {guard for guard in self.lacked if guard not in older or self.is_older_bound(guard)}
-        return found | newer.difference(self.undecided, self.needs.withheld)
-
     def _other_doubts(self) -> Iterator[Omission]:
-        """The doubts about broken claims and differences that no verdict on a guard has."""
-        named = self._named.union(run[-1].violation for run in self.violations.values())
+        """The doubts about broken claims and differences that are no findings."""
+        proved = {run[-1].violation for run in self.violations.values()}
         for claim, session in self._broken.items():
-            if claim not in named:
+            if claim not in proved:
                 yield broken_claim_doubt(claim, f"after {_steps(session)}")
         yield from self._guesses()
         if (run := self._differing) and not self.violations:
             subject = f"the code differs from the spec in {run[-1].label.action}"
             detail = f"in the run {_steps(run)}"
             doubt = OmissionKind.UNDECIDED_STEP.of(subject, detail, cause=Cause.GUESSED)
-            yield replace(doubt, own_remedy="repair the code or the spec", since="0.4")
+            yield replace(doubt, own_remedy="repair the code or the spec")
 
     def _guesses(self) -> Iterator[Omission]:
         """The doubts about names that have excused the code."""
@@ -320,7 +286,7 @@ class GuardRecord:
             return [guard for guard in lacked if guard in failed]
         return [guard for guard in lacked if guard not in self.needs.unneeded]
 
-    def _tested(self, guard: Guard, since: str) -> TestedGuard:
+    def _tested(self, guard: Guard) -> TestedGuard:
         needed = self.needs.needed.get(guard)
         withheld = self.needs.withheld.get(guard, "")
         refusals = sum(times for guards, times in self._refusals.items() if guard in guards)
@@ -340,7 +306,6 @@ class GuardRecord:
         elif guard in self._played and not self._refusals[frozenset([guard])]:
             verdict = GuardVerdict.PLAYED
             because = "the adapter refuses the step without asking the code"
-            since = "" if self._played[guard] else "0.4"
         elif refusals:
             verdict = GuardVerdict.KEPT
         elif self.is_late:
@@ -354,7 +319,6 @@ class GuardRecord:
         ):
             verdict = GuardVerdict.UNDECIDED
             because = self._unsteady[guard]
-            since = "0.4"
         return TestedGuard(
             action=guard.action,
             condition=guard.text,
@@ -363,7 +327,7 @@ class GuardRecord:
             place=guard.place,
             refusals=refusals,
             because=because,
-            since=since,
+            is_declared=self._played.get(guard, False),
             played=self._harmful(guard, self._unasked) if guard in self._played else 0,
         )
 

@@ -21,10 +21,11 @@ from .tester import GuardTester
 
 
 class GuardSearch(Search):
-    """The guards of one instance. Only a strict project fails for a missing one."""
+    """The guards of one instance."""
 
     coverage = GuardCoverage()
-    tolerated: Sequence[DivergenceGroup] = ()
+    further: Sequence[DivergenceGroup] = ()
+    """The findings after the first."""
 
     @cached_property
     def _tester(self) -> GuardTester:
@@ -51,10 +52,9 @@ class GuardSearch(Search):
         self.coverage = found
         self.tested = self.effort = found.steps
         self.is_done = not found.is_late
-        self.tolerated = sorted(found.findings, key=lambda group: group.doubt is not None)
-        if self.tolerated and (self.work.options.strict or self.tolerated[0].doubt is None):
-            failure = replace(self.tolerated.pop(0), doubt=None)
-            self.finding = self.found(CampaignStage.GUARDS, failure)
+        if found.findings:
+            first, *self.further = sorted(found.findings, key=lambda group: group.doubt is not None)
+            self.finding = self.found(CampaignStage.GUARDS, replace(first, doubt=None))
 
     @classmethod
     def summed(
@@ -70,14 +70,14 @@ class GuardSearch(Search):
             written = (entry.name for entry in entries if isinstance(entry.action, str))
             unused = (f"`{name}`" for name in written if name not in used)
             omissions += OmissionKind.UNUSED_ASSUMPTION.each(unused)
-        tolerated = list(result.tolerated)
+        doubted = list(result.doubted)
         for search in searches:
-            known = [group.guard.names for group in tolerated if group.guard]
-            tolerated += [x for x in search.tolerated if x.guard and x.guard.names not in known]
+            known = [group.guard.names for group in doubted if group.guard]
+            doubted += [x for x in search.further if x.guard and x.guard.names not in known]
         return replace(
             result,
             guards=combined(guards),
             guard_steps=steps,
-            tolerated=tuple(tolerated),
+            doubted=tuple(doubted),
             left_out=(*result.left_out, *omissions),
         )

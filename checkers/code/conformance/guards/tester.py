@@ -91,7 +91,7 @@ class GuardTester:
         if self._hangs >= _HANGS or any(not guards for _, guards in record.violations):
             return True
         has_failed = record.violations or record.fates
-        return bool(self.options.strict and self.options.fail_fast and has_failed)
+        return bool(self.options.fail_fast and has_failed)
 
     def _remaining(self, record: GuardRecord) -> Runs:
         """The runs, from the one that was broken off."""

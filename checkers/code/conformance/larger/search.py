@@ -594,9 +594,7 @@ class _Search:
         waits = code.adapter.control is Control.SCHEDULED and not shrunk.instance.processes
         if failure.divergence.outcome is Outcome.INCONCLUSIVE and not (waits or failure.hangs):
             reason = failure.divergence.reason
-            doubt = OmissionKind.UNDECIDED_RUN.of(_options(size), reason)
-            since = "0.4" if self.sizes.newer_losses(size.parameters) else ""
-            self._omissions.append(replace(doubt, since=since))
+            self._omissions.append(OmissionKind.UNDECIDED_RUN.of(_options(size), reason))
             return None
         try:
             return self._judged(shrunk)
@@ -619,9 +617,6 @@ class _Search:
             self.sizes.ceilings[name] = size.raised[name][-1]
             subject = f"{name}={size.parameters[name]}"
             self._omissions.append(OmissionKind.FIXED_SIZE.of(subject, failure.divergence.reason))
-            return None
-        if switches := self.sizes.newer_losses(size.parameters):
-            self._omissions.append(_failing_losses(switches, failure))
             return None
         if is_full(shrunk):
             step = step_text(failure.run.labels[-1])
@@ -665,25 +660,13 @@ def _first_steps(runs: Sequence[SpecRun], steps: int) -> Iterator[SpecRun]:
         steps -= len(run.labels)
 
 
-def _failing_losses(switches: Sequence[str], failure: RunFailure) -> Omission:
-    """The doubt about code that fails with some switches, which no instance of the user has on."""
-    names = ", ".join(f"`{name}`" for name in switches)
-    settings = ", ".join(f"`{name} = true`" for name in switches)
-    doubt = OmissionKind.GUESSED_ROLE.of(
-        f"the losses that {names} would allow are taken not to happen",
-        f"the code fails with them ({failure.divergence.reason})",
-    )
-    remedy = f"add an instance with {settings} if they can, and accept this doubt if not"
-    return replace(doubt, since="0.4", own_remedy=remedy)
-
-
 def _guessed_switch(name: str) -> Omission:
     """The doubt beside a failure that only the name of a parameter has led to."""
     doubt = OmissionKind.GUESSED_ROLE.of(
         f"`{name}` is taken to switch losses on", "a run had it on"
     )
     remedy = f"add an instance with `{name} = true` if that is right, and rename it if not"
-    return replace(doubt, since="0.4", own_remedy=remedy)
+    return replace(doubt, own_remedy=remedy)
 
 
 def _untried_losses(failure: RunFailure) -> Omission:

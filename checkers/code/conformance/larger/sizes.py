@@ -141,7 +141,6 @@ class InstanceSizes:
         switches = *known, *self._guessed
         self.losses = [name for name in switches if all(x.get(name) is False for x in self._small)]
         """The switches for lost messages that no small instance has on."""
-        self._newer = [name for name in self.losses if not LOSS_SWITCH.fullmatch(name)]
 
     def instance(self, parameters: Parameters) -> Instance | None:
         """The instance; None if a range or an assumption forbids it, or if it is too large."""
@@ -186,13 +185,11 @@ class InstanceSizes:
             counts = []
         growths = *GROWTHS, *(alone if alone[1:] else ()), *counts
         found = [self._grown(small[at % len(small)], growth) for at, growth in enumerate(growths)]
-        found += self._with_losses(small[0], [x for x in self.losses if x not in self._newer])
-        found += self._past_threshold(small[0])
-        return found + self._with_losses(small[0], self._newer)
+        return [*found, *self._with_losses(small[0]), *self._past_threshold(small[0])]
 
-    def _with_losses(self, small: Parameters, switches: Sequence[str]) -> list[Size]:
-        lossy = {**small, **dict.fromkeys(switches, True)}
-        return [self._grown(lossy, _LOSSY)] if switches and self._is_valid(lossy) else []
+    def _with_losses(self, small: Parameters) -> list[Size]:
+        lossy = {**small, **dict.fromkeys(self.losses, True)}
+        return [self._grown(lossy, _LOSSY)] if self.losses and self._is_valid(lossy) else []
 
     def _past_threshold(self, small: Parameters) -> Iterator[Size]:
         """A size in which the bounds pass the code's threshold, and one for each other parameter.
@@ -230,10 +227,6 @@ class InstanceSizes:
     def guessed_losses(self, parameters: Parameters) -> list[str]:
         """The switches that are on only because of their names."""
         return [name for name in self.losses if name in self._guessed and parameters[name]]
-
-    def newer_losses(self, parameters: Parameters) -> list[str]:
-        """The switches that are on, and under which only the rules of "0.4" judge the code."""
-        return [name for name in self._newer if parameters[name]]
 
     def _grown(self, small: Parameters, growth: Growth) -> Size:
         more = dict.fromkeys(self.node_sets, growth.nodes)

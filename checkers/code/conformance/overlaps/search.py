@@ -10,7 +10,6 @@ from itertools import chain, islice, repeat
 from random import Random
 from typing import Any, TypeVar
 
-from quorate.harness.assumptions import is_trusted
 from quorate.harness.event_loop.moments import REQUESTS
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
@@ -419,7 +418,7 @@ class OverlapTester(CaseRunner):
         blind = sum(case.is_blind for case in cases)
         # Nobody can deliver a message before it is sent, and no code refuses a fault.
         unguarded = {
-            (case.states[-1], case.lanes): self._doubt(case, why)
+            (case.states[-1], case.lanes): why.kind.of(why.words)
             for case, why in search.left_out
             if not why.is_past_bound
             if why.step.kind not in BY_ENVIRONMENT or why.kind is OmissionKind.SEQUENTIAL_FAILURE
@@ -439,11 +438,6 @@ class OverlapTester(CaseRunner):
             blind_actions=names,
             on_two_keys=sum(case.is_interrupted and case.second_key > 0 for case in search.ran),
         )
-
-    def _doubt(self, case: OverlapCase, why: Skipped) -> Omission:
-        """The oldest rules pass over a skipped case with a trusted step, even an allowed one."""
-        is_new = any(is_trusted(self.adapter, step) for step in (case.steps[-1], why.step))
-        return replace(why.kind.of(why.words), since="0.4" if is_new else "")
 
     def _begin_together(self, case: OverlapCase) -> bool:
         """True if the first step of each lane is possible at the start, and may run beside all."""

@@ -64,7 +64,7 @@ class CrashRecord:
 
     def doubt(self, doubt: Omission, remedy: str = "") -> None:
         """Note a doubt, which stops only the newest rules."""
-        self.omissions[replace(doubt, since="0.4", own_remedy=remedy)] = None
+        self.omissions[replace(doubt, own_remedy=remedy)] = None
 
 
 @dataclass

@@ -228,7 +228,7 @@ class ProgramCrashSearch(ProgramSearch):
         elif unwatched := next((x.unwatched for x in searches if x.unwatched), ""):
             why = f"the program's files cannot be watched: {unwatched}"
             doubt = OmissionKind.UNJUDGED_FAULT.of("any step", why)
-            yield replace(doubt, since="0.4", own_remedy=ON_LINUX)
+            yield replace(doubt, own_remedy=ON_LINUX)
         elif not any(record.cases for record in records):
             yield OmissionKind.NO_CRASH.of()
         elif not any(record.has_files for record in records):
@@ -245,7 +245,7 @@ class ProgramCrashSearch(ProgramSearch):
             why = "the state after the crash does not show what its files have"
             remedy = "let the glue drop the code in the crash, and show its state after the restart"
             doubt = OmissionKind.UNJUDGED_FAULT.of(action, why)
-            yield replace(doubt, since="0.4", own_remedy=remedy)
+            yield replace(doubt, own_remedy=remedy)
 
 
 def _never_struck(records: Sequence[CrashRecord]) -> Iterator[Omission]:
@@ -255,7 +255,7 @@ def _never_struck(records: Sequence[CrashRecord]) -> Iterator[Omission]:
         is_of_a_node = any(record.spared.get(name) for record in records)
         omission = OmissionKind.UNFOLLOWED_WRITE.of(f"no crash of the spec names {name}")
         remedy = "put the name of its node into the name of the folder, as in `n1-log`"
-        yield replace(omission, is_doubt=not is_of_a_node, since="0.4", own_remedy=remedy)
+        yield replace(omission, is_doubt=not is_of_a_node, own_remedy=remedy)
 
 
 @dataclass(eq=False)

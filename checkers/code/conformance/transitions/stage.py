@@ -100,7 +100,7 @@ class TransitionSearch(Search):
             self._resumed.add(tester)
             tester.resume_late(end.within(max(self.work.deadline.remaining / 4, _FOR_TIMERS)))
             if tester.are_waits_cut:
-                self._omissions.append(replace(lack_of_time(_LONG_WAITS, 1), since="0.4"))
+                self._omissions.append(lack_of_time(_LONG_WAITS, 1))
 
     def _pass_time(self, tester: TransitionTester, end: Deadline) -> None:
         """Let timers fire once the transitions have agreed, and when time first runs out for them.
@@ -159,7 +159,7 @@ class TransitionSearch(Search):
 
     def rules_out(self, stage: CampaignStage) -> bool:
         """See `Search`."""
-        if self.finding or (self.work.options.strict and self.work.compared.results.wrong()):
+        if self.finding or self.work.compared.results.wrong():
             return True
         return self.testers[-1].is_halted or self.has_failed_before(stage)
 

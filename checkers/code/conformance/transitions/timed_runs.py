@@ -239,7 +239,7 @@ def replayed(
         run.take()
     settled = OmissionKind.PENDING_WORK, OmissionKind.NOTHING_REPLAYED
     omissions = tuple(x for x in at_once.omissions if x.kind not in settled)
-    omissions += tuple(replace(x, since="0.4") if x.is_doubt else x for x in judge.omissions)
+    omissions += tuple(judge.omissions)
     result = replace(at_once, omissions=omissions, notes=sentences(omissions))
     if run.stopped is None:
         return result

@@ -53,7 +53,7 @@ class TimerFindings:
         return replace(
             result,
             comparison=replace(result.comparison, pending=pending),
-            tolerated=tuple(self.doubts.values()),
+            doubted=tuple(self.doubts.values()),
             progress=progress,
             unjudged=tuple(dict.fromkeys(unjudged)),
             left_out=(*result.left_out, *self.omissions, *misspelt, *self._assumed()),

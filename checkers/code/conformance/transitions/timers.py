@@ -28,7 +28,6 @@ from .timed_runs import PATIENT_FIRINGS, TimedRun, with_pauses
 from .timer_findings import TimerFindings
 
 _RUNS = 40  # of an instance, unless it has more actions
-_RULES = "0.4"
 _REMEDY = "repair the code, or give the spec a timeout or an internal step for what its timers do"
 
 
@@ -63,7 +62,7 @@ class TimerTester:
             self._doubt(self._runs[-1], runner.stuck())
         self._found.untested |= self._judge.untested
         omissions = *record.doubts(), *self._judge.omissions
-        self._found.omissions += (replace(x, since=_RULES) if x.is_doubt else x for x in omissions)
+        self._found.omissions += omissions
 
     def _take_all(self, amount: int) -> None:
         for trace in self._traces(amount):
@@ -117,7 +116,7 @@ class TimerTester:
         group = _group(run, stopped)
         subject = _subject(group)
         doubt = OmissionKind.UNDECIDED_STEP.of(subject, stopped.reason, cause=Cause.GUESSED)
-        doubt = replace(doubt, own_remedy=_REMEDY, since=_RULES)
+        doubt = replace(doubt, own_remedy=_REMEDY)
         known = self._found.doubts.get(subject)
         if known is None or (group.shown is not None and known.shown is None):
             self._found.doubts[subject] = replace(group, doubt=doubt)

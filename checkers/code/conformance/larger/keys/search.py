@@ -179,12 +179,7 @@ class KeyTester:
 
 
 def replayed(
-    trace: Trace,
-    instance: Instance,
-    adapter: Adapter,
-    flaws: tuple[str, ...],
-    *,
-    strict: bool = False,
+    trace: Trace, instance: Instance, adapter: Adapter, flaws: tuple[str, ...]
 ) -> ReplayResult:
     """Replay a trace with several keys on code. Steps are counted over all keys."""
     keys = trace.meta.keys
@@ -212,10 +207,9 @@ def replayed(
     if trace.meta.needs_result:
         record.answered.add(keys.steps[-1][1].action)
     for wrong in record.wrong():
-        if strict or (trace.meta.needs_result and wrong.label.action == keys.steps[-1][1].action):
-            ended = replace(ended, step=wrong.length, label=wrong.label, reason=wrong.reason)
-            return replace(ended, outcome=Outcome.STATE_MISMATCH, differences=wrong.differences)
-    ended = omitting(ended, list(record.doubts()))
+        ended = replace(ended, step=wrong.length, label=wrong.label, reason=wrong.reason)
+        return replace(ended, outcome=Outcome.STATE_MISMATCH, differences=wrong.differences)
+    ended = omitting(ended, record.uncompared())
     if ended.steps < len(keys.steps):
         left_out = "some steps were not possible in the states that the keys had reached"
         reason = next(iter(drive.dropped), left_out)
