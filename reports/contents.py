@@ -274,7 +274,7 @@ class ProtocolReport:
 
     @property
     def unchecked(self) -> list[JobResult]:
-        """The result for a spec without instances, if that keeps a strict project from passing."""
+        """The result for a spec without instances, if that keeps its project from passing."""
         return [job for job in self.untested if job.stopping_doubts and not job.implementation]
 
     def count(self, ci_verdict: CiVerdict) -> int:

@@ -30,7 +30,7 @@ class ReportedFinding:
 
     `about` is a property, an implementation or `INSTANCE`. The first line of `text` is a summary.
     The counterexample is at `path`, or `in_memory` if it could not be saved. `open` means that a
-    limit was reached, or a strict project has a doubt, and nothing is known to be wrong.
+    limit was reached, or a doubt is not accepted, and nothing is known to be wrong.
     """
 
     judged: JobResult

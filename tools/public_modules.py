@@ -20,7 +20,9 @@ PUBLIC = {
             "CheckResult PropertyVerdict Verdict Violation ClaimDetails SearchDetails "
             "BoundDetails ProofDetails RandomRunDetails CompilationDetails ResourceUse",
         ),
-        PublicModule("support.omissions", "limits and doubts", "Cause Omission OmissionKind"),
+        PublicModule(
+            "support.omissions", "limits and doubts", "Cause Omission OmissionClass OmissionKind"
+        ),
         PublicModule("traces", "traces in memory"),
         PublicModule("traces.itf", "traces as files"),
     ],

@@ -24,7 +24,7 @@ class _IgnoreSentinel:
 IGNORE = _IgnoreSentinel()
 """Stands for what the adapter cannot see: a whole variable, a value in a dict, or a field.
 
-A part that is hidden in every state is the doubt `hidden_state`, which stops a strict project.
+A part that is hidden in every state is the doubt `hidden_state`, which stops `quorate ci`.
 """
 
 

@@ -1,4 +1,4 @@
-"""Doubts in a strict project, and the manifest's table that accepts them."""
+"""Doubts in a project, and the tables that accept them."""
 
 from __future__ import annotations
 
@@ -79,11 +79,11 @@ def hidden(*subjects):
 
 @pytest.fixture
 def project(quorate):
-    def make(*tables, strict=True):
+    def make(*tables):
         write(Path(), "tank.py", SPEC)
         write(Path(), "pump.py", ADAPTER)
         write(Path(), "manifest.toml", "\n".join([MODEL, *tables]))
-        settings = f'manifests = ["."]\nworkers = 1\nstrict = {json.dumps(strict)}\n'
+        settings = 'manifests = ["."]\nworkers = 1\n'
         write(Path(), "pyproject.toml", f"[tool.quorate]\n{settings}")
 
     return make
@@ -106,17 +106,6 @@ def with_doubt(monkeypatch):
         monkeypatch.setitem(globals(), "ADAPTER", f"{ADAPTER}DOUBT = {str(doubt)!r}\n")
 
     return add
-
-
-@pytest.mark.slow
-def test_a_new_doubt_stops_only_a_project_that_names_its_version(quorate, project, with_doubt):
-    with_doubt(replace(OmissionKind.HIDDEN_STATE.of("valve"), since="0.4"))
-    for strict, status in [(True, 0), ("0.4", 3)]:
-        project(LARGE, CODE, hidden("is_open", "is_used"), strict=strict)
-        ran = quorate("ci", "--json", "-")
-        assert ran.status == status
-        doubts = json.loads(ran.out)["doubts"]
-        assert [doubt["subject"] for doubt in doubts if doubt.get("since") == "0.4"] == ["valve"]
 
 
 @pytest.mark.slow
@@ -147,16 +136,40 @@ def test_the_entry_to_paste_has_no_line_numbers(quorate, project, with_doubt):
     assert 'subjects = ["task tidy (a.py)"]' in quorate("ci").out
 
 
-@pytest.mark.slow
-def test_a_doubt_stops_only_a_strict_project(quorate, project):
-    project(LARGE, CODE, strict=False)
-    lenient = quorate("ci")
-    assert lenient.status == 0
-    assert "doubt: pump against tank: variables that were not compared" in lenient.out
+def test_hidden_state_stops_ci_but_not_conform(quorate, project):
     project(LARGE, CODE)
-    strict = quorate("ci")
-    assert strict.status == 3
-    assert strict.out.startswith("inconclusive: tank/large: pump: the project is strict")
+    command = quorate("conform", "tank")
+    assert command.status == 0
+    assert "doubt: variables that were not compared" in command.out
+    gate = quorate("ci")
+    assert gate.status == 3
+    assert gate.out.startswith("inconclusive: tank/large: pump: the setup may hide a bug")
+
+
+def test_a_check_of_nothing_passes_only_once_it_is_accepted(quorate, project):
+    project()
+    write(Path(), "idle.py", edited(SPEC, ("self.level < self.size", "self.level < 0")))
+    ran = quorate("check", "idle.py", "--json", "j")
+    assert ran.status == 3
+    assert ran.out.startswith("inconclusive: not all was checked that was asked for (no_step)")
+    document = json.loads(Path("j").read_text())
+    assert document["verdict"] == "inconclusive"
+    assert {doubt["class"] for doubt in document["doubts"]} == {"undone", "hidden"}
+    assert not api.check("idle.py")
+    with Path("pyproject.toml").open("a") as file:
+        file.write('[[tool.quorate.accepted_doubts]]\nkind = "no_step"\nbecause = "a stub"\n')
+    assert api.check("idle.py")
+
+
+@pytest.mark.slow
+def test_a_spec_without_a_manifest_gets_entries_for_its_project(quorate, project):
+    project()
+    write(Path(), "other/lone.py", edited(SPEC, ("parameter(2, ", "parameter(1, ")))
+    ran = quorate("report", "other/lone.py", "--trials", 0)
+    assert ran.status == 3
+    with Path("pyproject.toml").open("a") as file:
+        file.write(UNTAKEN.replace("[[", "[[tool.quorate."))
+    assert quorate("report", "other/lone.py", "--trials", 0).status == 0
 
 
 @pytest.mark.slow
@@ -164,13 +177,13 @@ def test_every_output_is_inconclusive(quorate, project, monkeypatch):
     project(LARGE, CODE)
     monkeypatch.setenv("GITHUB_ACTIONS", "true")
     ran = quorate("ci", "--json", "j", "--junit", "u", "--sarif", "s", "--markdown", "m")
-    assert re.search("::warning .*::inconclusive: the project is strict", ran.out)
+    assert re.search("::warning .*::inconclusive: the setup may hide", ran.out)
     document = json.loads(Path("j").read_text())
     assert document["status"] == 3
     assert document["implementations"][0]["standing"] == "inconclusive"
-    assert "project is strict" in ElementTree.parse("u").find(".//skipped").get("message")
+    assert "setup may hide" in ElementTree.parse("u").find(".//error").get("message")
     (invocation,) = json.loads(Path("s").read_text())["runs"][0]["invocations"]
-    assert "project is strict" in invocation["toolExecutionNotifications"][0]["message"]["text"]
+    assert "setup may hide" in invocation["toolExecutionNotifications"][0]["message"]["text"]
     assert "inconclusive, with 1 doubt" in Path("m").read_text().splitlines()[0]
     assert quorate("report", "--trials", 0).status == 3
     assert "The checks are not complete" in Path("quorate-report.html").read_text()
@@ -269,22 +282,6 @@ def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
 
 
 @pytest.mark.slow
-def test_a_strict_pass_says_why_a_doubt_has_not_stopped_it(quorate, project, with_doubt):
-    note = "a lack of time does not stop a strict pass"
-    with_doubt(OmissionKind.CUT_SHORT.of("overlapping steps"))
-    with_doubt(OmissionKind.CUT_SHORT.of("guards"))
-    with_doubt(OmissionKind.UNTESTED_WORK.of("crashes inside steps"))
-    project(LARGE, CODE, hidden())
-    told = " ".join(quorate("ci", "--no-cache").out.split())
-    assert told.count(note) == 1
-    assert "overlapping steps, guards" in told
-    project(LARGE, CODE, strict=False)
-    assert note not in " ".join(quorate("ci", "--no-cache").out.split())
-    project(LARGE, CODE)
-    assert note not in " ".join(quorate("ci", "--no-cache").out.split())
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize("kind", [OmissionKind.UNCRASHED_HOST, OmissionKind.UNINTERRUPTED])
 def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt, kind):
     project(LARGE, CODE, hidden())
@@ -301,28 +298,22 @@ def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project
     ("kind", "bug"),
     [
         (OmissionKind.MISSING_GUARD, "breaks a claim"),
-        (OmissionKind.REPEATED_MISTAKE, "breaks a claim"),
         (OmissionKind.WRONG_RESULT, "returns a wrong result"),
     ],
 )
-def test_a_doubt_that_shows_a_bug_leads_every_output(quorate, project, with_doubt, kind, bug):
-    with_doubt(kind.of("of spill"))
-    project(LARGE, CODE, strict=False)
-    ran = quorate("ci", "--no-cache", "--markdown", "m", "--junit", "j")
-    lines = ran.out.splitlines()
-    assert ran.status == 0
-    assert lines[0].startswith(f"warning: the code {bug}")
-    assert "passed" not in lines[0] + Path("m").read_text().splitlines()[0]
-    assert "of spill" in lines[1]
-    result = api.ci()
-    assert (result.outcome, str(result).split()[0]) == ("passed", "warning:")
-    assert lines[-1].startswith(f"The code {bug}")
-    assert "conforms" not in ran.out + Path("j").read_text()
-    assert Path("m").read_text().startswith(f"## Quorate: the code {bug}")
-    assert quorate("report", "--no-cache", "--trials", 0).out.startswith(f"The code {bug}")
+def test_a_doubt_that_shows_a_bug_fails_every_output(quorate, project, with_doubt, kind, bug):
+    with_doubt(kind.of("spill"))
+    project(LARGE, CODE, hidden())
+    ran = quorate("ci", "--no-cache", "--markdown", "m", "--junit", "j", "--sarif", "s")
+    assert ran.status == 1
+    assert ran.out.startswith("failed: ")
+    assert "failed" in Path("m").read_text().splitlines()[0]
+    assert bug in ElementTree.parse("j").find(".//failure").get("message")
+    assert bug in Path("s").read_text()
+    assert api.ci(cache=False).outcome == "failed"
+    assert quorate("report", "--no-cache", "--trials", 0).status == 1
     page = Path("quorate-report.html").read_text()
-    assert f'<b class="bad">✗ The code {bug}</b>' in page
-    assert "nothing wrong was found" not in page.lower()
+    assert "One thing is wrong" in page
     assert "code does what the design says" not in page
 
 
@@ -335,7 +326,7 @@ def test_a_part_passes_exactly_if_the_whole_does(quorate, project):
 
 
 @pytest.mark.slow
-def test_code_without_an_instance_stops_a_strict_project(quorate, project):
+def test_code_without_an_instance_stops_its_project(quorate, project):
     project(CODE)
     write(Path(), "tank.py", edited(SPEC, ("parameter(2, ", "parameter(")))
     write(Path(), "other/tank2.py", SPEC)
@@ -346,12 +337,19 @@ def test_code_without_an_instance_stops_a_strict_project(quorate, project):
 
 
 @pytest.mark.slow
-def test_a_configuration_can_be_strict(quorate, project):
-    project(SMALL, strict=False)
-    write(Path(), "strict.toml", 'manifests = ["."]\nstrict = true')
-    assert quorate("ci", "--config", "strict.toml").status == 3
-    assert api.ci(api.CiConfiguration(("manifest.toml",), strict=True)).status == 3
-    assert api.ci().status == 0
+def test_a_configuration_can_accept_doubts(quorate, project):
+    project(SMALL)
+    write(Path(), "other.toml", f'manifests = ["."]\n{UNTAKEN}')
+    assert quorate("ci", "--config", "other.toml").status == 0
+    assert api.ci().status == 3
+
+
+@pytest.mark.parametrize("kind", ["half_step", "library_state"])
+def test_a_stored_entry_for_what_is_no_doubt_any_more_is_not_needed(quorate, project, kind):
+    project(LARGE, edited(UNTAKEN, ("untaken_action", kind)))
+    ran = quorate("ci")
+    assert ran.status == 0
+    assert f"the acceptance of {kind} is no longer needed" in ran.out
 
 
 @pytest.mark.parametrize(
@@ -359,7 +357,6 @@ def test_a_configuration_can_be_strict(quorate, project):
     [
         ("untaken_action", "untaken_actions", "unknown doubt 'untaken_actions'"),
         ("untaken_action", "missing_guard", "cannot be accepted"),
-        ("untaken_action", "liveness", "is not a doubt"),
         ("too small", " ", "'because' is empty"),
         ('because = "too small"', "", "'because' is missing"),
         ("because", "subjects = []\nbecause", "`subjects` is empty"),
