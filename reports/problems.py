@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from quorate.checkers.specs.review.result import FindingKind
 from quorate.harness.judgement import CodeGrade
-from quorate.support.omissions import OmissionKind, SourceLine
+from quorate.support.omissions import OmissionKind, SourceLine, gravest_first
 from quorate.support.plurals import counted
 from quorate.support.stopping import stopping_reason
 from quorate.traces.differences import FieldDiff
@@ -253,6 +253,8 @@ def _of_code(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
                 yield ReportedProblem(WRONG, told, link, judged.place)
             elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
                 yield ReportedProblem(OPEN, _undecided(protocol, judged, subject), link)
+            elif bugs := gravest_first(judged.stopping_doubts):
+                yield ReportedProblem(WRONG, f"{subject} is wrong: {bugs[0]}.", link, bugs[0].place)
             elif judged.surprises or judged.expected == "wrong":
                 yield _wrong_code(protocol, judged, subject)
 
