@@ -10,7 +10,7 @@ from quorate.language.base.diagnostics import CompilerObstacle
 from quorate.language.declare.processes import ALL_ENDED
 from quorate.support import limits
 from quorate.support.limits import Limit, Stop, kind_of
-from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
+from quorate.support.omissions import Omission, OmissionKind, SourceLine, Variant, sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
 from quorate.traces.trace import Trace
@@ -188,7 +188,7 @@ class SecondOpinion:
     def doubts(self) -> list[Omission]:
         """The reasons why compiled code may still differ from CPython."""
         cut = [self.summary] * bool(self.obstacle and not (self.whole or self.difference))
-        shared = OmissionKind.SHARED_IN_OTHER_SIZES if self.whole else OmissionKind.SHARED_OBJECT
+        shared = Variant.SHARED_IN_OTHER_SIZES if self.whole else Variant.SHARED_OBJECT
         return [*OmissionKind.UNCONFIRMED.each(cut), *shared.each(self.unconfirmed)]
 
 

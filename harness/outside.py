@@ -11,7 +11,8 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from enum import Enum
 
-from quorate.support.omissions import BaseKind, Omission, OmissionKind
+from quorate.support.omissions import BaseKind, Omission, OmissionKind, Variant
+from quorate.support.omissions.kinds import BY_NAME
 from quorate.support.stalls import Stack, WorkerStalled, hearing_of_stalls
 from quorate.support.system import shared_memory
 
@@ -42,7 +43,7 @@ class Contact(Enum):
 
 _DOUBTS = {
     Contact.BLOCKED: OmissionKind.BLOCKED_CALL,
-    Contact.REFUSED: OmissionKind.UNREACHED_SERVER,
+    Contact.REFUSED: Variant.UNREACHED_SERVER,
     Contact.CONNECTED: OmissionKind.OUTSIDE_SERVER,
 }
 
@@ -96,7 +97,7 @@ class OutsideRecord:
     def limits(self) -> list[Omission]:
         """The things that a campaign has passed over without a judgement."""
         notes = (note.partition(" ") for note in self._notes(_LIMIT))
-        return [OmissionKind[kind].of(subject) for kind, _, subject in notes]
+        return [BY_NAME[kind].of(subject) for kind, _, subject in notes]
 
     def _notes(self, mark: str) -> list[str]:
         slots = (self._table[start : start + _SLOT] for start in range(0, _SLOTS * _SLOT, _SLOT))
@@ -108,7 +109,7 @@ class OutsideRecord:
         found = {_DOUBTS[contact]: self.places(contact) for contact in contacts}
         for note in self._notes(_OMITTED):
             kind, _, subject = note.partition(" ")
-            found.setdefault(OmissionKind[kind], []).append(subject)
+            found.setdefault(BY_NAME[kind], []).append(subject)
         return [kind.listing(places[:_NAMED]) for kind, places in found.items() if places]
 
 
@@ -127,7 +128,7 @@ def recording() -> Iterator[OutsideRecord]:
             note_broken([claim], actions)
         note_excused(inner.excused_claims())
         for limit in inner.limits():
-            note_limit(limit.kind, [limit.subject])
+            note_limit(limit.variant, [limit.subject])
 
 
 def current_record() -> OutsideRecord | None:
@@ -144,7 +145,9 @@ def note(contact: Contact, where: str) -> None:
 def note_omission(omission: Omission, where: str = "") -> None:
     """Note something that a run has left open, if a record is being made."""
     if _record is not None:
-        _record.omit(omission.kind, f"{omission.subject} ({where})" if where else omission.subject)
+        _record.omit(
+            omission.variant, f"{omission.subject} ({where})" if where else omission.subject
+        )
 
 
 def note_limit(kind: BaseKind, subjects: Iterable[str]) -> None:

@@ -23,7 +23,7 @@ from quorate.language.semantics import Semantics, WideSemantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition, Trap
 from quorate.language.values.universe import Universe
-from quorate.support.omissions import Omission, OmissionKind, sentences
+from quorate.support.omissions import Omission, OmissionKind, Variant, sentences
 from quorate.traces.claims.disabled import DisabledReason, why_not
 from quorate.traces.claims.lassos import LassoCycle
 from quorate.traces.claims.lifted import LiftedTrace
@@ -515,7 +515,7 @@ class CodeReplay:
             return result
         reason = f"{agree}, and the implementation has no further step that fairness demands"
         unseen = [name for name in trace.variables if not shows_anything(shown.get(name, IGNORE))]
-        doubts = [OmissionKind.HIDDEN_PROGRESS.of(name) for name in unseen]
+        doubts = [Variant.HIDDEN_PROGRESS.of(name) for name in unseen]
         return omitting(changed(result, reason=reason), doubts)
 
     def _forbidden(self, runner: Runner, label: Label) -> Iterator[ProposedStep]:
@@ -598,7 +598,7 @@ class CodeReplay:
         result = self._agreed(Outcome.REPRODUCED, reason)
         parts = (part for name in read for part in runner.compared.hidden.get(name, ()))
         if hidden := ", ".join([*unseen, *sorted(parts)]):
-            return omitting(result, [OmissionKind.HIDDEN_INPUT.of(name, hidden)])
+            return omitting(result, [Variant.HIDDEN_INPUT.of(name, hidden)])
         return result
 
     def _agreed(self, outcome: Outcome, reason: str) -> ReplayResult:

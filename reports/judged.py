@@ -10,7 +10,13 @@ from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises,
 from quorate.harness.evidence.summary import Evidence
 from quorate.harness.judgement import ReplayVerdict
 from quorate.support.limits import Limit, kind_of
-from quorate.support.omissions import CodeLine, Omission, OmissionKind, SourceLine, omission_keys
+from quorate.support.omissions import (
+    CodeLine,
+    Omission,
+    SourceLine,
+    Variant,
+    omission_keys,
+)
 from quorate.support.omissions.acceptances import AcceptedDoubt, with_reasons
 from quorate.support.results import Status, TestedCode, VerdictEnum
 from quorate.support.stopping import status_with, stopping_doubts
@@ -186,7 +192,7 @@ class JobResult:
     def reported_omissions(self) -> tuple[Omission, ...]:
         """The omissions of the verdict, before the manifest has accepted any."""
         if self.is_untested:
-            kind = OmissionKind.UNTESTED_CODE if self.implementation else OmissionKind.NO_INSTANCE
+            kind = Variant.UNTESTED_CODE if self.implementation else Variant.NO_INSTANCE
             return (kind.of(self.reason), *self.further_doubts)
         own = self.evidence.omissions if self.evidence else self.doubts_without_evidence
         return (*own, *self.tested.doubts, *self.further_doubts)

@@ -123,7 +123,11 @@ def _doubt_name(doubt: Omission) -> str:
 def _doubt_rule(doubt: Omission) -> Json:
     name = doubt.kind.name.lower()
     text = {"text": f"A verdict rests on a doubt: {name.replace('_', ' ')}."}
-    rule = {"id": _doubt_name(doubt), "name": name, "help": {"text": doubt.remedy}}
+    rule = {
+        "id": _doubt_name(doubt),
+        "name": name,
+        "help": {"text": doubt.own_remedy or doubt.kind.remedy},
+    }
     return rule | {"shortDescription": text, "fullDescription": {"text": doubt.kind.meaning}}
 
 

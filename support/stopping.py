@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from .omissions import Omission, OmissionClass, OmissionKind
+from .omissions import BaseKind, Omission, OmissionClass, OmissionKind, Variant
 from .results import Status
 
-TIME_KINDS = frozenset({OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK, OmissionKind.CUT_RUNS})
+TIME_KINDS = frozenset({OmissionKind.UNFINISHED_WORK, OmissionKind.CUT_RUNS})
 """The doubts that depend on the machine's speed, and so never stop a pass."""
 _UNREACHED_KINDS = frozenset(
     {
         OmissionKind.UNCRASHED_HOST,
-        OmissionKind.UNPLACED_CRASH,
-        OmissionKind.UNOWNED_STEP,
-        OmissionKind.UNINTERRUPTED,
+        Variant.UNPLACED_CRASH,
+        Variant.UNOWNED_STEP,
+        Variant.UNINTERRUPTED,
         OmissionKind.UNREACHED_WITNESS,
         OmissionKind.CONSTANT_VARIABLE,
     }
@@ -30,12 +30,11 @@ _SUMMARIES = {
 
 def stopping_doubts(omissions: Sequence[Omission], *, is_gate: bool) -> tuple[Omission, ...]:
     """The doubts that keep one result from passing."""
-    excused = TIME_KINDS
+    excused: frozenset[BaseKind] = TIME_KINDS
     if any(omission.kind in TIME_KINDS for omission in omissions):
         excused |= _UNREACHED_KINDS
-    doubts = (
-        one for one in omissions if one.is_doubt and not (one.accepted or one.kind in excused)
-    )
+    unexcused = (one for one in omissions if excused.isdisjoint((one.kind, one.variant)))
+    doubts = (one for one in unexcused if one.is_doubt and not one.accepted)
     return tuple(doubt for doubt in doubts if is_gate or doubt.class_ is not OmissionClass.HIDDEN)
 
 

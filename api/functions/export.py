@@ -17,7 +17,7 @@ from quorate.language.ir.types import INT
 from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.support.errors import UsageError
 from quorate.support.files import write_whole
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.passwords import without_passwords
 from quorate.support.results import CommandResult, Status
 from quorate.traces.display.mermaid import mermaid
@@ -203,7 +203,7 @@ def _unbounded(instance: Instance, settings: CheckSettings) -> Iterator[Omission
             break
     if found.reason:
         text = "collections without at_most(...) have the sizes of an incomplete search"
-        yield OmissionKind.GUESSED_SIZES.of(text)
+        yield Variant.GUESSED_SIZES.of(text)
 
 
 def _notes(model: Model) -> Mapping[str, str]:

@@ -107,7 +107,7 @@ def _unneeded(manifest: Manifest, jobs: Sequence[JobResult]) -> Iterator[Accepte
             omission
             for job in own
             for omission in job.reported_omissions
-            if omission.kind.name.lower() == entry.kind and is_needed(omission)
+            if entry.names(omission) and is_needed(omission)
         ]
         met = {subject for doubt in doubts for subject in spellings(doubt.subject, *doubt.subjects)}
         if unmet := tuple(subject for subject in entry.subjects if subject not in met):

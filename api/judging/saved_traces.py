@@ -12,7 +12,7 @@ from quorate.harness.repairs import shows_mistake
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import FlawVerdict
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.itf.document import read_document
 from quorate.traces.trace import TraceMeta
 
@@ -76,7 +76,7 @@ def saved_results(
     for case, result in zip(cases, results, strict=True):
         is_unanswered = result.verdict is Verdict.INCONCLUSIVE and not result.interrupted
         if is_unanswered and is_late:
-            yield _only_doubted(result, OmissionKind.UNTESTED_WORK.of(str(case.trace)))
+            yield _only_doubted(result, Variant.UNTESTED_WORK.of(str(case.trace)))
         elif is_unanswered or result.problem:
             detail = f"{case.trace} has no verdict: {result.problem or result.reason}"
             claim = case.entry.violates or ""

@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate.checkers.code.interleaving import Interleaving, interleave
 from quorate.checkers.code.interleaving.result import SavedSchedule
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, Variant
 
 from ..observer import doing, progress_meter
 
@@ -58,7 +58,7 @@ def judge_schedules(
     kind, reason = _classified(found, assumption_of(found))
     omissions = found.omissions
     if kind == NOTHING and found.schedules == 1 and share is not None and saved is None:
-        omissions += (OmissionKind.UNDELAYED_TEST.of(),)
+        omissions += (Variant.UNDELAYED_TEST.of(),)
     return ScheduleJudgement(found, kind, reason, omissions)
 
 

@@ -77,7 +77,6 @@ STEP_LIMIT = 10.0
 _SAVED = 8  # failures that run before a campaign
 _CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
-_LATE = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
 _SMALL_PASS = replace(
     OmissionKind.OUT_OF_SCOPE.of("the runs after the small pass", cause=Cause.CHOSEN),
     own_remedy="leave out --quick",
@@ -195,7 +194,9 @@ class ConformRequest:
         else:
             remedy = _HIGHER_SETTING.format(counted(seconds, "second"))
         return tuple(
-            replace(omission, own_remedy=remedy) if omission.kind in _LATE else omission
+            replace(omission, own_remedy=remedy)
+            if omission.kind is OmissionKind.UNFINISHED_WORK
+            else omission
             for omission in omissions
         )
 

@@ -30,7 +30,7 @@ from quorate.language.obstacles import obstacles_of
 from quorate.language.outline import SLOWER
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.trace import Trace, stored
 
 from ..catalog.locations import located
@@ -251,7 +251,7 @@ def require_same(
         needs = "this command needs the spec compiled, and compiled code differs from CPython"
         raise UsageError(f"{needs}: {opinion.difference}")
     if opinion.store:
-        return () if is_unaffected() else (OmissionKind.UNSAFE_STORE.of(opinion.store),)
+        return () if is_unaffected() else (Variant.UNSAFE_STORE.of(opinion.store),)
     return located(model, opinion.doubts())
 
 
@@ -259,7 +259,7 @@ def doubts_along(model: Model, instance: Instance, trace: Trace) -> list[Omissio
     """The doubts that CPython has a run. States alone do not tell which objects are shared."""
     shared = may_differ(instance) if instance.compiled else []
     if not (shared and budget()):
-        return OmissionKind.SHARED_OBJECT.each(shared)
+        return Variant.SHARED_OBJECT.each(shared)
     python = partial(under_python, model, stored(instance.parameters), instance.flaws)
     opinion = BackgroundCrossCheck(instance, python, (), 0).along([trace])
     why = opinion.difference or opinion.obstacle

@@ -15,7 +15,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.model import Model
@@ -158,7 +158,7 @@ class InstanceChooser:
         most = int(min(most, self.max_states or math.inf))
         if self._least_states(settings) > most or not most:
             return None
-        late = OmissionKind.UNTESTED_WORK.of(f"transitions of {name}")
+        late = Variant.UNTESTED_WORK.of(f"transitions of {name}")
         if self._deadline.is_over:
             self.omissions[name] = late
             return None

@@ -26,7 +26,7 @@ from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.harness.servers.leases import expecting_writes
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.omissions.lists import has_interrupt
 
 from ..plugin import doubt_properties, from_root
@@ -285,7 +285,7 @@ def _shortfall(found: Interleaving, options: dict[str, Any]) -> list[Omission]:
     seconds = options.get("share", options.get("time_limit", TIME_LIMIT))
     if wanted is None or found.schedules >= wanted or found.seconds < seconds:
         return []
-    return [OmissionKind.FEWER_SCHEDULES.of(f"{found.schedules:,} of {wanted:,}")]
+    return [Variant.FEWER_SCHEDULES.of(f"{found.schedules:,} of {wanted:,}")]
 
 
 def _about_delays(judged: ScheduleJudgement) -> list[str]:

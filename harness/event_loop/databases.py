@@ -11,7 +11,7 @@ from functools import cache, partial
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 
 from .resources import Point, PointKind, Resource, RunProfile
 from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
@@ -194,7 +194,7 @@ class SqliteDatabases(Resource):
 
     def doubts(self, *, power_loss: bool) -> list[Omission]:
         """See `Resource`."""
-        found = OmissionKind.UNSEEN_WRITE.each(self._unseen)
+        found = Variant.UNSEEN_WRITE.each(self._unseen)
         if power_loss:
             found += OmissionKind.UNSYNCED_COMMIT.each(self._unsynced)
         return found

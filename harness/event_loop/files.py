@@ -15,7 +15,7 @@ from functools import partial
 from pathlib import PurePath
 from typing import Any, NamedTuple
 
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 
 from .disk import Change, Disk, Entry, Inode, Naming, Place, Write, path_of
@@ -94,7 +94,7 @@ class FileWatcher(Resource):
         """See `Resource`."""
         with unscheduled():
             self.disk.verify_all()
-        kind = OmissionKind.UNFOLLOWED_WRITE if power_loss else OmissionKind.UNSEEN_WRITE
+        kind = Variant.UNFOLLOWED_WRITE if power_loss else Variant.UNSEEN_WRITE
         found = kind.each(self.omissions())
         if power_loss and self.has_written and not self.tries_zeros:
             found.append(OmissionKind.NO_ZEROS.of("`zeros = True` in the adapter"))

@@ -18,7 +18,7 @@ from typing import IO, Any
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, Variant
 from quorate.support.programs import SupervisedProcess, scratch_folder
 from quorate.support.system import processor_seconds_below
 
@@ -165,7 +165,7 @@ class Launcher:
                 return self.take(watched=True)
             except Unwatchable as reason:
                 self._is_unwatchable = True
-                doubt = OmissionKind.UNFOLLOWED_WRITE.of(f"none can be watched, as {reason}")
+                doubt = Variant.UNFOLLOWED_WRITE.of(f"none can be watched, as {reason}")
                 self.file_doubts[replace(doubt, own_remedy=ON_LINUX)] = None
         return self.take()
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from quorate.support.files import from_here
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.omissions.places import SourceLine
 
 from ..ir.analysis.guarded_parameters import drawn_from, required_source
@@ -85,7 +85,7 @@ class TlaModule:
 
     def omissions(self) -> Iterator[Omission]:
         """The reasons why TLC's verdict on the first configuration may not be that of the spec."""
-        yield from OmissionKind.PARTIAL_FAIRNESS.each(self.warnings)
+        yield from Variant.PARTIAL_FAIRNESS.each(self.warnings)
         yield from OmissionKind.OTHER_FAIRNESS.each(f"{stem}.cfg" for stem in self.further)
         yield from OmissionKind.UNEXPORTED_CLAIM.each(self.left_out)
         by_place: dict[SourceLine | None, set[int]] = {}

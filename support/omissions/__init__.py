@@ -2,7 +2,7 @@
 
 from ..limits import Cause
 from .classes import OmissionClass
-from .kinds import INTERRUPTION, OmissionKind
+from .kinds import INTERRUPTION, OmissionKind, Variant
 from .lists import (
     as_limits,
     collected,
@@ -29,6 +29,7 @@ __all__ = [
     "OmissionClass",
     "OmissionKind",
     "SourceLine",
+    "Variant",
     "as_limits",
     "collected",
     "doubt_lines",

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from ..errors import UsageError
 from ..suggestions import unknown
 from .classes import OmissionClass
-from .kinds import OmissionKind
+from .kinds import BY_NAME, OmissionKind
 from .omission import Omission
 
 ACCEPTED_DOUBTS = "accepted_doubts"
@@ -42,7 +42,7 @@ class AcceptedDoubt:
 
     def validate(self) -> None:
         """Raise UsageError unless the kind can be accepted, and there is a reason."""
-        kinds = {kind.name.lower(): kind for kind in OmissionKind}
+        kinds = {name.lower(): kind for name, kind in BY_NAME.items()}
         kind = kinds.get(self.kind)
         if kind is None and self.kind not in _RETIRED_KINDS:
             error = unknown("doubt", self.kind, ACCEPTABLE_KINDS, only_close=True)
@@ -60,9 +60,13 @@ class AcceptedDoubt:
             return not implementation and instance in self.instances
         return self.implementation in ("", implementation)
 
+    def names(self, omission: Omission) -> bool:
+        """True if it names the omission's kind, or its variant of that kind."""
+        return self.kind in (omission.kind.name.lower(), omission.variant.name.lower())
+
     def covers(self, omission: Omission, subject: str) -> bool:
         """True if it names the omission's kind and one of its subjects."""
-        if omission.kind.name.lower() != self.kind:
+        if not self.names(omission):
             return False
         return not self.subjects or not spellings(subject, omission.subject).isdisjoint(
             self.subjects
@@ -79,10 +83,12 @@ def entries_for(doubts: Iterable[Omission], implementation: str = "") -> list[Ac
     """The narrowest entries that would accept some doubts. They lack reasons."""
     subjects: dict[str, dict[str, None]] = {}
     for doubt in doubts:
-        lasting = map(without_lines, filter(None, doubt.subjects))
+        lasting = map(without_lines, doubt.subjects)
         subjects.setdefault(doubt.kind.name.lower(), {}).update(dict.fromkeys(lasting))
+    # Only an entry without subjects covers a doubt that has none.
     return [
-        AcceptedDoubt(kind, "", tuple(names), implementation) for kind, names in subjects.items()
+        AcceptedDoubt(kind, "", () if "" in names else tuple(names), implementation)
+        for kind, names in subjects.items()
     ]
 
 
@@ -141,7 +147,7 @@ def with_present_lines(
     }
     present: set[str] = set()
     for omission in omissions:
-        if omission.kind.name.lower() == entry.kind:
+        if entry.names(omission):
             present.update((omission.subject, *omission.subjects))
     moved = moved_subjects(accepted, present)
     return replace(entry, subjects=tuple(moved.get(subject, subject) for subject in entry.subjects))

@@ -6,6 +6,7 @@ from enum import auto
 
 from ..limits import INTERRUPTED
 from .omission import BaseKind
+from .table import RECORDS
 
 
 class OmissionKind(BaseKind):
@@ -59,7 +60,7 @@ class OmissionKind(BaseKind):
     POOR_SAMPLE = auto()
     NO_CLAIM = auto()
     NO_STEP = auto()
-    NO_INSTANCE = auto()
+    MISSING_INSTANCE = auto()
     EMPTY_CLAIM = auto()
     UNKNOWN_FAIR_RUN = auto()
     UNJUDGED_PROPERTY = auto()
@@ -68,9 +69,7 @@ class OmissionKind(BaseKind):
     NO_SOURCE = auto()
     VALUE_IDENTITY = auto()
     UNPROVED_SAFETY = auto()
-    SHARED_OBJECT = auto()
-    SHARED_IN_OTHER_SIZES = auto()
-    UNSAFE_STORE = auto()
+    ALIASED_OBJECT = auto()
     UNCONFIRMED = auto()
 
     # Of code that is compared with a spec
@@ -96,9 +95,7 @@ class OmissionKind(BaseKind):
     SEQUENTIAL_FAILURE = auto()
     EARLY_STEP = auto()
     UNJUDGED_OVERLAP = auto()
-    CUT_SHORT = auto()
-    UNTESTED_WORK = auto()
-    UNTESTED_CODE = auto()
+    UNFINISHED_WORK = auto()
     UNSELECTED_STAGE = auto()
     UNDRIVEN_INSTANCE = auto()
     UNSTARTED_INSTANCE = auto()
@@ -114,36 +111,28 @@ class OmissionKind(BaseKind):
     UNSTRUCK_STEP = auto()
     HALF_STEP = auto()
     EXCUSED_WRITE = auto()
-    UNSPLIT_CALL = auto()
-    UNHEARD_REPLY = auto()
-    UNSPLIT_WAIT = auto()
-    UNSEEN_WRITE = auto()
     UNSYNCED_COMMIT = auto()
     NO_ZEROS = auto()
     INFERRED_NODE = auto()
-    UNOWNED_STEP = auto()
-    SKIPPED_POINT = auto()
     TOO_MANY_POINTS = auto()
     HOSTLESS_WORK = auto()
     UNCRASHED_HOST = auto()
-    UNINTERRUPTED = auto()
-    BLOCKING_REQUEST = auto()
+    UNTESTED_RACE = auto()
     UNRUN_STAGE = auto()
     OPEN_TRANSACTION = auto()
-    UNPLACED_CRASH = auto()
+    UNDECLARED_HOSTS = auto()
     UNDRIVEN_ACTION = auto()
     UNDECIDED_STEP = auto()
     UNREFUSED_ACTION = auto()
     PARTIAL_REFUSAL = auto()
     HIDDEN_STATE = auto()
-    HIDDEN_INPUT = auto()
+    UNSHOWN_STATE = auto()
     NOTHING_REPLAYED = auto()
     UNREACHED_FLAW = auto()
     UNCLEARED_TRACE = auto()
     UNUSABLE_TRACE = auto()
     WRONG_RESULT = auto()
     UNCOMPARED_RESULT = auto()
-    HIDDEN_PROGRESS = auto()
     UNCOMPARED_EFFECT = auto()
     PENDING_WORK = auto()
     STORED_EXCEPTION = auto()
@@ -159,7 +148,6 @@ class OmissionKind(BaseKind):
     NO_CRASH_KIND = auto()
     FIXED_SIZE = auto()
     ONE_KEY = auto()
-    DROPPED_KEY_RUNS = auto()
     UNSHARED_STEP = auto()
     FULL = auto()
     NO_LOSS = auto()
@@ -175,22 +163,19 @@ class OmissionKind(BaseKind):
     CUT_LOG = auto()
     LONG_LOG = auto()
     CUT_LINE = auto()
-    GUESSED_ORDER = auto()
+    UNCERTAIN_ORDER = auto()
     UNREAD_ARGUMENT = auto()
     UNCOMPARED_ANSWER = auto()
     MIXED_TYPES = auto()
-    MIXED_TIMES = auto()
     SHARED_PROCESS = auto()
-    NO_WRITE_READ = auto()
     UNSEEN_VERSIONS = auto()
     UNREAD_FIELD = auto()
-    NO_TIME = auto()
     EQUAL_TIMES = auto()
     OWN_ORDER = auto()
     SEPARATE_FILES = auto()
     NO_ANSWER = auto()
     NO_VALUES = auto()
-    NO_EFFECT_SEEN = auto()
+    UNOBSERVED_WRITES = auto()
 
     # Of free nodes
     UNREPORTED_VARIABLE = auto()
@@ -224,26 +209,19 @@ class OmissionKind(BaseKind):
     TIMED_OUT_RUNS = auto()
     CUT_RUNS = auto()
     ESCAPED_RUNS = auto()
-    CANCELLED_RUNS = auto()
-    DISCONNECTED_RUNS = auto()
+    UNCAUGHT_FAULT = auto()
     SPARED_SETUP = auto()
     UNCUT_SERVER = auto()
-    OWN_THREAD = auto()
     THREAD_SWITCHES = auto()
     BRIEF_MAIN_DELAY = auto()
     UNFINISHED_THREAD = auto()
     UNUSED_LIBRARY = auto()
-    UNFOLLOWED_WRITE = auto()
-    REFUSED_CONNECTION = auto()
-    UNREACHED_SERVER = auto()
+    UNWATCHED_WRITE = auto()
+    MISSING_SERVER = auto()
     OUTSIDE_SERVER = auto()
     UNCONTROLLED_SERVER = auto()
     WRITTEN_OUTSIDE_RUNS = auto()
-    OLDER_CONNECTION = auto()
-    KEPT_SCHEMA = auto()
-    DATED_ROWS = auto()
     KEPT_DATABASE = auto()
-    SERVER_TIMING = auto()
     REAL_DATE = auto()
     UNDIVIDED_REQUEST = auto()
     UNDIVIDED_TRANSACTION = auto()
@@ -253,11 +231,9 @@ class OmissionKind(BaseKind):
     UNDIVIDED_SCRIPT = auto()
     PROMPT_MESSAGES = auto()
     EARLIER_RUN = auto()
-    SLOWED_POLLING = auto()
     BLOCKED_CALL = auto()
     UNREAD_EXCEPTION = auto()
-    UNDELAYED_TEST = auto()
-    FEWER_SCHEDULES = auto()
+    TOO_FEW_SCHEDULES = auto()
     ONE_SCHEDULE = auto()
     UNSEEN_CHANGE = auto()
     STALE_SCHEDULE = auto()
@@ -269,11 +245,9 @@ class OmissionKind(BaseKind):
     UNSHRUNK_FAILURE = auto()
 
     # Of runs under faults
-    UNSTRUCK_FAULT = auto()
-    HARMLESS_FAULT = auto()
+    INEFFECTIVE_FAULT = auto()
     BYPASSED_LINK = auto()
     UNSTEERED_TRACE = auto()
-    UNUSED_LINK = auto()
     DATAGRAM_FAULTS = auto()
     UNMATCHED_PATTERN = auto()
     RARE_OPERATION = auto()
@@ -290,8 +264,7 @@ class OmissionKind(BaseKind):
     UNCOMPILED = auto()
     NO_FIGURE = auto()
     FELT_BOUND = auto()
-    GUESSED_BUDGET = auto()
-    GUESSED_DAMAGE = auto()
+    ASSUMED_BUDGET = auto()
     UNCOUNTED_COPIES = auto()
     NO_DURATION = auto()
     IDLE_FAULT = auto()
@@ -313,10 +286,85 @@ class OmissionKind(BaseKind):
     UNTRIED_VERSION = auto()
     UNEXPORTED_CLAIM = auto()
     OTHER_FAIRNESS = auto()
-    PARTIAL_FAIRNESS = auto()
-    GUESSED_SIZES = auto()
+    PARTIAL_EXPORT = auto()
     LARGE_NUMBER = auto()
     HIDDEN_FLAW = auto()
 
 
+class Variant(BaseKind):
+    """The cases of a kind that have their own sentence, and perhaps a narrower remedy or cause.
+
+    Results name only the kind. A stored acceptance may name a variant, and then covers no other,
+    so these names must stay.
+    """
+
+    CUT_SHORT = auto()
+    UNTESTED_WORK = auto()
+
+    UNDELAYED_TEST = auto()
+    FEWER_SCHEDULES = auto()
+
+    NO_INSTANCE = auto()
+    UNTESTED_CODE = auto()
+
+    NO_EFFECT_SEEN = auto()
+    NO_WRITE_READ = auto()
+
+    UNSTRUCK_FAULT = auto()
+    HARMLESS_FAULT = auto()
+    UNUSED_LINK = auto()
+
+    SHARED_OBJECT = auto()
+    SHARED_IN_OTHER_SIZES = auto()
+    UNSAFE_STORE = auto()
+
+    UNPLACED_CRASH = auto()
+    UNOWNED_STEP = auto()
+    SKIPPED_POINT = auto()
+    UNSPLIT_CALL = auto()
+    UNSPLIT_WAIT = auto()
+    UNHEARD_REPLY = auto()
+
+    UNINTERRUPTED = auto()
+    BLOCKING_REQUEST = auto()
+    OWN_THREAD = auto()
+
+    UNFOLLOWED_WRITE = auto()
+    UNSEEN_WRITE = auto()
+
+    UNREACHED_SERVER = auto()
+    REFUSED_CONNECTION = auto()
+
+    DISCONNECTED_RUNS = auto()
+    CANCELLED_RUNS = auto()
+
+    HIDDEN_INPUT = auto()
+    HIDDEN_PROGRESS = auto()
+
+    GUESSED_ORDER = auto()
+    MIXED_TIMES = auto()
+    NO_TIME = auto()
+
+    GUESSED_BUDGET = auto()
+    GUESSED_DAMAGE = auto()
+
+    GUESSED_SIZES = auto()
+    PARTIAL_FAIRNESS = auto()
+
+    DROPPED_KEY_RUNS = auto()
+
+    OLDER_CONNECTION = auto()
+    KEPT_SCHEMA = auto()
+    DATED_ROWS = auto()
+    SERVER_TIMING = auto()
+    SLOWED_POLLING = auto()
+
+    @property
+    def kind(self) -> OmissionKind:
+        """The kind whose record lists it."""
+        return OmissionKind[RECORDS[self.name].variant_of]
+
+
+BY_NAME: dict[str, BaseKind] = {one.name: one for one in (*OmissionKind, *Variant)}
+"""All kinds and variants."""
 INTERRUPTION = OmissionKind.STOPPED.of(INTERRUPTED)

@@ -74,7 +74,7 @@ def merged(omissions: Iterable[Omission]) -> list[Omission]:
     """
     groups: dict[tuple[Omission, Cause], list[Omission]] = {}
     for one in dict.fromkeys(omissions):
-        is_listed = one.kind.template != "{}" and not one.detail
+        is_listed = one.variant.template != "{}" and not one.detail
         key = replace(one, subject="", place=None) if is_listed else one
         groups.setdefault((key, one.cause), []).append(one)
     found = []

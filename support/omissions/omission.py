@@ -15,7 +15,7 @@ _SHORT = 45  # characters
 
 
 class BaseKind(Enum):
-    """The methods of `OmissionKind`, which has all members."""
+    """The methods of `OmissionKind` and `Variant`, which have the members."""
 
     def __init__(self, _number: int) -> None:
         record = RECORDS[self.name]
@@ -26,6 +26,11 @@ class BaseKind(Enum):
         self.remedy = record.remedy
         self.class_ = record.class_
         self.is_doubt = record.class_ is not OmissionClass.INFORMATION
+
+    @property
+    def kind(self) -> BaseKind:
+        """The kind that results name."""
+        return self
 
     def of(
         self,
@@ -56,10 +61,10 @@ class Omission:
     files. In a result of several runs, `scope` names those that it is true of. If the subject is a
     list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
     `accepted` is the reason with which a manifest accepts a doubt. `own_remedy` and `own_cause`
-    replace those of its kind.
+    replace those of its kind. `variant` is the case of its kind, or else the kind itself.
     """
 
-    kind: BaseKind
+    variant: BaseKind
     is_doubt: bool
     subject: str = ""
     detail: str = ""
@@ -72,6 +77,11 @@ class Omission:
     own_cause: Cause | None = field(default=None, compare=False, repr=False)
 
     @property
+    def kind(self) -> BaseKind:
+        """Its `OmissionKind`."""
+        return self.variant.kind
+
+    @property
     def class_(self) -> OmissionClass:
         """The class of its kind, or information where it cannot turn the verdict."""
         return self.kind.class_ if self.is_doubt else OmissionClass.INFORMATION
@@ -79,7 +89,7 @@ class Omission:
     @property
     def cause(self) -> Cause:
         """The reason why the result leaves it out."""
-        return self.own_cause or self.kind.cause
+        return self.own_cause or self.variant.cause
 
     @property
     def subjects(self) -> tuple[str, ...]:
@@ -89,10 +99,10 @@ class Omission:
     @property
     def remedy(self) -> str:
         """The step that would close it."""
-        return self.own_remedy or self.kind.remedy
+        return self.own_remedy or self.variant.remedy
 
     def __str__(self) -> str:
-        parts = self.scope, self.kind.template.format(self.subject), self.detail
+        parts = self.scope, self.variant.template.format(self.subject), self.detail
         text = ": ".join(filter(None, parts))
         if self.steps:
             text += f", so mistakes in {', '.join(self.steps)} may go unseen"
@@ -101,6 +111,6 @@ class Omission:
     @property
     def brief(self) -> str:
         """Its text, without a long list or detail."""
-        if not self.kind.short or len(str(self)) <= _SHORT:
+        if not self.variant.short or len(str(self)) <= _SHORT:
             return str(self)
-        return self.kind.short.format(self.subject)
+        return self.variant.short.format(self.subject)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -13,18 +14,20 @@ from .classes import OmissionClass
 
 @dataclass(frozen=True)
 class KindRecord:
-    """All that is said about one kind of omission."""
+    """All that is said about one kind of omission, or one of its variants."""
 
     cause: Cause
-    text: str
-    """The words around the subject, which stands at `{}`."""
     meaning: str
     """The explanation in the manual and in SARIF."""
     remedy: str
+    text: str = "{}"
+    """The words around the subject, which stands at `{}`."""
     short: str = ""
     """The words that replace a long text in a terminal without `-v`."""
     class_: OmissionClass = OmissionClass.INFORMATION
     """The key `class`, which says what it does to the status."""
+    variant_of: str = ""
+    """The kind under whose key `variants` it stands, and from which it takes the keys it lacks."""
 
 
 def _record(keys: dict[str, Any]) -> KindRecord:
@@ -33,9 +36,18 @@ def _record(keys: dict[str, Any]) -> KindRecord:
     return KindRecord(**fields, class_=class_)
 
 
+def _records(name: str, keys: dict[str, Any]) -> Iterator[tuple[str, KindRecord]]:
+    """The record of a kind, and those of its variants."""
+    variants = keys.pop("variants", {})
+    yield name, _record(keys)
+    for variant, own in variants.items():
+        yield variant.upper(), _record(keys | own | {"variant_of": name})
+
+
 _FOLDER = Path(__file__).with_name("records")
 RECORDS = {
-    name.upper(): _record(keys)
+    name: record
     for file in sorted(_FOLDER.glob("*.toml"))
-    for name, keys in toml.read(file).value.items()
+    for kind, keys in toml.read(file).value.items()
+    for name, record in _records(kind.upper(), keys)
 }

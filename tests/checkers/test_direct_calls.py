@@ -217,13 +217,13 @@ def test_a_search_with_a_checkpoint_is_confirmed_too(tmp_path):
 
 def test_a_store_is_a_doubt_if_cpython_reaches_a_limit():
     result = explore(instantiate(Late), max_depth=4)
-    assert doubts(result.omissions) == [OmissionKind.UNSAFE_STORE]
+    assert doubts(result.omissions) == [OmissionKind.ALIASED_OBJECT]
     assert "quorate.api.check" in " ".join(result.not_checked)
 
 
 def test_a_store_is_a_doubt_without_a_second_opinion(monkeypatch):
     monkeypatch.setenv("QUORATE_CONFIRM", "none")
-    assert OmissionKind.SHARED_OBJECT in doubts(explore(instantiate(Mirror)).omissions)
+    assert OmissionKind.ALIASED_OBJECT in doubts(explore(instantiate(Mirror)).omissions)
 
 
 def test_a_check_that_says_little_has_a_doubt():

@@ -22,7 +22,7 @@ from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.cli.explore_server.server import ExploreServer
 from quorate.cli.explore_server.session import ExploreSession
 from quorate.cli.terminal import screen
-from quorate.support.omissions import Cause, OmissionKind, omission_keys
+from quorate.support.omissions import Cause, OmissionKind, Variant, omission_keys
 from quorate.support.results import CommandResult
 from quorate.tests.depth import quick_cases
 from quorate.traces import Trace, TraceMeta, itf
@@ -96,7 +96,7 @@ parameters = {}
 name = "code"
 adapter = "shelf:Adapter"
 """
-SHARED = {("shared_object", "items"), ("shared_object", "saved")}
+SHARED = {("aliased_object", "items"), ("aliased_object", "saved")}
 OF_SPEC = {*SHARED, ("untaken_action", "overflow")}
 HIDDEN = {("hidden_state", "saved")}
 OF_CODE = {*SHARED, *HIDDEN, ("undriven_action", "overflow")}
@@ -166,15 +166,15 @@ SCENARIOS = {
     "validate": ("log --model shelf.py", {*SHARED, ("unlogged_state", "saved")}, a_log),
     "histories": (
         "history --model register --drop-cut-line",
-        {("cut_line", "3"), ("no_effect_seen", "")},
+        {("cut_line", "3"), ("unobserved_writes", "")},
         a_cut_history,
     ),
     "interleave": (
         "program.py:main --fault reset --schedules 3 --time-limit 600 --workers 1",
-        {("unstruck_fault", "reset")},
+        {("ineffective_fault", "reset")},
         a_program,
     ),
-    "stress": ("raft --faults crash", {("unstruck_fault", "crash")}, a_run_without_faults),
+    "stress": ("raft --faults crash", {("ineffective_fault", "crash")}, a_run_without_faults),
     "measure": ("shelf.py --rates rates.toml --reach saved_is_older", SHARED, some_rates),
     "mutate": ("shelf", {*SHARED, ("no_mutant", "")}, no_mutants),
     "review": ("shelf --time-limit 600", SHARED, None),
@@ -215,21 +215,27 @@ def write_project(prepare):
     return (prepare and prepare()) or {}
 
 
+def wordings(name):
+    """The variants of a kind, and the kind itself unless it has no sentence of its own."""
+    kind = OmissionKind[name.upper()]
+    variants = [one for one in Variant if one.kind is kind]
+    return variants if variants and kind.template == "{}" else [kind, *variants]
+
+
 def unshown(doubts, text):
     """The doubts that a text does not tell: with their own words, and perhaps further subjects."""
 
     def is_shown(kind, subject):
-        before, _, after = map(re.escape, OmissionKind[kind.upper()].template.partition("{}"))
+        before, _, after = map(re.escape, kind.template.partition("{}"))
         return re.search(rf"doubt: .*{before}[^;\n]*{re.escape(subject)}[^;\n]*{after}", text)
 
-    return {one for one in doubts if not is_shown(*one)}
+    return {one for one in doubts if not any(is_shown(kind, one[1]) for kind in wordings(one[0]))}
 
 
 def unlisted(omissions, text, *, brief=False):
     """The entries of the JSON that no line of a text has, with their words and their cause."""
 
-    def is_listed(omission):
-        kind = OmissionKind[omission["kind"].upper()]
+    def is_listed(omission, kind):
         words = [*kind.template.split("{}"), omission["subject"]]
         if brief and kind.short:
             words = [kind.short.format(omission["subject"])]
@@ -237,7 +243,11 @@ def unlisted(omissions, text, *, brief=False):
         lines = text.replace("`", "").splitlines()
         return any(all(word.replace("`", "") in line for word in words) for line in lines)
 
-    return [omission["text"] for omission in omissions if not is_listed(omission)]
+    return [
+        one["text"]
+        for one in omissions
+        if not any(is_listed(one, kind) for kind in wordings(one["kind"]))
+    ]
 
 
 def whole_text(option, text):
@@ -511,7 +521,7 @@ def test_a_cached_verdict_on_code_keeps_no_second_opinion_of_another_effort(quor
     for effort in ("all", "none"):
         monkeypatch.setenv("QUORATE_CONFIRM", effort)
         (code,) = quorate("ci", "--json", "-").json["implementations"]
-        assert ("shared_object" in kinds_of(code["result"])) == (effort == "none")
+        assert ("aliased_object" in kinds_of(code["result"])) == (effort == "none")
 
 
 def write_false_counterexample():
@@ -527,11 +537,11 @@ def test_a_counterexample_that_cpython_has_not_seen_keeps_the_doubt_about_sharin
     write_false_counterexample()
     assert quorate("check", "shelf.py", "--confirm", "all").status == 0
     found = quorate("check", "shelf.py", "--json", "-").json
-    assert (found["verdict"], kinds_of(found)) == ("violated", {"shared_object"})
+    assert (found["verdict"], kinds_of(found)) == ("violated", {"aliased_object"})
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("effort", "kind"), [("none", "shared_object"), ("all", "unconfirmed")])
+@pytest.mark.parametrize(("effort", "kind"), [("none", "aliased_object"), ("all", "unconfirmed")])
 def test_a_replay_on_the_spec_doubts_a_run_of_compiled_code(quorate, monkeypatch, effort, kind):
     write_false_counterexample()
     quorate("check", "shelf.py")

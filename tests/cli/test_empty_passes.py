@@ -84,17 +84,17 @@ def doubts(quorate):
     ("model", "rows", "expected"),
     [
         ("key-value", ["put,k,,", "get,k,,"], ["no_values"]),
-        ("key-value", ["put,k,1,", "put,k,2,"], ["no_effect_seen"]),
-        ("key-value", ["put,k,1,", "get,other,,"], ["no_effect_seen"]),
-        ("key-value", ["get,k,,", "put,k,1,"], ["no_effect_seen"]),
+        ("key-value", ["put,k,1,", "put,k,2,"], ["unobserved_writes"]),
+        ("key-value", ["put,k,1,", "get,other,,"], ["unobserved_writes"]),
+        ("key-value", ["get,k,,", "put,k,1,"], ["unobserved_writes"]),
         ("key-value", ["put,k,1,", "get,k,,1"], []),
-        ("queue", ["enqueue,k,1,"], ["no_effect_seen"]),
+        ("queue", ["enqueue,k,1,"], ["unobserved_writes"]),
         ("queue", ["enqueue,k,1,", "dequeue,k,,1"], []),
-        ("counter", ["add,k,1,"], ["no_effect_seen"]),
-        ("set", ["add,k,1,"], ["no_effect_seen"]),
-        ("lock", ["acquire,k,,"], ["no_effect_seen"]),
+        ("counter", ["add,k,1,"], ["unobserved_writes"]),
+        ("set", ["add,k,1,"], ["unobserved_writes"]),
+        ("lock", ["acquire,k,,"], ["unobserved_writes"]),
         ("lock", ["acquire,k,,", "release,k,,"], []),
-        ("counts.py:Count", ["add,,,"], ["no_effect_seen"]),
+        ("counts.py:Count", ["add,,,"], ["unobserved_writes"]),
     ],
 )
 def test_a_history_in_which_no_answer_depends_on_another(doubts, model, rows, expected):
@@ -139,15 +139,15 @@ def test_a_manifest_without_instances_among_others(doubts, quorate):
     write(Path(), "b.manifest.toml", model.format("Idle"))
     settings = '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n'
     write(Path(), "pyproject.toml", settings)
-    assert doubts("ci", "--junit", "u", "--sarif", "s", "--markdown", "m") == ["no_instance"]
+    assert doubts("ci", "--junit", "u", "--sarif", "s", "--markdown", "m") == ["missing_instance"]
     write(Path(), "pyproject.toml", f"{settings}strict = true\n")
     strict = quorate("ci", "--junit", "u", "--sarif", "s", "--markdown", "m")
     assert strict.status == 3
     assert "1 model inconclusive" in strict.out
     assert quorate("report", "--trials", 0).status == 3
-    accepted = '[[accepted_doubts]]\nkind = "no_instance"\nbecause = "It is only for logs."\n'
+    accepted = '[[accepted_doubts]]\nkind = "missing_instance"\nbecause = "It is only for logs."\n'
     write(Path(), "b.manifest.toml", model.format("Idle") + accepted)
-    assert doubts("ci") == ["no_instance"]
+    assert doubts("ci") == ["missing_instance"]
 
 
 @pytest.mark.slow

@@ -7,11 +7,13 @@ from quorate.support.omissions import (
     Cause,
     OmissionKind,
     SourceLine,
+    Variant,
     doubt_lines,
     limit_lines,
     merged,
     sentences,
 )
+from quorate.support.omissions.kinds import BY_NAME
 from quorate.support.omissions.lists import stopped
 from quorate.support.omissions.table import RECORDS
 
@@ -68,8 +70,10 @@ def test_the_cause_decides_the_order_and_the_form():
 
 
 def test_the_kinds_of_doubt_do_not_grow():
-    assert sum(kind.is_doubt for kind in OmissionKind) <= 176
+    assert sum(kind.is_doubt for kind in OmissionKind) <= 124
 
 
 def test_each_record_has_its_kind():
-    assert RECORDS.keys() == OmissionKind.__members__.keys()
+    assert RECORDS.keys() == BY_NAME.keys()
+    assert len(BY_NAME) == len(OmissionKind) + len(Variant)
+    assert all(one.class_ is one.kind.class_ for one in Variant)

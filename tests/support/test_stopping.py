@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from quorate.support.omissions import OmissionKind, as_limits
+from quorate.support.omissions import OmissionKind, Variant, as_limits
 from quorate.support.stopping import status_with, stopping_doubts, stopping_reason
 
 BUG = OmissionKind.MISSING_GUARD.of("`book`")
@@ -39,7 +39,7 @@ def test_an_accepted_doubt_stops_nothing():
 
 
 def test_a_lack_of_time_excuses_nothing_that_was_seen():
-    late = OmissionKind.CUT_SHORT.of("guards")
+    late = Variant.CUT_SHORT.of("guards")
     assert statuses(late) == (0, 0)
     assert statuses(late, FAILURE) == (3, 3)
 

@@ -96,9 +96,11 @@ class ModuleRunner:
 
     def _with_all_omissions(self, result: CheckResult) -> CheckResult:
         """The engine's result with the omissions that `check` would add."""
-        known = {(omission.kind, omission.subject) for omission in result.omissions}
+        known = {(omission.variant, omission.subject) for omission in result.omissions}
         every = omissions_of(self._model, self._settings, stored(self._instance.parameters), result)
-        added = (omission for omission in every if (omission.kind, omission.subject) not in known)
+        added = (
+            omission for omission in every if (omission.variant, omission.subject) not in known
+        )
         return result.omitting(*added)
 
     def _within_specification(self, result: CheckResult) -> CheckResult:

@@ -20,7 +20,7 @@ from quorate.language.retries import with_capacity
 from quorate.reports.summaries import NodeVerdict, ReplaySummary
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.omissions import Omission, OmissionKind, Variant, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.traces.itf.document import ItfDocument
@@ -38,7 +38,7 @@ from .clusters import ClusterPlan, planned
 from .files import decode_failure
 from .verdict import NodeReport, reported
 
-_STAYING_DOUBTS = OmissionKind.OWN_RANDOMNESS, OmissionKind.CUT_SHORT, OmissionKind.OTHER_MODULE
+_STAYING_DOUBTS = OmissionKind.OWN_RANDOMNESS, Variant.CUT_SHORT, OmissionKind.OTHER_MODULE
 """The doubts of a campaign that can also turn the outcome of one trace."""
 _LEAD_FURTHER = "give the trace's instance the cluster's size, and the spec the code's steps"
 
@@ -58,7 +58,7 @@ class NodeReplay:
     def omissions(self) -> tuple[Omission, ...]:
         """The omissions. Those about other claims than the trace's are no doubts here."""
         general = self.report.summary.omissions
-        staying = [omission for omission in general if omission.kind in _STAYING_DOUBTS]
+        staying = [omission for omission in general if omission.variant in _STAYING_DOUBTS]
         others = as_limits(omission for omission in general if omission not in staying)
         return *self.own_doubts, *staying, *others
 

@@ -15,7 +15,14 @@ from quorate.harness.servers.leases import reset_in_place
 from quorate.language.instance import Instance
 from quorate.reports.summaries import NodeSummary, NodeVerdict, RunInputs, counted_nodes
 from quorate.support.limits import INTERRUPTED, NO_TIME, Stop
-from quorate.support.omissions import INTERRUPTION, Cause, Omission, OmissionKind, as_limits
+from quorate.support.omissions import (
+    INTERRUPTION,
+    Cause,
+    Omission,
+    OmissionKind,
+    Variant,
+    as_limits,
+)
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
 from quorate.traces.trace import stored
@@ -210,7 +217,7 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
     if result.was_interrupted:
         yield INTERRUPTION
     if result.is_late:
-        yield OmissionKind.CUT_SHORT.of(f"after {counted(result.runs, 'run')}")
+        yield Variant.CUT_SHORT.of(f"after {counted(result.runs, 'run')}")
     if options.answers is None:
         yield OmissionKind.UNCHECKED_ANSWERS.of()
     elif result.undecided_histories:
@@ -219,7 +226,7 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
     elif not (result.answers or result.failures):
         yield OmissionKind.UNJUDGED_ANSWERS.of("no request was ever answered")
     elif not (result.has_seen_effect or result.failures):
-        yield OmissionKind.NO_EFFECT_SEEN.of()
+        yield Variant.NO_EFFECT_SEEN.of()
     if result.undecided_progress:
         yield OmissionKind.UNDECIDED_PROGRESS.of()
     if result.left_down:
@@ -277,7 +284,7 @@ def _untried_faults(result: NodeResult, options: NodeOptions) -> Iterator[Omissi
         (options.lasting_partitions, LASTING_PARTITIONS, _FOR_LASTING_PARTITIONS),
     ):
         if is_wanted and not result.happened[fault]:
-            yield replace(OmissionKind.UNSTRUCK_FAULT.of(fault), own_remedy=remedy)
+            yield replace(Variant.UNSTRUCK_FAULT.of(fault), own_remedy=remedy)
 
 
 def _untried_races(result: NodeResult, tester: NodeTester) -> str:

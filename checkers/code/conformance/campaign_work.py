@@ -16,7 +16,7 @@ from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
 from quorate.language.roles.switches import loss_switches
 from quorate.support.limits import NO_DEADLINE, Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.trace import stored
 
 from ..stages import CampaignCounts, CampaignStage
@@ -244,5 +244,5 @@ def with_omissions(result: Conformance, omissions: Iterable[Omission]) -> Confor
 
 def lack_of_time(what: str, tested: int) -> Omission:
     """The doubt about some work for which time ran out, after so much was `tested`."""
-    kind = OmissionKind.CUT_SHORT if tested else OmissionKind.UNTESTED_WORK
+    kind = Variant.CUT_SHORT if tested else Variant.UNTESTED_WORK
     return kind.of(what)

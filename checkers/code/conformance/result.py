@@ -19,7 +19,7 @@ from quorate.harness.replay import IMPLEMENTATION, SPEC
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
-from quorate.support.omissions import Omission, OmissionKind, SourceLine, sentences
+from quorate.support.omissions import Omission, OmissionKind, SourceLine, Variant, sentences
 from quorate.support.omissions.lists import stopped
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
@@ -41,7 +41,7 @@ from .tested_guards import GuardVerdict, TestedGuard
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
 
-_EXPLAINING = OmissionKind.BLOCKED_CALL, OmissionKind.UNREACHED_SERVER
+_EXPLAINING = OmissionKind.BLOCKED_CALL, Variant.UNREACHED_SERVER
 """The doubts that tell more exactly why a step has no verdict."""
 REMARKED = (
     OmissionKind.UNSELECTED_STAGE,
@@ -320,8 +320,7 @@ class Conformance:
     @property
     def is_cut_short(self) -> bool:
         """True if time ran out for work that the verdict can do without."""
-        late = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
-        return any(omission.kind in late for omission in self.left_out)
+        return any(omission.kind is OmissionKind.UNFINISHED_WORK for omission in self.left_out)
 
     @property
     def never_shown(self) -> tuple[str, ...]:
@@ -352,7 +351,7 @@ class Conformance:
         taken = self.larger.actions if self.larger else {}
         actions = self.transitions.actions
         undriven = [n for n, (driven, _) in actions.items() if not (driven or taken.get(n))]
-        if not any(omission.kind in _EXPLAINING for omission in self.left_out):
+        if not any(omission.variant in _EXPLAINING for omission in self.left_out):
             yield from undecided
         if undecided:  # They are why the code has not taken the actions that are enabled.
             undriven = [name for name in undriven if not actions[name][1]]
@@ -368,8 +367,8 @@ class Conformance:
             yield OmissionKind.UNSCHEDULED.of(crashes)
         overlaps = self.overlaps
         if overlaps is not None and overlaps.search.trivial and not overlaps.search.schedules:
-            if all(x.kind is not OmissionKind.BLOCKING_REQUEST for x in self.left_out):
-                yield OmissionKind.UNINTERRUPTED.of()
+            if all(x.variant is not Variant.BLOCKING_REQUEST for x in self.left_out):
+                yield Variant.UNINTERRUPTED.of()
         elif overlaps is None or not overlaps.cases:
             never = OmissionKind.NO_OVERLAP.of()
             is_unselected = overlaps is None and self.control is Control.SCHEDULED

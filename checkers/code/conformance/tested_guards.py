@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from quorate.support.omissions import Omission, OmissionKind, SourceLine
+from quorate.support.omissions import Omission, OmissionKind, SourceLine, Variant
 from quorate.support.plurals import counted
 
 
@@ -95,7 +95,7 @@ class TestedGuard:
             case GuardVerdict.PLAYED if not self.is_declared:
                 yield replace(doubt, own_remedy=remedy)
             case GuardVerdict.UNTRIED:
-                yield OmissionKind.UNTESTED_WORK.of(f"the guard `{self.name}`")
+                yield Variant.UNTESTED_WORK.of(f"the guard `{self.name}`")
             case GuardVerdict.ASSUMED | GuardVerdict.PLAYED:
                 yield OmissionKind.ASSUMED_GUARD.of(f"`{self.name}`")
 

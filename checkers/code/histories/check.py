@@ -15,7 +15,7 @@ from typing import Any
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import INTERRUPTED, Limit, LimitReached, Stop
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
@@ -385,7 +385,7 @@ class _LinearizabilityCheck:
         if answered and self._model.copies and not has_values:
             self._doubt(OmissionKind.NO_VALUES.of())
         elif answered:  # The result has a doubt for a history without answers.
-            self._doubt(OmissionKind.NO_EFFECT_SEEN.of())
+            self._doubt(Variant.NO_EFFECT_SEEN.of())
 
     def _doubt(self, doubt: Omission) -> None:
         history = self.found.history

@@ -12,7 +12,7 @@ from operator import contains
 from typing import Any
 
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, Variant
 from quorate.support.suggestions import unknown
 
 from .decimals import (
@@ -511,7 +511,7 @@ def with_decimal_points(
 ) -> Column:
     """The times of a table without decimal commas, which it remarks on. Raises BadLineError."""
     if reading.separator == ";" and (unlike := grouped_by_points(times)):
-        doubts.append(OmissionKind.MIXED_TIMES.of(" and ".join(map(str, unlike))))
+        doubts.append(Variant.MIXED_TIMES.of(" and ".join(map(str, unlike))))
     if not reading.separator or not any(map(has_comma, times)):
         return times
     reading.remarks.append("decimal commas in times")
@@ -524,9 +524,7 @@ def parsed_times(
     """The times of a column as numbers, or None; it may add a doubt. Raises BadLineError."""
     found = _numbers(column, lines, budget)
     if unlike := unlike_times(column, found):
-        doubts.append(
-            OmissionKind.MIXED_TIMES.of(" and ".join(shown(frozen(x, str)) for x in unlike))
-        )
+        doubts.append(Variant.MIXED_TIMES.of(" and ".join(shown(frozen(x, str)) for x in unlike)))
     return found
 
 

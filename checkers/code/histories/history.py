@@ -11,7 +11,7 @@ from typing import Any
 
 from quorate.support.errors import UsageError
 from quorate.support.memory import without_collector
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 
 from .edn import BadLineError
 from .fields import ASKING as ASKING
@@ -254,7 +254,7 @@ class _Pairing:
         if order is None and not is_whole and all(map(le, own, islice(own, 1, None))):
             if needed is not None:
                 history.omissions.append(
-                    OmissionKind.NO_TIME.of(f"{history.unit} {events.line[needed]}")
+                    Variant.NO_TIME.of(f"{history.unit} {events.line[needed]}")
                 )
             return rows
         if needed is not None:
@@ -268,7 +268,7 @@ class _Pairing:
             now = last[events.process[row]] = times[row]
         history.by_time = True
         if not is_whole and not (history.files and order):
-            guess = OmissionKind.GUESSED_ORDER.of()
+            guess = Variant.GUESSED_ORDER.of()
             history.omissions.append(replace(guess, is_doubt=order is None))
         self.budget.check(100 * len(times))
         return sorted(rows, key=times.__getitem__)

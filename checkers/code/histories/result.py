@@ -7,7 +7,14 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import Omission, OmissionKind, as_limits, doubt_lines, limit_lines
+from quorate.support.omissions import (
+    Omission,
+    OmissionKind,
+    Variant,
+    as_limits,
+    doubt_lines,
+    limit_lines,
+)
 from quorate.support.plurals import counted
 
 from ...result import Verdict
@@ -18,10 +25,8 @@ from .values import named, thawed
 _ROWS = 20
 _FAULTS = 3
 _MISREAD = (
-    OmissionKind.GUESSED_ORDER,
+    OmissionKind.UNCERTAIN_ORDER,
     OmissionKind.UNREAD_FIELD,
-    OmissionKind.NO_TIME,
-    OmissionKind.MIXED_TIMES,
     OmissionKind.MIXED_TYPES,
     OmissionKind.UNCOMPARED_ANSWER,
     OmissionKind.SHARED_PROCESS,
@@ -97,8 +102,8 @@ class HistoryResult:
     @property
     def is_vacuous(self) -> bool:
         """True for a pass in which each answer would also be right in the initial state."""
-        kinds = OmissionKind.NO_EFFECT_SEEN, OmissionKind.NO_VALUES
-        return any(omission.kind in kinds for omission in self.history.omissions)
+        kinds = Variant.NO_EFFECT_SEEN, OmissionKind.NO_VALUES
+        return any(omission.variant in kinds for omission in self.history.omissions)
 
     def _omissions(self) -> tuple[Omission, ...]:
         """Of the history's own doubts, only those of its reading could undo a violation."""

@@ -18,6 +18,7 @@ from quorate.support.limits import Cause, Limit, Reason, Stop, kind_of
 from quorate.support.omissions import (
     Omission,
     OmissionKind,
+    Variant,
     doubt_lines,
     limit_lines,
     merged,
@@ -41,7 +42,7 @@ _HINDERING = (
     OmissionKind.TIMED_OUT_RUNS,
     OmissionKind.CUT_RUNS,
     OmissionKind.ESCAPED_RUNS,
-    OmissionKind.CANCELLED_RUNS,
+    Variant.CANCELLED_RUNS,
     OmissionKind.STOPPED,
     OmissionKind.BLOCKED_CALL,
 )
@@ -176,7 +177,7 @@ class Interleaving:
     @property
     def hindrances(self) -> tuple[str, ...]:
         """The reasons why a failure may have been seen, but not reported."""
-        hindering = merged(x for x in self.omissions if x.kind in _HINDERING)
+        hindering = merged(x for x in self.omissions if x.variant in _HINDERING)
         found = tuple(map(_reason, hindering))
         if self.obstacle is None:
             return found

@@ -41,7 +41,14 @@ from quorate.harness.event_loop.threaded.libraries import checked_libraries
 from quorate.harness.event_loop.threaded.threads import as_program
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
-from quorate.support.omissions import INTERRUPTION, BaseKind, Omission, OmissionKind, as_limits
+from quorate.support.omissions import (
+    INTERRUPTION,
+    BaseKind,
+    Omission,
+    OmissionKind,
+    Variant,
+    as_limits,
+)
 from quorate.support.plurals import counted
 from quorate.support.processes import ForkedWorker, ForkPool, ProcessDied, announce_finding
 from quorate.support.stalls import OVERTIME, WorkerStalled
@@ -293,13 +300,13 @@ class _ScheduleSearch:
                 else "it runs until it blocks"
             )
             text = f"a thread starts at {line}; {how}"
-            kind = OmissionKind.THREAD_SWITCHES if self.preemptive else OmissionKind.OWN_THREAD
+            kind = OmissionKind.THREAD_SWITCHES if self.preemptive else Variant.OWN_THREAD
             tally.omissions[kind.of(text)] = 0
-        for omission in (*OmissionKind.UNFOLLOWED_WRITE.each(found.unfollowed), *found.untried):
+        for omission in (*Variant.UNFOLLOWED_WRITE.each(found.unfollowed), *found.untried):
             tally.omissions[omission] = 0
         for address in found.refused:
             text = f"a connection was refused: nothing in the program listens on {address}"
-            tally.omissions[OmissionKind.REFUSED_CONNECTION.of(text)] = 0
+            tally.omissions[Variant.REFUSED_CONNECTION.of(text)] = 0
         if self._fails(found):
             tally.failed = found
             announce_finding(_text(found))
@@ -318,7 +325,7 @@ class _ScheduleSearch:
                 tally.escape = tally.escape or found.ending
         elif found.is_cut_short:
             text = "ended early, as a cancellation reached the main task"
-            tally.omissions[OmissionKind.CANCELLED_RUNS.of(text)] += 1
+            tally.omissions[Variant.CANCELLED_RUNS.of(text)] += 1
 
     def _batch(self, numbers: range) -> RunTally:
         tally = RunTally()
@@ -632,7 +639,7 @@ class _ScheduleSearch:
             found = [OmissionKind.STALE_SCHEDULE.of(note)] if missed > 0 else []
             if once.is_disconnected:
                 note = "the run ended early with the driver's error"
-                found.append(OmissionKind.DISCONNECTED_RUNS.of(note))
+                found.append(Variant.DISCONNECTED_RUNS.of(note))
             if not saved.has_our_hashes:
                 note = f"it was found with PYTHONHASHSEED={saved.hash_seed or 'random'}"
                 found.append(OmissionKind.STALE_SCHEDULE.of(note))
@@ -711,7 +718,7 @@ class _ScheduleSearch:
                 yield OmissionKind.SPARED_SETUP.of(text)
         if ended := self.tally.disconnected:
             runs = f"{ended:,} of {counted(self.tally.broken, 'run')} with a broken connection"
-            doubt = OmissionKind.DISCONNECTED_RUNS.of(f"{runs} ended early with the driver's error")
+            doubt = Variant.DISCONNECTED_RUNS.of(f"{runs} ended early with the driver's error")
             yield replace(doubt, is_doubt=ended == self.tally.broken)
 
     def _missed(self, faults: Mapping[str, int]) -> Iterator[Omission]:
@@ -725,16 +732,16 @@ class _ScheduleSearch:
                 text = f"{function} {why}, so no fault struck it"
                 yield OmissionKind.UNSTARTED_TASK.of(text)
             elif not faults[kind]:
-                yield OmissionKind.UNSTRUCK_FAULT.of(kind)
+                yield Variant.UNSTRUCK_FAULT.of(kind)
 
 
 def _examples(omissions: Iterable[Omission]) -> list[Omission]:
-    """The first few of each kind."""
+    """The first few of each kind or variant."""
     kinds = Counter[BaseKind]()
     found = []
     for omission in omissions:
-        kinds[omission.kind] += 1
-        if kinds[omission.kind] <= _EXAMPLES:
+        kinds[omission.variant] += 1
+        if kinds[omission.variant] <= _EXAMPLES:
             found.append(omission)
     return found
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 
 from .clients import CallTally, ClientPool
@@ -48,7 +48,7 @@ def expected_faults(target: StressTarget) -> list[str]:
 def harmless_faults(target: StressTarget, injected: Sequence[InjectedFault]) -> list[Omission]:
     """The kinds of fault that were injected, and changed nothing."""
     idle = (kind for kind, one in fault_tallies(injected).items() if not one.struck)
-    return OmissionKind.HARMLESS_FAULT.each(x for x in idle if x in expected_faults(target))
+    return Variant.HARMLESS_FAULT.each(x for x in idle if x in expected_faults(target))
 
 
 def bypassed_links(cluster: ProcessCluster, injected: Sequence[InjectedFault]) -> list[Omission]:
@@ -66,7 +66,7 @@ def bypassed_links(cluster: ProcessCluster, injected: Sequence[InjectedFault]) -
     if ports := cluster.unlinked_udp_ports():
         sockets = ", ".join(f"{port} of {name}" for name, port in ports.items())
         found.append(f"no datagram passed a link to or from these UDP ports: {sockets}")
-    kind = OmissionKind.BYPASSED_LINK if cluster.target.connect else OmissionKind.UNUSED_LINK
+    kind = OmissionKind.BYPASSED_LINK if cluster.target.connect else Variant.UNUSED_LINK
     return [kind.of("; ".join(found))] if found else []
 
 

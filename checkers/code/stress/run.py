@@ -16,7 +16,7 @@ from typing import Any
 
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline, LimitReached
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, as_limits
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, Variant, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import Status, StrVerdictEnum
 from quorate.support.system import can_trace_processes
@@ -137,8 +137,8 @@ class StressRunResult:
             return "the event logs do not fit the spec"
         if self.nothing or not self.injected or any(one.struck for one in self.injected):
             return self.nothing
-        links = OmissionKind.BYPASSED_LINK, OmissionKind.UNUSED_LINK
-        causes = (str(one) for one in self.gaps if one.kind in links)
+        links = OmissionKind.BYPASSED_LINK, Variant.UNUSED_LINK
+        causes = (str(one) for one in self.gaps if one.variant in links)
         return next(causes, "no fault met a process, a connection or a message")
 
     @property
@@ -166,7 +166,7 @@ class StressRunResult:
         found += [INTERRUPTION] * self.interrupted
         if self.violated:
             return *as_limits(found), *self.guesses
-        return *found, *self.gaps, *OmissionKind.UNSTRUCK_FAULT.each(self.never_injected)
+        return *found, *self.gaps, *Variant.UNSTRUCK_FAULT.each(self.never_injected)
 
     @property
     def fault_counts(self) -> Counter[str]:
@@ -438,7 +438,7 @@ class _StressRun:
             found.gaps += coverage.untried_datagram_faults(self._cluster, found.injected)
             found.gaps += coverage.harmless_faults(self._target, found.injected)
             if found.judgement is not None and found.judgement.is_vacuous:
-                found.gaps.append(OmissionKind.NO_EFFECT_SEEN.of())
+                found.gaps.append(Variant.NO_EFFECT_SEEN.of())
         if found.is_wrong and self._suspicion and self._target.connect:
             found.guesses.append(OmissionKind.SUSPECT_CLIENT.of(self._suspicion))
 

@@ -9,7 +9,7 @@ import numpy as np
 
 from quorate.language.ir.nodes import SpecIR
 from quorate.support.errors import FileError, UsageError
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind, Variant
 
 from . import boundaries
 from .chain import MarkovChain
@@ -231,7 +231,7 @@ class _MarkovMetricCalculator:
             guessed = not action.kind.is_fault and boundaries.has_budget(action)
             if guessed and (nodes & before).any():
                 text = "can happen only so often, which is taken to be true of the system"
-                found.omit(OmissionKind.GUESSED_BUDGET, f"{action.name} {text}")
+                found.omit(Variant.GUESSED_BUDGET, f"{action.name} {text}")
         if by is not None:
             try:
                 self._reach_by(by, runs, goal, beyond, end)

@@ -11,7 +11,7 @@ from quorate.language.ir.bounds import bounds_of
 from quorate.language.ir.nodes import Action, Apply, Op, Require, SpecIR
 from quorate.language.ir.walk import find, state_read, state_written
 from quorate.support.errors import FileError
-from quorate.support.omissions import Cause, Omission, OmissionKind
+from quorate.support.omissions import Cause, Omission, OmissionKind, Variant
 
 from .budgets import behaviours, spent_faults, steps_of
 from .chain import MarkovChain
@@ -119,7 +119,7 @@ def fault_budget(
         if one.is_budget:
             advice = f"write the budget with `within`; {PERMANENT}"
             return f"a run can first reach {_after(f'{one.name} never happens', advice)}"
-    omissions += OmissionKind.GUESSED_DAMAGE.each(one.name for one in spent if not one.is_damage)
+    omissions += Variant.GUESSED_DAMAGE.each(one.name for one in spent if not one.is_damage)
     if names := ", ".join(one.name for one in spent if one.is_damage):
         text = f"the damage of {names} is taken to be permanent"
         omissions.append(OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.GUESSED))
@@ -136,7 +136,7 @@ def fault_budget(
         and inner.lasting[: chain.start].any()
         and (end := _used_up(chain, inner, ir, faults))
     ):
-        omissions.append(OmissionKind.GUESSED_BUDGET.of(f"a run can first reach {end.text}"))
+        omissions.append(Variant.GUESSED_BUDGET.of(f"a run can first reach {end.text}"))
     return ""
 
 

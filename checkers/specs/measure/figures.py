@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import BaseKind, Omission
 
 CONFIDENCE = 0.99
 PERCENTILES = (50, 90, 99)
@@ -104,7 +104,7 @@ class MarkovResult:
         """The omissions in words."""
         return list(map(str, self.omissions))
 
-    def omit(self, kind: OmissionKind, subject: str) -> None:
+    def omit(self, kind: BaseKind, subject: str) -> None:
         """Add an omission."""
         self.omissions.append(kind.of(subject))
 

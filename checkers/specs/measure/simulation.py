@@ -18,7 +18,7 @@ from quorate.language.ir.bounds import bounds_of
 from quorate.language.ir.nodes import SpecIR
 from quorate.support.errors import FileError
 from quorate.support.limits import NO_TIME, Limit, LimitReached
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind, Variant
 
 from .boundaries import PERMANENT, START_UP, bound_text, has_budget
 from .chain import unweighed
@@ -402,7 +402,7 @@ class _MonteCarloEstimator:
         if (spent := self.strikes.spent()) and not hits:
             advice = f"write a budget with `within`; {PERMANENT}"
             raise _CannotEstimate(f"no run arrives, and {spent[0]} stops happening ({advice})")
-        self.found.omissions += OmissionKind.GUESSED_DAMAGE.each(spent)
+        self.found.omissions += Variant.GUESSED_DAMAGE.each(spent)
         chance = _proportion(hits, len(times))
         if lost:
             at_most = _proportion(hits + lost, len(times)).high
@@ -435,7 +435,7 @@ def simulated(mover: RateAssigner, ir: SpecIR, question: MarkovQuery, seed: int)
         matters = action.kind.is_fault or question.is_long_run
         if guarded and matters and not mover.rates.is_start_up(action):
             what = f"a simulation takes the `require` of {action.name} to be true of the system"
-            found.omit(OmissionKind.GUESSED_BUDGET, what)
+            found.omit(Variant.GUESSED_BUDGET, what)
     if question.sensitivity:
         found.refusals.append("no sensitivity from a simulation")
     try:

@@ -15,7 +15,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.cpython_fallback import uncompiled
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind, as_limits
+from quorate.support.omissions import Omission, OmissionKind, Variant, as_limits
 
 from ...result import NO_START, CheckResult, PropertyVerdict, SecondOpinion, Verdict
 from .aliasing import may_differ, result_and_store
@@ -64,7 +64,7 @@ class DirectCall:
         variables = may_differ(self.instance)
         if not variables:
             return self._run(self.instance)
-        doubts = OmissionKind.SHARED_OBJECT.each(variables)
+        doubts = Variant.SHARED_OBJECT.each(variables)
         if not budget() or self.options.get("against"):
             return self._doubted(self._run(self.instance), doubts)
         if self.arguments or any(map(self.options.get, _NOT_WATCHED)):
@@ -73,7 +73,7 @@ class DirectCall:
             result, store = result_and_store(self.instance, self._run)
             if not store:
                 return result
-            doubts = [OmissionKind.UNSAFE_STORE.of(store)]
+            doubts = [Variant.UNSAFE_STORE.of(store)]
         result = self._run(self.instance)
         return self._decided(result, store) or self._doubted(result, doubts)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.formatting import step_text
 
 from ...result import PYTHON, CheckResult, Verdict
@@ -42,7 +42,7 @@ def _store_doubts(instance: Instance) -> list[Omission]:
         differs = f"compiled code differs from CPython: {opinion.difference}"
         return [OmissionKind.UNCONFIRMED.of(differs)]
     if opinion.store:
-        return [OmissionKind.UNSAFE_STORE.of(opinion.store)]
+        return [Variant.UNSAFE_STORE.of(opinion.store)]
     return opinion.doubts()
 
 

@@ -9,7 +9,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Variant
 from quorate.support.passwords import hide
 
 from ... import outside
@@ -214,7 +214,7 @@ def _name_unset(descriptor: RelayedDescriptor, setup: str) -> None:
 
 
 def _name(problem: str, where: str = "") -> None:
-    outside.note_omission(OmissionKind.OLDER_CONNECTION.of(problem), where)
+    outside.note_omission(Variant.OLDER_CONNECTION.of(problem), where)
 
 
 def older_origin(

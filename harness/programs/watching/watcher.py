@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, Variant
 
 from ...event_loop.disk import Change, Inode
 from ...event_loop.resources import PointKind
@@ -105,7 +105,7 @@ class Watcher:
             texts[f"it writes {path} outside its folder"] = is_synced or not self._has_written
         return [
             replace(
-                OmissionKind.UNFOLLOWED_WRITE.of(text),
+                Variant.UNFOLLOWED_WRITE.of(text),
                 is_doubt=is_doubt,
                 own_remedy=_REMEDY,
             )

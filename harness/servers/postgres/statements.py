@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass, field
 from functools import cache
 
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import BaseKind, Variant
 
 from ..contract import Request
 from . import display, messages, sql
@@ -63,7 +63,7 @@ class Statement(Request):
             return "(a call on a large object)"
         return display.statement_text(self.query.text, self.bound, self.prepared.types, self.codec)
 
-    def name(self, uncontrolled: str, kind: OmissionKind = OmissionKind.SERVER_TIMING) -> None:
+    def name(self, uncontrolled: str, kind: BaseKind = Variant.SERVER_TIMING) -> None:
         """Say that something in it is not controlled: by default, that real time has a part."""
         if (omission := kind.of(uncontrolled)) not in self.omissions:
             self.omissions += (omission,)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections import Counter
 
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Variant
 
 from .commands import Command
 from .keyspace import Keyspace
@@ -46,5 +46,5 @@ class PollingDelay:
         delay = min(max(self._repeats[subject] - _FREE_REPEATS, 0) * _GROWTH, _LONGEST)
         self._last_answer = max(self._last_answer, now + delay)
         if delay:
-            command.omissions += (OmissionKind.SLOWED_POLLING.of(command.name),)
+            command.omissions += (Variant.SLOWED_POLLING.of(command.name),)
         return delay

@@ -173,7 +173,9 @@ def test_operations_are_ordered_by_their_positions(read_at, seen, holds):
     result = api.histories([unanswered, read, write], MODELS["register"])
     assert bool(result) == holds
     is_empty = holds and seen is None
-    assert [doubt.kind.name for doubt in result.doubts] == (["NO_EFFECT_SEEN"] if is_empty else [])
+    assert [doubt.kind.name for doubt in result.doubts] == (
+        ["UNOBSERVED_WRITES"] if is_empty else []
+    )
 
 
 @pytest.mark.parametrize(

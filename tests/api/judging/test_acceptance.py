@@ -12,7 +12,7 @@ import pytest
 
 from quorate import api
 from quorate.api.judging import implementations
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind, Variant
 from quorate.tests.cli.specs import edited, write
 
 SPEC = """
@@ -273,7 +273,7 @@ def test_a_partial_run_names_no_acceptance(quorate, project):
 
 @pytest.mark.slow
 def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
-    with_doubt(OmissionKind.CUT_SHORT.of("overlapping steps"))
+    with_doubt(Variant.CUT_SHORT.of("overlapping steps"))
     project(LARGE, CODE, hidden(), UNTAKEN)
     ran = quorate("ci", "--no-cache")
     assert ran.status == 0
@@ -282,12 +282,12 @@ def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", [OmissionKind.UNCRASHED_HOST, OmissionKind.UNINTERRUPTED])
+@pytest.mark.parametrize("kind", [OmissionKind.UNCRASHED_HOST, Variant.UNINTERRUPTED])
 def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt, kind):
     project(LARGE, CODE, hidden())
     with_doubt(kind.of("spill"))
     assert quorate("ci", "--no-cache").status == 3
-    with_doubt(OmissionKind.CUT_SHORT.of("crashes inside steps"))
+    with_doubt(Variant.CUT_SHORT.of("crashes inside steps"))
     assert quorate("ci", "--no-cache").status == 0
     project(LARGE, CODE)
     assert quorate("ci", "--no-cache").status == 3

@@ -351,7 +351,7 @@ def test_a_saved_trace_for_which_no_time_is_left_stops_no_pass(quorate, monkeypa
         file.write("strict = true\ntotal_time = 9000\n")
     monkeypatch.setattr("quorate.api.judging.project.Deadline", lambda _: Deadline(0))
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
-    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, ["untested_work"])
+    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, ["unfinished_work"])
 
 
 @pytest.mark.slow

@@ -14,7 +14,7 @@ from quorate.checkers.code.conformance.larger import stage as larger
 from quorate.cli import plugin
 from quorate.language import Spec
 from quorate.support.errors import UsageError
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Variant
 from quorate.tests.api.running.test_campaign import STORE, conform, put
 
 pytestmark = pytest.mark.usefixtures("quorate")
@@ -89,7 +89,7 @@ def test_a_fixture_advises_the_setting_that_has_applied(
     doubts = []
     monkeypatch.setattr(plugin, "_record", lambda _, omissions: doubts.extend(omissions))
     check_code("shelf", instance="clearing", stages=["transitions", "larger"], time_limit=given)
-    (late,) = (doubt for doubt in doubts if doubt.kind is OmissionKind.UNTESTED_WORK)
+    (late,) = (doubt for doubt in doubts if doubt.variant is Variant.UNTESTED_WORK)
     assert late.remedy.startswith(advice)
 
 
@@ -118,7 +118,7 @@ def test_a_doubt_advises_the_setting_that_has_applied(
 ):
     put("clearing", settings=setting)
     doubts = api.conform("shelf", time_limit=given).document()["doubts"]
-    (late,) = (doubt for doubt in doubts if doubt["kind"] == "untested_work")
+    (late,) = (doubt for doubt in doubts if doubt["kind"] == "unfinished_work")
     assert limits() == [limit]
     assert late["remedy"].startswith(advice)
 

@@ -21,6 +21,7 @@ from quorate.cli.testing import UnexpectedResult, conformed
 from quorate.harness.lockstep.runner import Runner
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions.kinds import BY_NAME
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
 from quorate.tests.depth import when_deep
@@ -112,9 +113,14 @@ def conform(quorate, *words):
     return quorate("conform", "shelf", *words, "--json", "-").json
 
 
-def said(document, kind):
+def said(document, name):
+    """The subjects of a kind, or of one variant."""
+    variant = BY_NAME[name.upper()]
     return [
-        one["subject"] for one in document["doubts"] + document["limits"] if one["kind"] == kind
+        one["subject"]
+        for one in document["doubts"] + document["limits"]
+        if one["kind"] == variant.kind.name.lower()
+        and variant.template.partition("{}")[0] in one["text"]
     ]
 
 

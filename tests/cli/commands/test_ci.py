@@ -11,6 +11,7 @@ import pytest
 
 from quorate.api.judging import parallel
 from quorate.support.omissions import OmissionKind
+from quorate.support.omissions.kinds import BY_NAME
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, write
 
@@ -283,5 +284,6 @@ def test_a_doubt_names_the_command_of_an_option_that_ci_lacks(quorate: Quorate) 
     kinds = list(OmissionKind)
     options = re.findall(r"--[a-z-]+", quorate("ci", "--help").out)
     of_specs_and_code = kinds[: kinds.index(OmissionKind.LARGER_SPEC_FAILS) + 1]
-    for remedy in (one.remedy for one in of_specs_and_code if one.is_doubt):
+    doubts = (one for one in BY_NAME.values() if one.kind in of_specs_and_code and one.is_doubt)
+    for remedy in (one.remedy for one in doubts):
         assert "`quorate " in remedy or {*re.findall(r"--[a-z-]+", remedy)} <= {*options}, remedy

@@ -74,7 +74,7 @@ def test_a_guessed_order_is_a_doubt_even_beside_a_violation(quorate: Quorate) ->
     chosen = quorate(*words, "--order", "time")
     assert (guessed.status, [one["kind"] for one in guessed.json["doubts"]]) == (
         1,
-        ["guessed_order"],
+        ["uncertain_order"],
     )
     assert (chosen.status, chosen.json["doubts"]) == (1, [])
 

@@ -143,7 +143,7 @@ def test_a_mistake_is_found_and_repeats_and_its_repair_passes(url, program, opti
 @pytest.mark.parametrize(
     ("faults", "kind"),
     [
-        (["lost-answer"], OmissionKind.DISCONNECTED_RUNS),
+        (["lost-answer"], OmissionKind.UNCAUGHT_FAULT),
         *when_deep(([], OmissionKind.NO_LOST_ANSWER), (["partition"], OmissionKind.UNCUT_SERVER)),
     ],
 )

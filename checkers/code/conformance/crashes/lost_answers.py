@@ -241,7 +241,7 @@ class LostAnswerTester(CaseRunner):
             total.count += found.count
             total.omissions += found.omissions
             total.failed += (failed.at(case) for failed in found.failed)
-        total.omissions = [*{(x.kind, x.subject): x for x in total.omissions}.values()]
+        total.omissions = [*{(x.variant, x.subject): x for x in total.omissions}.values()]
         if self.instance.processes:
             total.omissions.append(OmissionKind.OUT_OF_SCOPE.of("lost answers within processes"))
         if not total.failed:

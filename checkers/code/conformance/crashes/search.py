@@ -22,7 +22,7 @@ from quorate.language.instance import Instance
 from quorate.language.observable import unguarded
 from quorate.language.values.core import Node
 from quorate.support.limits import NO_DEADLINE, Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.participants.actors import declared_actors, steps_of_roles
@@ -551,13 +551,13 @@ def _doubts(results: Results, runs: Runs) -> Iterator[Omission]:
         action = case.steps[0].action
         yield from struck.doubts
         if case.fault == CRASH and struck.runs:
-            yield from OmissionKind.UNSPLIT_CALL.each(struck.node.unsplit)
+            yield from Variant.UNSPLIT_CALL.each(struck.node.unsplit)
             if struck.node.files.leaves_open:
                 yield OmissionKind.OPEN_TRANSACTION.of(action)
             if struck.node.skips_points:
-                yield OmissionKind.SKIPPED_POINT.of(action)
+                yield Variant.SKIPPED_POINT.of(action)
             if struck.probe and struck.probe.has_unsplit_wait:
-                yield OmissionKind.UNSPLIT_WAIT.of(action)
+                yield Variant.UNSPLIT_WAIT.of(action)
         if struck.runs and struck.probe and struck.probe.has_too_many_points:
             yield OmissionKind.TOO_MANY_POINTS.of(action)
         if struck.probe and struck.probe.has_unowned_work and not struck.probe.inferred:
@@ -577,7 +577,7 @@ def _unstruck(results: Results, runs: Runs, instance: Instance) -> Iterator[Omis
         crash = case.then[0].action
         is_declared = struck.probe.inferred is None
         if crash not in striking and not case.is_of_restart:
-            kind = OmissionKind.UNCRASHED_HOST if is_declared else OmissionKind.UNPLACED_CRASH
+            kind = OmissionKind.UNCRASHED_HOST if is_declared else Variant.UNPLACED_CRASH
             names = ", ".join(f"`{name}`" for name in sorted(struck.probe.hosts))
             yield kind.of(f"{crash}, which crashes {names}" if names else crash)
         if not striking or action in hit or action in of_roles or case.is_of_restart:
@@ -596,7 +596,7 @@ def _unstruck(results: Results, runs: Runs, instance: Instance) -> Iterator[Omis
         elif case.is_of_crashing_node:
             yield OmissionKind.UNSTRUCK_STEP.of(action)
         else:
-            yield OmissionKind.UNOWNED_STEP.of(action)
+            yield Variant.UNOWNED_STEP.of(action)
 
 
 def _striking(runs: Runs) -> frozenset[str]:

@@ -9,7 +9,7 @@ from typing import Any, Self
 
 from quorate.harness.adapter import CancellableAdapter, loses_answers
 from quorate.language.ir.nodes import Kind
-from quorate.support.omissions import BaseKind, Omission, OmissionKind
+from quorate.support.omissions import BaseKind, Omission, OmissionKind, Variant
 
 from ...stages import CampaignStage
 from ..campaign_plan import Part
@@ -105,13 +105,13 @@ def _unmet(every: Sequence[CrashCoverage]) -> Iterator[Omission]:
     notes = [note for found in every for note in (*found.omissions, *found.nodes)]
     striking = {action for found in every for action in found.striking}
     met: dict[BaseKind, set[str]] = {
-        OmissionKind.UNPLACED_CRASH: striking,
+        Variant.UNPLACED_CRASH: striking,
         OmissionKind.UNCRASHED_HOST: striking,
-        OmissionKind.UNOWNED_STEP: {action for found in every for action in found.struck},
+        Variant.UNOWNED_STEP: {action for found in every for action in found.struck},
     }
-    for note in {(note.kind, note.subject): note for note in notes}.values():
+    for note in {(note.variant, note.subject): note for note in notes}.values():
         action = note.subject.partition(",")[0]
-        if action not in met.get(note.kind, ()):
+        if action not in met.get(note.variant, ()):
             yield note
 
 

@@ -26,7 +26,7 @@ from quorate.harness.system.keys import on_key
 from quorate.harness.user_errors import error_line, outcome_of, raised_by_code
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
@@ -445,7 +445,7 @@ class CrashInStep(FaultTrial):
         label = self._step.label
         is_undone = len(judgement.order) == len(self._then)
         if is_undone and self.victim.has_unheard_reply and self._lasting:
-            self.doubts.append(OmissionKind.UNHEARD_REPLY.of(label.action))
+            self.doubts.append(Variant.UNHEARD_REPLY.of(label.action))
         if self._is_after or not judgement.is_exact:
             return
         self._order = judgement.order

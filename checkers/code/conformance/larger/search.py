@@ -32,7 +32,7 @@ from quorate.support.limits import (
     LimitReached,
     Stop,
 )
-from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind
+from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, Variant
 from quorate.support.omissions.lists import has_interrupt
 from quorate.support.plurals import counted
 from quorate.traces.formatting import step_text
@@ -563,7 +563,7 @@ class _Search:
         if failed is None or instance is None or is_other:
             return  # The spec need not hold with another quorum, or with losses.
         if isinstance(failed.cause, Trap) and (store := unsafe_store(failed.cause)):
-            yield OmissionKind.SHARED_IN_OTHER_SIZES.of(f"{store}, with {_options(size)}")
+            yield Variant.SHARED_IN_OTHER_SIZES.of(f"{store}, with {_options(size)}")
             return
         if isinstance(failed.cause, Trap) and is_limit(failed.cause):
             yield OmissionKind.TOO_LARGE.of(_options(size), str(failed))

@@ -16,7 +16,7 @@ from quorate.harness.event_loop.resources import Moment, Point
 from quorate.harness.event_loop.scheduler import TaskGroup
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.lockstep.crash_points import MOST, CrashPoints
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, Variant
 
 from ..runner.scheduled import LoneStep
 
@@ -68,7 +68,7 @@ class InferredHost:
         buffered = files.empty_buffers(lambda inode: not inode.places.isdisjoint(owned.certain))
         if not self._points.keeps_power:
             spared = [x for x in files.disk.unsynced if x.inode.places & owned.doubtful]
-            self.doubts = OmissionKind.UNFOLLOWED_WRITE.each(
+            self.doubts = Variant.UNFOLLOWED_WRITE.each(
                 f"{x.text} is not synced, but may be another's, {_UNOPENED}" for x in spared[:1]
             )
             self.ways = files.lose(lambda change: bool(change.inode.places & owned.certain), way)

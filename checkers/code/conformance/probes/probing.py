@@ -34,7 +34,7 @@ from quorate.harness.servers.protocols import is_database_library
 from quorate.harness.user_errors import is_adapters_module, is_foreign, is_own
 from quorate.language.base.sources import module_file
 from quorate.language.ir.nodes import Kind
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Variant
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show
 from quorate.traces.participants.events import SYSTEM
@@ -170,7 +170,7 @@ class StepProber:
         if self.step.label.kind not in BY_ENVIRONMENT:
             await self._lone.run()
             if self._lone.moments.has_blocked_loop:
-                note_omission(OmissionKind.BLOCKING_REQUEST.of(self.step.label.action))
+                note_omission(Variant.BLOCKING_REQUEST.of(self.step.label.action))
             return list(self._moments)
         before = _held_by(self.driver.session)
         await self._lone.run()

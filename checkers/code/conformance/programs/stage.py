@@ -21,7 +21,7 @@ from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 from quorate.support.shrinking import shrink
 from quorate.traces.spec_run import SpecRun
@@ -253,7 +253,7 @@ def _never_struck(records: Sequence[CrashRecord]) -> Iterator[Omission]:
     struck = {name for record in records for name in record.struck}
     for name in sorted({name for record in records for name in record.spared} - struck):
         is_of_a_node = any(record.spared.get(name) for record in records)
-        omission = OmissionKind.UNFOLLOWED_WRITE.of(f"no crash of the spec names {name}")
+        omission = Variant.UNFOLLOWED_WRITE.of(f"no crash of the spec names {name}")
         remedy = "put the name of its node into the name of the folder, as in `n1-log`"
         yield replace(omission, is_doubt=not is_of_a_node, own_remedy=remedy)
 

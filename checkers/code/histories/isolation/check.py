@@ -11,7 +11,7 @@ from typing import Any
 
 from quorate.checkers.result import Verdict
 from quorate.support.limits import LimitReached
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 
 from ..history import Operation
@@ -167,7 +167,7 @@ def _wrong_reads(graph: InferredDependencies) -> list[Anomaly]:
 
 def _unseen(graph: InferredDependencies) -> Iterator[Omission]:
     if not graph.has_seen_writes:
-        yield OmissionKind.NO_WRITE_READ.of()
+        yield Variant.NO_WRITE_READ.of()
     if graph.hidden:
         writes = counted(graph.hidden.total(), "write")
         yield OmissionKind.UNSEEN_VERSIONS.of(f"{writes} to {_keys(graph.hidden)}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from quorate.harness.outside import note_omission
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 
 from ...contract import RunClock
 from .. import pool
@@ -45,7 +45,7 @@ class ControlledDatabase:
             with pool.borrowed(self._login) as backend:
                 self.schema = kept_schema(backend)
         except ServerError as error:
-            note_omission(OmissionKind.KEPT_SCHEMA.of(f"SQL that could not be read ({error})"))
+            note_omission(Variant.KEPT_SCHEMA.of(f"SQL that could not be read ({error})"))
 
     def mixed_orders(self, reach: Reach) -> list[Omission]:
         """The doubts for columns by which the run sorts, and which hold both kinds of time."""

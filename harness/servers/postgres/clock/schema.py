@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from enum import Enum
 from functools import lru_cache, partial
 
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 
 from ...leases import Database
 from .. import known
@@ -53,7 +53,7 @@ class Column:
     def doubt(self) -> Omission:
         """The omission for a statement that depends on its values."""
         is_initial = self.source is Source.INITIAL_ROWS
-        return (OmissionKind.DATED_ROWS if is_initial else OmissionKind.KEPT_SCHEMA).of(str(self))
+        return (Variant.DATED_ROWS if is_initial else Variant.KEPT_SCHEMA).of(str(self))
 
 
 @dataclass(frozen=True)
@@ -186,7 +186,7 @@ class Schema:
         if calls & UUID_FUNCTIONS:
             yield OmissionKind.SERVER_VALUE.of(f"the random values of {definition}")
         if calls - UUID_FUNCTIONS:
-            kind = OmissionKind.UNCONTROLLED_SERVER if self._is_ours else OmissionKind.KEPT_SCHEMA
+            kind = OmissionKind.UNCONTROLLED_SERVER if self._is_ours else Variant.KEPT_SCHEMA
             yield kind.of(f"the real time in {definition}")
 
 

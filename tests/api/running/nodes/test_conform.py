@@ -41,7 +41,7 @@ def test_right_nodes_pass_with_a_doubt_about_what_they_do_not_report(project):
 def test_answers_that_never_show_an_effect_are_a_doubt(project):
     ran = conform(project, "NeverRead", "--runs", 4, "--json", "-")
     assert (ran.status, ran.json["answers"] > 0) == (0, True)
-    assert ("no_effect_seen", "") in subjects(ran.json, "doubts")
+    assert ("unobserved_writes", "") in subjects(ran.json, "doubts")
 
 
 def test_assumptions_are_named(project):

@@ -125,7 +125,7 @@ def test_a_crash_frees_what_a_declared_host_owns_and_spares_the_others(tested, s
     [
         ({"forgets": "crash"}, "uncrashed_host"),
         ({"forgets": "with"}, "hostless_work"),
-        ({"hosts": False, "restart": "replace_another"}, "unplaced_crash"),
+        ({"hosts": False, "restart": "replace_another"}, "undeclared_hosts"),
     ],
 )
 def test_a_step_that_no_crash_struck_is_a_doubt(tested, options, doubt):
@@ -148,7 +148,7 @@ def test_a_crash_that_struck_in_another_instance_leaves_no_doubt():
         ("OneCommit", 0, set()),
         ("TwoCommits", 1, set()),
         ("UnsyncedCommit", 0, {"unsynced_commit"}),
-        ("CommitsABlob", 0, {"unseen_write"}),
+        ("CommitsABlob", 0, {"unwatched_write"}),
     ],
 )
 def test_a_dead_host_holds_no_lock_and_no_commit_is_passed_over(
@@ -164,7 +164,7 @@ def test_a_dead_host_holds_no_lock_and_no_commit_is_passed_over(
 )
 def test_a_wait_between_two_writes_that_has_no_point_is_a_doubt(tested, service, hosts):
     _, found, _ = tested(service, hosts=hosts)
-    assert "unsplit_wait" in kinds(found), found
+    assert "undeclared_hosts" in kinds(found), found
 
 
 @pytest.mark.parametrize(
@@ -172,7 +172,7 @@ def test_a_wait_between_two_writes_that_has_no_point_is_a_doubt(tested, service,
 )
 def test_a_reply_that_dies_with_an_inferred_node_is_a_doubt(tested, service, is_early):
     _, found, _ = tested(service, hosts=False)
-    assert ("unheard_reply" in kinds(found)) is is_early, found
+    assert ("undeclared_hosts" in kinds(found)) is is_early, found
 
 
 @pytest.mark.parametrize("hosts", [True, *when_deep(False)])
@@ -226,7 +226,7 @@ def test_a_replay_that_clears_the_code_names_the_power_loss(quorate, tested, pow
 
 def test_a_write_past_the_interception_is_named_without_a_power_loss_too(tested):
     _, found, _ = tested("MapsItsFile", power_loss=False)
-    assert kinds(found) == {"unseen_write"}
+    assert kinds(found) == {"unwatched_write"}
 
 
 @pytest.mark.parametrize("service", ["CannotRestartAfterAMove", "RepairsInAFinallyBlock"])
@@ -239,7 +239,7 @@ def test_a_crash_that_cannot_be_imitated_is_a_doubt(tested, service):
 def test_a_schedule_counts_only_if_a_step_was_interrupted(tested, service, is_counted):
     status, found, _ = tested(service, stages="transitions,overlaps")
     assert (status, bool(found["overlaps"]["schedules"])) == (0, is_counted)
-    remedies = [doubt["remedy"] for doubt in found["doubts"] if doubt["kind"] == "uninterrupted"]
+    remedies = [doubt["remedy"] for doubt in found["doubts"] if doubt["kind"] == "untested_race"]
     assert ["threaded = True" in remedy for remedy in remedies] == ([] if is_counted else [True])
 
 

@@ -288,7 +288,7 @@ def test_a_run_without_a_verdict_is_a_doubt():
     (doubt,) = found.omissions
     assert (found.finding, doubt.kind, doubt.is_doubt) == (
         None,
-        OmissionKind.DROPPED_KEY_RUNS,
+        OmissionKind.UNDECIDED_RUN,
         True,
     )
     assert "more than 16 states" in str(doubt)

@@ -384,7 +384,7 @@ def test_a_store_that_shares_only_in_a_larger_instance_is_a_doubt():
             return {"log": self.log}
 
     found = larger(Code(), SharesLate, {"max_records": 1}, runs=8)
-    assert [one.kind for one in found.omissions] == [OmissionKind.SHARED_IN_OTHER_SIZES]
+    assert [one.kind for one in found.omissions] == [OmissionKind.ALIASED_OBJECT]
 
 
 def test_real_processes_get_fewer_runs():

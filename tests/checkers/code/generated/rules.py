@@ -49,7 +49,6 @@ from .search import Move, Run
 from .specs import FLAW
 
 _TRACE_DIR = Path("quorate-traces")
-_ABOUT_TIME = OmissionKind.CUT_SHORT, OmissionKind.UNTESTED_WORK
 _BREAKS_A_CLAIM = "THE CODE BREAKS A CLAIM"
 _OUTLIVED = "outlived the crash"
 _OF_RESULTS = Mistake.WRONG_RESULT, Mistake.FLAW_IN_RESULT
@@ -363,7 +362,7 @@ def _names_the_adapter(case: Case, result: api.Result) -> bool:
     if case.adapter is AdapterMistake.NEVER_CALLS and "no step ran any of the code" in str(result):
         return True
     names = {case.target}
-    doubts = [doubt for doubt in result.doubts if doubt.kind not in _ABOUT_TIME]
+    doubts = [doubt for doubt in result.doubts if doubt.kind is not OmissionKind.UNFINISHED_WORK]
     if case.adapter is AdapterMistake.SWALLOWS:
         names = {"TypeError"}
     if case.adapter in (AdapterMistake.KEEPS_OBJECT, AdapterMistake.DROPS_NEW_OBJECT):
@@ -372,7 +371,7 @@ def _names_the_adapter(case: Case, result: api.Result) -> bool:
 
 
 def _names_a_culprit(case: Case, result: api.Result) -> bool:
-    general = [*_ABOUT_TIME, OmissionKind.GUESSED_ROLE]
+    general = [OmissionKind.UNFINISHED_WORK, OmissionKind.GUESSED_ROLE]
     if not case.changes_hidden_state:  # That doubt names steps for another reason.
         general.append(OmissionKind.HIDDEN_STATE)
     if not any(mutation.mistake in _OF_RESULTS for mutation in case.mutations):

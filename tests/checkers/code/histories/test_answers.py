@@ -102,7 +102,7 @@ def test_nothing_returned_by_a_helper_and_bytes_within_a_result(name):
 def judged(found):
     """The verdict and its doubts, without the one that most histories of this size have."""
     kinds = [omission.kind.name for omission in found.omissions if omission.is_doubt]
-    return bool(found), [kind for kind in kinds if kind != "NO_EFFECT_SEEN"]
+    return bool(found), [kind for kind in kinds if kind != "UNOBSERVED_WRITES"]
 
 
 PUT = ("put", 5, None)

@@ -9,7 +9,7 @@ from quorate.checkers.code.histories import check_history
 from quorate.language import Spec, request, require
 from quorate.reports.histories import drawing
 from quorate.support.errors import UsageError
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Variant
 
 
 def events(*calls, names=("process", "type", "f", "key", "value", "time"), **more):
@@ -28,7 +28,7 @@ STALE = ("put", "a", 1), ("get", "a", None)
 
 def doubts(found):
     """The doubts, without the one that most histories of this size have."""
-    own = (doubt for doubt in found.omissions if doubt.kind is not OmissionKind.NO_EFFECT_SEEN)
+    own = (doubt for doubt in found.omissions if doubt.variant is not Variant.NO_EFFECT_SEEN)
     return [str(doubt) for doubt in own if doubt.is_doubt]
 
 

@@ -197,7 +197,7 @@ def test_a_blob_that_commits_is_a_doubt():
             blob[0] = 1
 
     (plain,) = runs(as_program(partial(bank, call, change, True)), 0, CRASHES)
-    assert [omission.kind for omission in plain.untried] == [OmissionKind.UNSEEN_WRITE]
+    assert [omission.kind for omission in plain.untried] == [OmissionKind.UNWATCHED_WRITE]
 
 
 @pytest.mark.slow

@@ -77,8 +77,8 @@ class DialsAtTheStart(Adapter):
 def test_a_connection_that_the_simulation_refused_is_no_divergence(row, address, adapter, call):
     verdict, doubts = checked(adapter(row, partial(call, address)))
     assert verdict is ConformanceVerdict.INCONCLUSIVE
-    assert [*doubts] == [OmissionKind.UNREACHED_SERVER]
-    assert f"127.0.0.1:{address[1]} (test_servers.py:" in doubts[OmissionKind.UNREACHED_SERVER]
+    assert [*doubts] == [OmissionKind.MISSING_SERVER]
+    assert f"127.0.0.1:{address[1]} (test_servers.py:" in doubts[OmissionKind.MISSING_SERVER]
 
 
 def test_the_same_holds_for_a_unix_socket(row):
@@ -86,7 +86,7 @@ def test_the_same_holds_for_a_unix_socket(row):
         server.bind(f"{folder}/s")
         server.listen()
         _, doubts = checked(Adapter(row, partial(dial, f"{folder}/s")))
-    assert [*doubts] == [OmissionKind.UNREACHED_SERVER]
+    assert [*doubts] == [OmissionKind.MISSING_SERVER]
 
 
 @pytest.mark.slow
@@ -96,7 +96,7 @@ def test_code_that_does_without_the_server_conforms_with_a_doubt(row, address):
             dial(address)
 
     verdict, doubts = checked(Adapter(row, tries))
-    assert (verdict, OmissionKind.UNREACHED_SERVER in doubts) == (CONFORMS, True)
+    assert (verdict, OmissionKind.MISSING_SERVER in doubts) == (CONFORMS, True)
 
 
 def test_a_replay_that_does_without_the_server_has_a_doubt(row, address):
@@ -109,7 +109,7 @@ def test_a_replay_that_does_without_the_server_has_a_doubt(row, address):
 
     about = {"ir": instance.ir, "universe": instance.universe}
     found = replay(group.trace, instance.reference(), Adapter(row, tries), **about)
-    assert OmissionKind.UNREACHED_SERVER in [one.kind for one in found.omissions]
+    assert OmissionKind.MISSING_SERVER in [one.kind for one in found.omissions]
 
 
 def test_a_server_of_the_program_that_is_down_refuses(row, address):

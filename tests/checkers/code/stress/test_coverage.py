@@ -20,7 +20,7 @@ from quorate.checkers.code.stress.schedule import ScheduledFault
 from quorate.checkers.code.stress.workloads import WORKLOADS
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind, Variant
 from quorate.tests.checkers.code.stress.runs import crash, isolate, strike
 from quorate.tests.depth import when_deep
 
@@ -173,7 +173,7 @@ def test_a_workload_without_any_check_shows_nothing():
 
 @pytest.mark.slow
 def test_a_workload_that_never_reads_what_it_writes_is_a_doubt():
-    assert OmissionKind.NO_EFFECT_SEEN.of() in strike_with("Unread").omissions
+    assert Variant.NO_EFFECT_SEEN.of() in strike_with("Unread").omissions
 
 
 def test_partitions_of_nodes_that_meet_at_a_fixed_port_show_nothing(side):

@@ -265,7 +265,7 @@ def test_copies_that_a_delivery_only_reads_are_counted_or_named(measure, name, d
     reading = pings("bag", "seen: bool = False", "self.seen = not self.seen")
     reading = reading.replace("self.flight.remove(message)", "pass").replace("flight", name)
     reading = reading.replace(f"self.{name}.count(True) == 0", "self.seen")
-    assert kinds(measure(reading, PINGS, "--reach=quiet").json) == ["guessed_budget", *doubts]
+    assert kinds(measure(reading, PINGS, "--reach=quiet").json) == ["assumed_budget", *doubts]
 
 
 @pytest.mark.slow

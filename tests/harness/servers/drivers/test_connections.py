@@ -76,7 +76,7 @@ def test_a_setting_that_cannot_be_copied_whole_is_named(url):
     with recording() as record:
         for _ in range(2):
             scheduled(lambda: value(connection(), SPEND))
-    assert [doubt.kind for doubt in record.doubts()] == [OmissionKind.OLDER_CONNECTION]
+    assert [doubt.kind for doubt in record.doubts()] == [OmissionKind.UNCONTROLLED_SERVER]
 
 
 @pytest.mark.slow
@@ -108,7 +108,7 @@ def test_a_custom_setting_is_copied_or_named(driver, database, sql, expected):
         value(connection, "SET a.b = 'c'; SET a.other = 'd'")
         assert scheduled(program) == expected
     kinds = [doubt.kind for doubt in record.doubts()]
-    assert kinds == ([] if expected else [OmissionKind.OLDER_CONNECTION])
+    assert kinds == ([] if expected else [OmissionKind.UNCONTROLLED_SERVER])
 
 
 def test_a_global_connection_is_new_after_a_crash(driver, url):
@@ -126,7 +126,7 @@ def test_a_connection_with_uncommitted_changes_is_left_as_it_is(driver, url):
     with closing(driver.connect(url)) as connection, recording() as record:
         value(connection, SPEND)
         assert scheduled(lambda: value(connection, SPEND)) == 0
-    assert OmissionKind.OLDER_CONNECTION in [doubt.kind for doubt in record.doubts()]
+    assert OmissionKind.UNCONTROLLED_SERVER in [doubt.kind for doubt in record.doubts()]
 
 
 def test_a_connection_that_the_program_closes_stays_closed(driver, url):

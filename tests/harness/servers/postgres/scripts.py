@@ -6,7 +6,7 @@ import pytest
 
 from quorate.harness.event_loop.scheduler import here
 from quorate.harness.event_loop.servers.connections import Happening
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import Variant
 from quorate.tests.harness.servers.fixtures import scheduled
 
 psycopg = pytest.importorskip("psycopg")
@@ -45,7 +45,7 @@ def answered():
 def doubts():
     """The waits of the current run that were not under control."""
     found = [omission for request in answered() for omission in request.omissions]
-    return [str(omission) for omission in found if omission.kind is OmissionKind.SERVER_TIMING]
+    return [str(omission) for omission in found if omission.variant is Variant.SERVER_TIMING]
 
 
 def seconds():

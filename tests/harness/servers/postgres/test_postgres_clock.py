@@ -10,7 +10,7 @@ import pytest
 from quorate.harness import outside
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import OmissionKind, Variant
 from quorate.tests.harness.servers.fixtures import scheduled
 
 psycopg = pytest.importorskip("psycopg")
@@ -239,7 +239,7 @@ def named(url, *statements):
 
 def test_nothing_of_ours_stays_in_the_users_database(kept):
     found = named(kept, DEFINING, "SELECT later()")
-    assert OmissionKind.KEPT_SCHEMA in [omission.kind for omission in found]
+    assert Variant.KEPT_SCHEMA in [omission.variant for omission in found]
     stored = """SELECT pg_get_expr(adbin, 0) FROM pg_attrdef
         UNION SELECT pg_get_ruledef(oid) FROM pg_rewrite WHERE oid > 16383
         UNION SELECT pg_get_functiondef(oid) FROM pg_proc WHERE oid > 16383"""

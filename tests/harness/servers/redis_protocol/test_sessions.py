@@ -348,7 +348,7 @@ def test_polling_without_sleep_sees_an_expiry(redis_database):
         with redis.from_url(redis_database) as client:
             client.set("lease", 1, ex=1)
             assert any(client.set("lease", token, nx=True) for token in range(500))
-            assert omitted() == {OmissionKind.SLOWED_POLLING}
+            assert omitted() == {OmissionKind.UNCONTROLLED_SERVER}
 
     scheduled(program)
 

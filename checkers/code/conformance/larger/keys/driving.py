@@ -20,7 +20,7 @@ from quorate.harness.lockstep.stops import ReasonParts, ReplayStopped
 from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 from quorate.support.processes import announce_finding
 from quorate.traces.partial_states import Named
@@ -132,7 +132,7 @@ class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
     def doubts(self) -> Iterator[Omission]:
         """The walks that had no verdict, and the shared steps that some key always forbade."""
         for reason, count in self.dropped.items():
-            yield OmissionKind.DROPPED_KEY_RUNS.of(counted(count, "run"), reason)
+            yield Variant.DROPPED_KEY_RUNS.of(counted(count, "run"), reason)
         yield from OmissionKind.UNSHARED_STEP.each(sorted(self._held_back - self._agreed))
 
     def _mismatched(self, mismatch: KeyMismatch) -> KeyedFailure:

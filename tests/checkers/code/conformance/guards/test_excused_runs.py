@@ -198,7 +198,7 @@ class SweepsBelowZero(keys.Counters):
 def test_all_keys_are_judged_in_a_run_without_a_verdict(code, spec, excuse, claims):
     with outside.recording() as record:
         found = keys.larger(code(), under_cpython, threshold=5, spec=spec, runs=6)
-    assert excuse in [omission.kind.name for omission in found.omissions]
+    assert excuse in [omission.variant.name for omission in found.omissions]
     assert record.broken_claims() == claims
 
 

@@ -253,7 +253,7 @@ def test_a_guard_for_which_no_time_is_left_is_only_a_doubt_about_time(monkeypatc
     monkeypatch.setattr(tester.GuardTester, "_drive", lambda *_, **__: StopReason.LATE)
     result = run(Server)
     assert verdicts(result) == {SHIPPED: "untried"}
-    assert doubts(result) == {"UNTESTED_WORK"}
+    assert doubts(result) == {"UNFINISHED_WORK"}
 
 
 def test_a_refusal_may_leave_a_trace_in_the_adapter():
