@@ -9,7 +9,8 @@ from collections.abc import Iterator, Sequence
 from typing import IO
 
 from quorate.support.escaping import plain
-from quorate.support.omissions import SourceLine, doubt_text, limit_lines
+from quorate.support.omissions import SourceLine, limit_lines
+from quorate.support.omissions.lists import doubt_text
 
 from .changes import promise_sentences
 from .contents import ChangeReview

@@ -15,7 +15,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
-from quorate.support.omissions import CodeLine, Omission, SourceLine, doubt_text, limit_lines
+from quorate.support.omissions import CodeLine, Omission, SourceLine, limit_lines
+from quorate.support.omissions.lists import doubt_text
 from quorate.support.version import VERSION
 from quorate.traces.formatting import show
 from quorate.traces.participants.events import events_of, lanes
