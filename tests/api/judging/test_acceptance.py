@@ -260,7 +260,7 @@ def test_an_acceptance_that_is_not_needed_is_named(quorate, project):
 
 @pytest.mark.slow
 def test_a_partial_run_names_no_acceptance(quorate, project):
-    project(LARGE, CODE, hidden(), UNTAKEN)
+    project(LARGE, edited(LARGE, ("large", "second")), CODE, hidden(), UNTAKEN)
     assert "no longer needed" in quorate("ci").out
     for options in (("--stages", "transitions"), ("--part", "1/2")):
         assert "no longer needed" not in quorate("ci", *options).out
