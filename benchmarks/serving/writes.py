@@ -81,7 +81,7 @@ async def _http_client(stack: AsyncExitStack, port: int, context: ssl.SSLContext
     stack.callback(writer.close)
 
     async def ask(start: bytes, body: bytes) -> bytes:
-        head = b"%b HTTP/1.1\r\nHost: node\r\nContent-Length: %d\r\n\r\n" % (start, len(body))
+        head = b"%b HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n" % (start, len(body))
         writer.write(head + body)
         answer = await reader.readuntil(b"}\n")
         assert answer.startswith(b"HTTP/1.1 200"), answer

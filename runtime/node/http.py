@@ -116,6 +116,7 @@ class _HttpConnection(asyncio.Protocol):
         self, server: HttpServer, accepted: socket.socket, context: ssl.SSLContext | None, host: str
     ) -> None:
         self._host = host
+        self._has_tls = context is not None
         self.request: HttpRequest | None = None
         self.deadline = monotonic() + server.settings.request_seconds
         self._server = server
@@ -239,7 +240,7 @@ class _HttpConnection(asyncio.Protocol):
     def on_headers_complete(self) -> None:
         head = self._head
         head.version = self._parser.get_http_version()
-        length, expects = head.check()
+        length, expects = head.check(has_tls=self._has_tls)
         self._check_size(length)
         self._path = head.path()
         self._expects = expects

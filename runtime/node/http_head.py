@@ -10,6 +10,7 @@ import re
 from dataclasses import dataclass, field
 from functools import lru_cache
 
+from .config import HostPort
 from .request import HttpError
 
 _HOST = re.compile(rb"(\[[\w:.%-]+\]|[\w.~%!$&'()*+,;=-]*)(:\d*)?")
@@ -39,12 +40,12 @@ class RequestHead:
             raise HttpError(400, "the target is neither a path nor an HTTP URL")
         return target.decode()
 
-    def check(self) -> tuple[int, bool]:
+    def check(self, *, has_tls: bool) -> tuple[int, bool]:
         """The body's announced length, and whether the client waits to be asked for the body.
 
         Raises HttpError if the request asks for something that would be ignored at a cost.
         """
-        return _checked(self.method, self.version, tuple(self.fields))
+        return _checked(self.method, self.version, tuple(self.fields), has_tls)
 
     def without_upgrade(self) -> bytes:
         """The head as it would have been sent without the offer of another protocol."""
@@ -54,7 +55,7 @@ class RequestHead:
 
 
 @lru_cache(64)  # A client sends the same fields again and again.
-def _checked(method: str, version: str, lines: tuple[tuple[bytes, bytes], ...]) -> tuple[int, bool]:
+def _checked(method: str, version: str, lines: tuple[tuple[bytes, bytes], ...], has_tls: bool) -> tuple[int, bool]:
     fields: dict[bytes, bytes] = {}
     for line in lines:  # The values of a repeated field are joined, as in a list.
         name = line[0].lower()
@@ -64,8 +65,7 @@ def _checked(method: str, version: str, lines: tuple[tuple[bytes, bytes], ...]) 
         raise _wrong_version()
     if method == "CONNECT":
         raise HttpError(501, "a node is no proxy")
-    if not _HOST.fullmatch(fields.get(b"host", b"")):
-        raise HttpError(400, "Host must name one host")
+    _check_host(fields.get(b"host", b""), has_tls)
     if b"origin" in fields:  # Any page that a browser shows could write to loopback.
         raise HttpError(403, "requests from web pages are not served")
     if (coding := fields.get(b"transfer-encoding")) is not None:
@@ -83,6 +83,16 @@ def _checked(method: str, version: str, lines: tuple[tuple[bytes, bytes], ...]) 
         if not fields.keys().isdisjoint(_CONDITIONS):
             raise HttpError(412, "a write cannot depend on If-Match or If-None-Match")
     return int(fields.get(b"content-length", 0)), version == "1.1" and bool(fields.get(b"expect"))
+
+
+def _check_host(value: bytes, has_tls: bool) -> None:
+    """A web page can let its own name lead to loopback, and its reads then have no `Origin`."""
+    found = _HOST.fullmatch(value)
+    if not found:
+        raise HttpError(400, "Host must name one host")
+    name = found[1].strip(b"[]").decode()
+    if not (has_tls or name in ("", "localhost") or HostPort(name, 0).is_loopback):
+        raise HttpError(403, "without TLS, Host must be localhost or an address on loopback")
 
 
 def unparsed(start: bytes, *, unknown_method: bool) -> HttpError:

@@ -12,6 +12,7 @@ from email.utils import parsedate_to_datetime
 import pytest
 
 from quorate.runtime.node.cluster import LocalCluster
+from quorate.runtime.node.http_head import RequestHead
 from quorate.runtime.node.request import HttpRequest
 from quorate.runtime.node.service import route
 from quorate.tests.depth import when_deep
@@ -67,6 +68,9 @@ ANSWERS = {
     "a fragment": (get(target=b"/kv/h#x"), [400]),
     "a star": (message(b"OPTIONS * HTTP/1.1") + get(target=b"*"), [200, 400]),
     "hosts": (get(b"Host: [::1]:80") + get(b"Host: a", b"Host: a"), [200, 400]),
+    "names of loopback": (get(b"Host: LocalHost:1") + get(b"Host: 127.0.0.2"), [200, 200]),
+    "a foreign host": (get(b"Host: example.org:8001"), [403]),
+    "a host that begins like ours": (get(b"Host: 127.0.0.1.example.org"), [403]),
     "a bad host": (get(b"Host: a b"), [400]),
     "empty lines first": (b"\r\n" + get(), [200]),
     "chunks and trailers": (write(CHUNKED, body=CHUNKS) + get(), [200, 200]),
@@ -102,6 +106,11 @@ def test_the_status_of_each_request(node):
         for name, (data, _) in ANSWERS.items()
     }
     assert found == {name: wanted for name, (_, wanted) in ANSWERS.items()}
+
+
+def test_with_tls_a_node_may_have_any_name():
+    head = RequestHead("GET", b"/kv/h", "1.1", [(b"Host", b"example.org")])
+    assert head.check(has_tls=True) == (0, False)
 
 
 def test_a_write_with_a_query_has_no_effect(node):
