@@ -79,15 +79,15 @@ def command(
             raise UsageError(first["error"])
         if first["at"] != step:
             raise UsageError(f"--step {step}: the trace ends at step {first['at']}")
-        url = server.url + (f"#at={step}" if step else "")
+        fragment = f"#at={step}" if step else ""
         with contextlib.suppress(KeyboardInterrupt):
-            tell(url)
+            tell(server.url + fragment)
             sys.stdout.flush()
             advice = "Open this address in a browser. Ctrl-C stops the server."
             say("\n".join([*doubt_lines(worker.doubts), advice]))
             if browser:
                 import webbrowser
 
-                webbrowser.open(url)
+                webbrowser.open(server.single_use_url() + fragment)
             server.serve_forever()
     return CommandResult(Status.HOLDS, "stopped", "", options, omissions=worker.doubts)

@@ -1,9 +1,10 @@
-"""Serves the page on loopback, to that page alone."""
+"""Serves the page on loopback, to that page alone, and only to those who know its address."""
 
 from __future__ import annotations
 
 import contextlib
 import json
+import secrets
 import socketserver
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
@@ -36,8 +37,18 @@ class ExploreServer(socketserver.ThreadingTCPServer):
         self.worker = worker
         self.page, self.policy = frame()
         port = self.server_address[1]
-        self.url = f"http://{HOST}:{port}/"
+        self._root = f"http://{HOST}:{port}"
+        self.token = secrets.token_urlsafe(16)
+        self.url = f"{self._root}/{self.token}/"
+        self.single_use_paths: dict[str, str] = {}
+        """The paths that have yet to be used, each with the address to which it leads."""
         self.hosts = [f"{name}:{port}".removesuffix(":80") for name in (HOST, "localhost")]
+
+    def single_use_url(self) -> str:
+        """An address that leads to `url` once. Other users can read a browser's command line."""
+        path = f"/{secrets.token_urlsafe(16)}"
+        self.single_use_paths[path] = self.url
+        return self._root + path
 
 
 class _ExploreRequestHandler(BaseHTTPRequestHandler):
@@ -62,18 +73,37 @@ class _ExploreRequestHandler(BaseHTTPRequestHandler):
         self.send_error(HTTPStatus.FORBIDDEN, "Only this server's own page is answered")
         return False
 
+    def _has_token(self) -> bool:
+        """Every user of the machine can send requests here, with any headers."""
+        start = f"/{self.server.token}/"
+        if secrets.compare_digest(self.path[: len(start)].encode(), start.encode()):
+            return True
+        self.send_error(HTTPStatus.FORBIDDEN, "Open the whole address that the command has printed")
+        return False
+
+    @property
+    def _asked(self) -> str:
+        """The path after the token."""
+        return self.path.removeprefix(f"/{self.server.token}/")
+
     def do_GET(self) -> None:
         if not self._is_ours():
             return
-        if self.path == "/":
-            self._send(self.server.page, "text/html")
-        else:
+        if url := self.server.single_use_paths.pop(self.path, None):
+            self.send_response(HTTPStatus.SEE_OTHER)
+            self.send_header("Location", url)
+            self.end_headers()
+        elif not self._has_token():
+            return
+        elif self._asked:
             self.send_error(HTTPStatus.NOT_FOUND)
+        else:
+            self._send(self.server.page, "text/html")
 
     def do_POST(self) -> None:
-        if not self._is_ours():
+        if not (self._is_ours() and self._has_token()):
             return
-        kind = self.path[1:]
+        kind = self._asked
         length = self.headers.get("Content-Length", "0")
         if kind not in (*KINDS, "version"):
             self.send_error(HTTPStatus.NOT_FOUND)

@@ -17,7 +17,7 @@ function addressAt(number) {
 async function ask(kind, fields = {}) {
   const body = kind === "version" ? "" : `${location.hash.slice(1)}&${new URLSearchParams(fields)}`;
   try {
-    return await (await fetch(`/${kind}`, { method: "POST", body })).json();
+    return await (await fetch(kind, { method: "POST", body })).json();
   } catch {
     return { error: "The server does not answer: is `quorate explore` still running?", version: null };
   }

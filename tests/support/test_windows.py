@@ -191,7 +191,7 @@ def test_the_stepper_answers_and_its_worker_dies_with_it(folder):
         try:
             address = next(line for line in server.stdout if line.startswith("http://"))
             with closing(http.client.HTTPConnection(address.split("/")[2].strip())) as connection:
-                connection.request("GET", "/")
+                connection.request("GET", f"/{address.split('/')[3]}/")
                 assert connection.getresponse().status == 200
             workers = [
                 process

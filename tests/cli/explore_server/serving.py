@@ -15,7 +15,14 @@ from quorate.cli.explore_server.worker import SpecWorker
 @contextlib.contextmanager
 def served(model: str, traces: Path, *settings: str) -> Iterator[ExploreServer]:
     options = ExploreOptions(model, None, settings, (), None, traces, 120)
-    with contextlib.closing(SpecWorker(options)) as worker, ExploreServer(worker, 0) as server:
+    with contextlib.closing(SpecWorker(options)) as worker:
+        with running(ExploreServer(worker, 0)) as server:
+            yield server
+
+
+@contextlib.contextmanager
+def running(server: ExploreServer) -> Iterator[ExploreServer]:
+    with server:
         thread = threading.Thread(target=server.serve_forever, args=(0.02,))
         thread.start()
         try:

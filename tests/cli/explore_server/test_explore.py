@@ -7,6 +7,8 @@ import http.client
 import re
 from contextlib import closing
 from pathlib import Path
+from types import SimpleNamespace
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -14,8 +16,9 @@ from quorate.api.catalog.built_in import CORPUS
 from quorate.checkers.specs.stepping import navigator
 from quorate.cli.explore_server import session as sessions
 from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
+from quorate.cli.explore_server.server import ExploreServer
 from quorate.support.errors import UsageError
-from quorate.tests.cli.explore_server.serving import served
+from quorate.tests.cli.explore_server.serving import running, served
 from quorate.tests.cli.specs import LOCK, edited, write
 from quorate.tests.depth import quick_cases
 
@@ -216,26 +219,48 @@ def test_a_trace_opens_at_any_step_and_can_be_left(explore, monkeypatch):
     assert sorted(one.count("step=") for one in links)[-2:] == [2, 6]  # one keeps the trace's rest
 
 
+def answer_of(server, method, path, **headers):
+    with closing(http.client.HTTPConnection(*server.server_address)) as connection:
+        connection.request(method, path, headers=headers)
+        return connection.getresponse()
+
+
 def test_only_its_own_page_is_answered(tmp_path):
     with served("transaction-commit", tmp_path) as server:
         host, port = server.server_address
         own = f"{host}:{port}"
 
         def status(method, path, **headers):
-            with closing(http.client.HTTPConnection(host, port)) as connection:
-                connection.request(method, path, headers=headers)
-                return connection.getresponse().status
+            return answer_of(server, method, urlsplit(server.url).path + path, **headers).status
 
         assert host == "127.0.0.1"
-        assert status("GET", "/") == status("GET", "/", Host=f"localhost:{port}") == 200
-        assert status("POST", "/version", Origin=f"http://{own}") == 200
-        assert status("GET", "/../pyproject.toml") == 404
+        assert status("GET", "") == status("GET", "", Host=f"localhost:{port}") == 200
+        assert status("POST", "version", Origin=f"http://{own}") == 200
+        assert status("GET", "../pyproject.toml") == 404
         other = f"example.org:{port}"
-        assert status("GET", "/", Host=other) == 403
-        assert status("POST", "/version", Host=other, Origin=f"http://{other}") == 403
-        assert status("POST", "/save") == 403
+        assert status("GET", "", Host=other) == 403
+        assert status("POST", "version", Host=other, Origin=f"http://{other}") == 403
+        assert status("POST", "save") == 403
         for origin in ("null", f"http://{other}", f"http://{host}:{port + 1}"):
-            assert status("POST", "/save", Origin=origin) == 403
+            assert status("POST", "save", Origin=origin) == 403
+
+
+def test_nothing_is_answered_without_the_token_of_the_address():
+    with running(ExploreServer(SimpleNamespace(version=1), 0)) as server:
+        address = urlsplit(server.url)
+        origin = f"http://{address.netloc}"
+        assert answer_of(server, "POST", f"{address.path}version", Origin=origin).status == 200
+        for start in ("/", "//", "/guess/", "/%C3%A9/", address.path[:-2] + "/"):
+            assert answer_of(server, "GET", start).status == 403
+            assert answer_of(server, "POST", f"{start}version", Origin=origin).status == 403
+
+
+def test_the_address_for_a_command_line_works_once():
+    with running(ExploreServer(SimpleNamespace(version=1), 0)) as server:
+        once = urlsplit(server.single_use_url()).path
+        assert once not in server.url
+        assert answer_of(server, "GET", once).getheader("Location") == server.url
+        assert answer_of(server, "GET", once).status == 403
 
 
 @quick_cases("words2-a trace has its own settings")
