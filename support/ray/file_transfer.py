@@ -36,12 +36,13 @@ _NOT_SOURCES = ("__pycache__", "node_modules", "site-packages")
 def packed(folders: Iterable[Path]) -> Files:
     """Read the sources and settings below some folders, and the small ones that git tracks.
 
-    Raises UsageError if that is too much.
+    Files that git ignores are left out, since that is where secrets are kept. Raises UsageError if
+    the rest is too much.
     """
     files: dict[str, tuple[bytes, int]] = {}
     size = 0
     for folder in folders:
-        for file in (*_sources(folder), *_tracked(folder)):
+        for file in (*_sources(folder), *(_listed(folder) or ())):
             if str(file) in files or file_owner(file) is Owner.QUORATE:  # Every machine has ours.
                 continue
             with contextlib.suppress(OSError):  # if it is needed, the task will say so
@@ -56,22 +57,49 @@ def packed(folders: Iterable[Path]) -> Files:
 
 
 def _sources(top: Path) -> Iterator[Path]:
-    for count, (folder, below, names) in enumerate(os.walk(top)):
+    """The sources and the links to folders that the nearest repository of each does not ignore."""
+    allowed = {top: _not_ignored(top)}
+    for count, (name, below, names) in enumerate(os.walk(top)):
+        folder = Path(name)
         if count > _MOST_FOLDERS:
             raise _too_large(top)
+        if folder != top:
+            allowed[folder] = _not_ignored_within(folder, allowed[folder.parent])
         if "pyvenv.cfg" in names:
             below.clear()
             continue
         below[:] = [one for one in below if not one.startswith(".") and one not in _NOT_SOURCES]
-        yield from (Path(folder, name) for name in names if name.endswith(_SOURCES))
-        yield from filter(Path.is_symlink, (Path(folder, name) for name in below))
+        found = [folder / one for one in names if one.endswith(_SOURCES)]
+        found += filter(Path.is_symlink, (folder / one for one in below))
+        paths = allowed[folder]
+        yield from (path for path in found if paths is None or path in paths)
 
 
-def _tracked(folder: Path) -> list[Path]:
+def _not_ignored_within(folder: Path, outer: set[Path] | None) -> set[Path] | None:
+    """Git lists a repository within another as one entry, so that has to be asked itself."""
+    is_repository = (folder / ".git").exists()
+    return _not_ignored(folder) if is_repository and (outer is None or folder in outer) else outer
+
+
+def _not_ignored(folder: Path) -> set[Path] | None:
+    """The files below a folder that git does not ignore; None outside a repository."""
+    listed = _listed(folder, "--cached", "--others", "--exclude-standard")
+    if listed is not None:
+        return set(listed)
+    if any((place / ".git").exists() for place in (folder, *folder.parents)):
+        raise UsageError(
+            f"--cluster: cannot tell which files git ignores, since `git ls-files` fails in {folder}"
+        )
+    return None
+
+
+def _listed(folder: Path, *options: str) -> list[Path] | None:
+    """The answer of `git ls-files`; None if it fails."""
+    command = ["git", "ls-files", "-z", *options]
     try:
-        listed = subprocess.run(["git", "ls-files", "-z"], cwd=folder, capture_output=True).stdout
-    except OSError:
-        return []
+        listed = subprocess.run(command, cwd=folder, capture_output=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        return None
     return [folder / os.fsdecode(name) for name in listed.split(b"\0") if name]
 
 
