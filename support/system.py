@@ -13,6 +13,7 @@ import errno
 import mmap
 import os
 import select
+import stat
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping
@@ -93,6 +94,28 @@ def cache_home() -> Path:
     if _PLATFORM == "win32":
         return Path(os.environ.get("LOCALAPPDATA") or Path.home() / "AppData/Local")
     return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+
+
+def others_can_write(status: os.stat_result) -> bool:
+    """True if a user besides this one and root can change a file or folder. Windows never tells."""
+    if sys.platform == "win32":
+        return False
+    if status.st_uid not in (os.geteuid(), 0) or status.st_mode & stat.S_IWOTH:
+        return True
+    return bool(status.st_mode & stat.S_IWGRP) and not _is_own_group(status.st_gid)
+
+
+def _is_own_group(number: int) -> bool:
+    """Many systems give each user a group of the same name, and let it write all new files."""
+    import grp
+    import pwd
+
+    try:
+        user = pwd.getpwuid(os.geteuid()).pw_name
+        group = grp.getgrgid(number)
+    except KeyError:
+        return False
+    return group.gr_name == user and set(group.gr_mem) <= {user}
 
 
 def sync(descriptor: int, *, data_only: bool = False) -> None:

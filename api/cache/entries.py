@@ -67,7 +67,7 @@ def guides_key(model: Model, settings: CheckSettings) -> str | None:
 
 
 # An entry is sealed with its name. Its content is pickled, since the key covers the sources of its
-# classes, and the folder is trusted with machine code already.
+# classes, and no other user can have written it.
 
 
 def entry_key(*facts: object) -> str:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate.support import programs
-from quorate.support.cache import cache_directory
+from quorate.support.cache import own_folder
 from quorate.support.errors import UsageError
 
 GOPATH = Path("/usr/share/gocode")
@@ -46,7 +46,10 @@ def build(name: str, source: Path | None = None) -> Path:
     if reason := obstacle(name):
         raise UsageError(reason)
     source = source or Path(__file__).resolve().parent / name
-    program = cache_directory().absolute() / "go" / source.name
+    try:
+        program = own_folder("go").absolute() / source.name
+    except OSError as error:
+        raise UsageError(f"cannot keep a program in {error.filename}: {error.strerror}") from None
     built = programs.run(
         ["go", "build", f"-tags={LIBRARIES[name].tags}", "-o", str(program)],
         cwd=source,

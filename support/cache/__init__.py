@@ -3,11 +3,15 @@
 `$QUORATE_CACHE`, or the user's cache folder; never beside the package, which may not be writable.
 Any number of processes use it at once. A cache that cannot be read or written is no error: code is
 then compiled again, which is said once.
+
+Entries are pickles and machine code, so whoever can write one can run code as its reader. An entry
+or a folder that another user can write is therefore not used.
 """
 
 from __future__ import annotations
 
 import contextlib
+import errno
 import hashlib
 import os
 import re
@@ -17,11 +21,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ..files import replacing
-from ..system import cache_home
+from ..system import cache_home, others_can_write
 
 __all__ = [
     "LIMIT",
     "cache_directory",
+    "own_folder",
     "read",
     "read_sealed",
     "say_if_closed",
@@ -54,11 +59,28 @@ def cache_directory() -> Path:
         return _NO_HOME / "quorate"
 
 
+def own_folder(*names: str) -> Path:
+    """A folder within the cache, on the way to which no other user can write. Raises OSError."""
+    folder = cache_directory()
+    _make_private(folder)
+    for name in names:
+        folder /= name
+        _make_private(folder)
+    return folder
+
+
+def _make_private(folder: Path) -> None:
+    """Create a folder if it is missing. Raises OSError, also if another user can write in it."""
+    folder.mkdir(0o700, parents=True, exist_ok=True)
+    if others_can_write(folder.stat()):
+        raise PermissionError(errno.EACCES, "other users can write there", str(folder))
+
+
 def say_if_closed() -> None:
     """Say now that nothing can be kept, if so: each process forked later would say it again."""
     folder = cache_directory()
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        _make_private(folder)
         with tempfile.TemporaryFile(dir=folder):
             pass
     except OSError as error:
@@ -82,9 +104,12 @@ def _say(folder: Path, error: OSError) -> None:
 
 
 def read(path: Path) -> bytes | None:
-    """The content of an entry, which counts as used now; None where there is none."""
+    """The content of an entry, which counts as used now; None where none can be trusted."""
     try:
-        content = path.read_bytes()
+        with path.open("rb") as file:
+            if others_can_write(os.fstat(file.fileno())) or others_can_write(path.parent.stat()):
+                return None
+            content = file.read()
     except OSError:
         return None
     with contextlib.suppress(OSError):
@@ -95,7 +120,7 @@ def read(path: Path) -> bytes | None:
 def write(path: Path, content: bytes, *, quietly: bool = False) -> None:
     """Keep an entry, and now and then remove old ones where there are too many."""
     try:
-        path.parent.mkdir(parents=True, exist_ok=True)
+        _make_private(path.parent)
         with replacing(path, _UNFINISHED) as file:
             file.write(content)
     except OSError as error:
@@ -126,7 +151,7 @@ def _seal(path: Path, content: bytes) -> bytes:
 def _shrink(folder: Path) -> None:
     """Remove what was not used for longest until the rest is within the limit.
 
-    Evict entries. Files with other names are left alone: the folder may be shared.
+    Evict entries. Files with other names are left alone: the folder may have other uses.
     """
     entries = sorted(_entries(folder))
     total = sum(size for _, size, _ in entries)

@@ -26,19 +26,18 @@ def installed(package: str, version: str, *, dependencies: bool = True) -> Path:
     The folder appears atomically, so concurrent calls are safe. Raises UsageError if pip fails.
     """
     # The explorer's package is slow to import.
-    from quorate.support.cache import cache_directory
+    from quorate.support.cache import own_folder
 
     if not _NAME.fullmatch(version):
         raise UsageError(f"{version!r} is not a version of {package}")
     flags = [] if dependencies else ["--no-deps"]
-    place = cache_directory() / "packages" / RELEASES / f"{package}-{version}{''.join(flags)}"
-    if place.is_dir():
-        return place
     try:
-        place.parent.mkdir(parents=True, exist_ok=True)
+        place = own_folder("packages", RELEASES) / f"{package}-{version}{''.join(flags)}"
+        if place.is_dir():
+            return place
         making = Path(tempfile.mkdtemp(dir=place.parent, prefix=".new-"))
     except OSError as error:
-        raise UsageError(f"cannot write in {place.parent}: {error.strerror}") from None
+        raise UsageError(f"cannot keep a package in {error.filename}: {error.strerror}") from None
     try:
         # To warn of conflicts, pip would read the requirements of all packages installed here.
         _pip(

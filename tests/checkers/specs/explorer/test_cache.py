@@ -7,10 +7,14 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from quorate.api.catalog.releases.packages import installed
 from quorate.support import cache
+from quorate.support.errors import UsageError
+from quorate.support.installation import RELEASES
 
 SIZE = 1000
 
@@ -139,3 +143,58 @@ def test_a_user_without_a_home_has_no_cache(
     cache.write(cache.cache_directory() / name(1), b"")
     assert cache.read(cache.cache_directory() / name(1)) is None
     assert "there is no home folder" in caplog.text
+
+
+@pytest.mark.parametrize("opened", ["entry", "folder"])
+def test_an_entry_that_others_could_have_written_is_ignored(tmp_path: Path, opened: str) -> None:
+    entry = put(tmp_path, 1)
+    place = entry if opened == "entry" else tmp_path
+    place.chmod(0o755)
+    assert cache.read(entry) == bytes(SIZE)
+    place.chmod(0o757)
+    assert cache.read(entry) is None
+
+
+def test_an_entry_of_another_user_is_ignored(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    entry = put(tmp_path, 1)
+    if os.geteuid() == 0:  # Everybody has to trust the files of root.
+        os.chown(entry, 4321, -1)
+    else:
+        monkeypatch.setattr(os, "geteuid", lambda: 4321)
+    assert cache.read(entry) is None
+
+
+@pytest.mark.parametrize(
+    ("group", "members", "is_used"), [("ada", [], True), ("ada", ["bob"], False), ("staff", [], False)]
+)
+def test_a_group_may_write_if_it_is_the_users_own(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, group: str, members: list[str], is_used: bool
+) -> None:
+    entry = put(tmp_path, 1)
+    tmp_path.chmod(0o775)
+    monkeypatch.setattr("pwd.getpwuid", lambda _: SimpleNamespace(pw_name="ada"))
+    monkeypatch.setattr("grp.getgrgid", lambda _: SimpleNamespace(gr_name=group, gr_mem=members))
+    assert (cache.read(entry) is not None) is is_used
+
+
+def test_nothing_is_kept_in_a_folder_that_others_can_write(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    tmp_path.chmod(0o777)
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path))
+    assert not put(tmp_path, 1).exists()
+    assert "other users can write" in caplog.text
+    (tmp_path / "packages" / RELEASES / "planted-1.0").mkdir(parents=True)
+    with pytest.raises(UsageError, match="other users can write"):
+        installed("planted", "1.0")
+
+
+def test_a_new_folder_is_private_under_any_umask(tmp_path: Path) -> None:
+    before = os.umask(0)
+    try:
+        entry = put(tmp_path / "new", 1)
+    finally:
+        os.umask(before)
+    assert entry.parent.stat().st_mode & 0o777 == 0o700
