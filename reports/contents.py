@@ -103,8 +103,8 @@ class ConformanceRow:
     replayed: str = ""
     """The instance along whose counterexample free nodes have failed; empty for a campaign."""
     evidence: Evidence = field(default_factory=Evidence)
-    sources: Mapping[str, Mapping[int, str]] = field(default_factory=dict)
-    """The lines to show of each file of the `evidence`, by their numbers."""
+    sources: Mapping[str, Mapping[int, str]] | None = None
+    """The lines to show of each file of the `evidence`, by their numbers, if that is asked for."""
     switched_off: tuple[SwitchedOff, ...] = ()
 
     @property

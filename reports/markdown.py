@@ -14,6 +14,7 @@ from quorate.traces.display.mermaid import mermaid
 from .changes import brief_values, change_text, promise_sentences, review_headline
 from .contents import ChangeReview
 from .doubts import omissions_of, unneeded_lines
+from .evidence.sources import without_source
 from .findings import ReportedFinding, findings
 from .implementations import implementations, instances
 from .judged import CiVerdict, JobResult
@@ -23,11 +24,11 @@ _MOST = 50
 
 
 def markdown(judged: Sequence[JobResult], review: ChangeReview | None = None) -> str:
-    """The text. GitHub and GitLab draw the diagram."""
+    """The text. GitHub and GitLab draw the diagram. It quotes no line of an implementation."""
     several = len({job.model for job in judged}) > 1
     lines = [
         *_head(judged, review or ChangeReview(""), with_models=several),
-        *_findings(list(findings(judged))),
+        *_findings(list(findings(map(without_source, judged)))),
     ]
     if review is not None:
         lines += _changes(review, with_models=several)

@@ -81,12 +81,14 @@ def report(
     cache: bool = True,
     since: str | None = None,
     trials: int = int(ReportLimits.trials),
+    source: bool = False,
     cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> ReportResult:
     """Judge specs, or else the configured project, and write a page, as `quorate report` does.
 
     With `out=None` the page is not written, and the result's `page()` still gives it.
+    The page names files and lines of the code under test, and shows their text only with `source`.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, trials=trials)
@@ -114,7 +116,7 @@ def report(
     revision = None if since is None else GitRevision.named(since)
     at_start = [commit_with(manifest.path) for manifest in manifests]
     effort = ReportLimits(trials=trials, slow=configuration.slow)
-    protocols = contents_of(manifests, configuration, effort=effort, cache=cache)
+    protocols = contents_of(manifests, configuration, effort=effort, cache=cache, source=source)
     protocols = tuple(map(with_commit, protocols, manifests, at_start))
     made = time.strftime("%Y-%m-%d %H:%M")
     contents = ReportContents(made, VERSION, "quorate.api.report", protocols)

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.reports.contents import ProtocolReport
+from quorate.reports.evidence.sources import with_listings, without_source
 from quorate.reports.judged import JobResult
 from quorate.support.errors import UsageError
 from quorate.support.processes import ProcessDied, apart
@@ -29,8 +30,12 @@ def contents_of(
     *,
     effort: ReportLimits | None = None,
     cache: bool = True,
+    source: bool = False,
 ) -> tuple[ProtocolReport, ...]:
-    """The protocols, with everything that a page shows of them. Raises UsageError."""
+    """The protocols, with everything that a page shows of them. Raises UsageError.
+
+    Only with `source` do they have the text of any line of an implementation.
+    """
     cases = cases_of(manifests, slow=configuration.slow)
     if not (cases or has_attached_code(manifests, slow=configuration.slow)):
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
@@ -40,6 +45,8 @@ def contents_of(
     code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
     code += unchecked_specs(manifests)
     both = with_acceptances([*judged, *code], manifests, configuration)
+    if not source:
+        both = list(map(without_source, both))
     of_each = [(one, [job for job in both if job.model == one.name]) for one in manifests]
     work = functools.partial(_protocol, effort=effort or ReportLimits(), cache=cache)
     protocols: dict[int, ProtocolReport] = {}
@@ -47,7 +54,7 @@ def contents_of(
         for number, made in apart(work, of_each, configuration.workers or usable_cores()):
             if isinstance(made, ProcessDied):
                 made = without_more(*of_each[number], str(made))
-            protocols[number] = made
+            protocols[number] = with_listings(made) if source else made
             progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")
     return tuple(protocols[number] for number in range(len(manifests)))
 

@@ -31,7 +31,6 @@ from quorate.reports.contents import (
     UnreachedFlaw,
 )
 from quorate.reports.counterexample import CounterexampleView, counterexample, run_of_nodes
-from quorate.reports.evidence.sources import code_sources
 from quorate.reports.implementations import implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.listing import CoverageListing, listing
@@ -289,11 +288,9 @@ def _answer(judged: JobResult, word: str) -> str:
 
 def _code_row(judged: JobResult) -> ConformanceRow:
     """The row of a test of code, with its evidence."""
-    evidence = judged.code_evidence
     return replace(
         _conformed(judged),
-        evidence=evidence,
-        sources=code_sources(evidence),
+        evidence=judged.code_evidence,
         switched_off=tuple(_switched_off(judged)),
     )
 

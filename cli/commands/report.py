@@ -43,6 +43,7 @@ from ..terminal.screen import ScreenSection, present
 from ..terminal.status import guarded
 
 _TRIALS = "Time per model for checks without each of its assumptions, and again for its review."
+_SOURCE = "Show the source of the code under test, not only its files and line numbers."
 
 
 @guarded(doing="judging and replaying instances")
@@ -59,6 +60,7 @@ def command(
     cache: CacheOption = True,
     since: SinceOption = None,
     trials: Annotated[int, int_option(_TRIALS, 0, metavar="SECONDS")] = int(ReportLimits.trials),
+    source: Annotated[bool, typer.Option("--source", help=_SOURCE)] = False,
     cfg: CfgOption = None,
 ) -> ReportResult:
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
@@ -76,6 +78,7 @@ def command(
         cache=cache,
         since=since,
         trials=trials,
+        source=source,
     )
     command = shlex.join(["quorate", *sys.argv[1:]])
     result = replace(result, evidence=replace(result.evidence, command=command))

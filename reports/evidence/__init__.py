@@ -1,1 +1,1 @@
-"""The evidence of a test of code: `words.py` for every output, and `sources.py` for the page."""
+"""The evidence of a test of code: `words.py` for every output, and `sources.py` for pages."""

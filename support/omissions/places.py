@@ -38,6 +38,6 @@ class CodeLine:
 
     def described(self) -> Iterator[str]:
         """Yield a line with the place and the text, and one with the calls if there are any."""
-        yield f"{self}: {self.text}"
+        yield f"{self}: {self.text}" if self.text else str(self)
         if self.callers:
             yield f"  called from {', from '.join(map(str, self.callers))}"

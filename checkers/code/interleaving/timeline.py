@@ -232,7 +232,7 @@ def table_lines(rows: Sequence[TimelineRow], width: int, most: int = 60) -> Iter
         time, who, where = cells[at]
         row = rows[at]
         middle = f"{who:<{wide[1]}}  {where:<{wide[2]}}  {'  ' * row.depth}" if row.who else ">> "
-        text = f"{time:>{wide[0]}}  {middle}{row.text}"
+        text = f"{time:>{wide[0]}}  {middle}{row.text}".rstrip()
         yield text if len(text) <= width else f"{text[: width - 1]}…"
 
 
