@@ -47,7 +47,6 @@ from quorate.traces.participants.actors import roles_of, step_kinds, summary
 from quorate.traces.participants.nodes import names_in_use
 from quorate.traces.trace import role_entries
 
-from ..observer import notify
 from . import loading
 from .built_in import is_built_in, manifests_in
 from .loading import split_module
@@ -433,15 +432,11 @@ def manifest_of(name: str) -> Manifest | None:
 def registered() -> tuple[dict[str, Manifest], list[str]]:
     """Return the named models, the project's first, and the errors in the project's manifests.
 
-    A project model whose name clashes with a built-in one is listed under its file.
+    A built-in model whose name the project has taken is listed under its class.
     """
-    known = manifests()
     project = project_of(Path())
-    own = {}
-    for name, manifest in project.manifests.items():
-        if not is_built_in(manifest.path):
-            listed_as = model_place(manifest) if name in known else name
-            own[listed_as] = manifest
+    own = {name: one for name, one in project.manifests.items() if not is_built_in(one.path)}
+    known = {model_place(one) if name in own else name: one for name, one in manifests().items()}
     return own | known, project.problems
 
 
@@ -473,15 +468,13 @@ def find(text: str, folder: Path = Path()) -> AnyModel:
 
 
 def _from_name(text: str, folder: Path) -> AnyModel:
-    """The built-in model of that name, or else the one in the folder's project."""
+    """The model of that name in the folder's project, or else the built-in one."""
     known = manifest_of(text)
     project = project_of(folder)
     own = project.manifests.get(text)
     if known is not None:
-        if own is not None and not is_built_in(own.path):
-            theirs = f"{own.path} is of {model_place(own)}"
-            notify(f"note: {text} is the model that comes with Quorate; {theirs}")
-        return from_manifest(known)
+        # In a trace that name means the built-in model, so the project's goes by its file.
+        return from_manifest(own or known)
     if own is not None:
         return dataclasses.replace(from_manifest(own), name=text)
     if os.path.isfile(f"{text}.tla"):
@@ -513,7 +506,7 @@ def _only_spec(file: str) -> str:
 
 def from_manifest(manifest: Manifest) -> AnyModel:
     """The model that a manifest describes, under the name by which `find` has it: `file.py:Class`
-    for one that is not the suite's.
+    for one that is not the suite's, and `package.module:Class` if the project has taken its name.
     """
     if held(manifest.spec) is not None:
         return dataclasses.replace(find(manifest.spec), manifest=manifest)
@@ -526,8 +519,15 @@ def from_manifest(manifest: Manifest) -> AnyModel:
     if manifest.extends:
         asked_for = (*_base_of(manifest).asked_for, *manifest.asked_for)
         manifest = dataclasses.replace(manifest, asked_for=asked_for)
-    known = manifest.name if is_built_in(manifest.path) else model_place(manifest)
+    known = manifest.name if _has_its_name(manifest) else model_place(manifest)
     return _described(known, spec, manifest)
+
+
+def _has_its_name(manifest: Manifest) -> bool:
+    """True for a built-in model, unless one of the current project has the same name."""
+    if not is_built_in(manifest.path):
+        return False
+    return is_built_in(project_of(Path()).manifests.get(manifest.name, manifest).path)
 
 
 def _base_of(manifest: Manifest) -> Manifest:

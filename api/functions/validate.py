@@ -221,10 +221,12 @@ def _as_lines(events: Iterable[Mapping[str, Any] | str]) -> Iterator[str]:
 
 def _judge(model: Model, log_map: str) -> Model:
     """The model to which the manifest hands these logs."""
-    for entry in model.manifest.logs if model.manifest else ():
+    if model.manifest is None:
+        return model
+    for entry in model.manifest.logs:
         if entry.model and (log_map == entry.name or f".{log_map}".endswith(f".{entry.map}")):
             notify(f"note: using {entry.model}, which judges these logs for {model.name}")
-            return find(entry.model)
+            return find(entry.model, model.manifest.path.parent)
     return model
 
 

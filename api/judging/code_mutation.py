@@ -94,7 +94,7 @@ def together(model: Model, name: str) -> Iterator[tuple[Model, str]]:
     yield model, name
     own = set(_modules(model.adapter_module(name)))
     for manifest in manifests().values():
-        if manifest.name == model.name:
+        if manifest == model.manifest:
             continue
         for entry in manifest.implementations:
             other = from_manifest(manifest)

@@ -43,7 +43,7 @@ from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
 from ..catalog.locations import located
 from ..catalog.model import Model
 from ..catalog.named_code import model_reference
-from ..catalog.registry import find
+from ..catalog.registry import find, from_manifest, manifest_of
 from ..observer import (
     running_user_code,
 )
@@ -435,7 +435,11 @@ def files_of(given: Iterable[Path]) -> Iterator[Path]:
 def corpus_model(place: object) -> Model | None:
     """The model that `corpus:MODEL` names; None for any other place. Raises UsageError."""
     if isinstance(place, str | Path) and str(place).startswith(OF_CORPUS):
-        return None if Path(place).exists() else find(str(place).removeprefix(OF_CORPUS))
+        if Path(place).exists():
+            return None
+        name = str(place).removeprefix(OF_CORPUS)
+        built_in = manifest_of(name)
+        return find(name) if built_in is None else from_manifest(built_in)
     return None
 
 

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import os
+import pickle
 from pathlib import Path
 
 import pytest
 
 from quorate.api.catalog import registry
+from quorate.api.catalog.named_code import model_reference
+from quorate.api.running.replay import corpus_model
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 from quorate.tests.depth import shallow_cases
@@ -75,15 +78,6 @@ def test_the_list_has_a_line_for_each_model(quorate: Quorate, project: Path) -> 
     assert documents[0] == quorate("list", "lock", "--json", "-").json["models"][0]
 
 
-def test_a_name_that_the_suite_has_is_the_suites(quorate: Quorate, project: Path) -> None:
-    write(Path("specs"), "manifest.toml", MANIFEST.replace('name = "lock"', 'name = "voting"'))
-    ran = quorate("list", "voting")
-    assert ran.out.splitlines()[0] == "voting  " + registry.manifests()["voting"].title
-    assert "is of specs/lock.py:Lock" in ran.err
-    assert "this project\n  specs/lock.py:Lock " in quorate("list").out
-    assert quorate("check", "specs/lock.py:Lock").err == ""
-
-
 def test_what_is_wrong_with_a_manifest_is_said_where_it_matters(
     quorate: Quorate, project: Path
 ) -> None:
@@ -138,3 +132,32 @@ def test_a_broken_manifest_is_not_buried_under_the_built_in_models(
     assert "did you mean 'title'?" in told
     assert told.endswith("unknown model 'lock'\n")
     assert "did you mean 'voting'" in quorate("check", "votin").err
+
+
+@pytest.fixture
+def namesake(project: Path) -> Path:
+    """The project's model has the name of a built-in one."""
+    write(Path("specs"), "manifest.toml", MANIFEST.replace('"lock"', '"two-phase-commit"'))
+    return project
+
+
+def test_a_projects_model_goes_before_a_built_in_one(
+    namesake: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert registry.find("two-phase-commit").spec_name == "Lock"
+    assert registry.registered()[0]["two-phase-commit"].spec == "lock:Lock"
+    monkeypatch.chdir(namesake.parent)
+    assert registry.find("two-phase-commit").spec_name != "Lock"
+
+
+@pytest.mark.usefixtures("namesake")
+def test_namesakes_are_found_again_by_their_traces_and_by_workers() -> None:
+    trace = Path("some.itf.json")
+    own = registry.find("two-phase-commit")
+    built_in = model_reference("two-phase-commit", trace).load()
+    assert built_in.spec is not own.spec
+    assert corpus_model("corpus:two-phase-commit").spec is built_in.spec
+    assert built_in.name in registry.registered()[0]
+    for model in (own, built_in):
+        assert model_reference(model.name, trace).load().spec is model.spec
+        assert pickle.loads(pickle.dumps(model)).manifest.title == model.manifest.title
