@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate import api
 from quorate.api.running.replay_verdict import ReplayedFile
 from quorate.cli.rendering.replays import replay_details
 from quorate.harness.evidence.summary import Evidence, FileLines
@@ -134,6 +135,10 @@ def test_the_report_marks_the_lines_and_lists_what_is_off(quorate, lamp, monkeyp
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,review_steps=0")
     assert LINES in quorate("report", "--trials", 0).out
     page = Path("quorate-report.html").read_text()
+    assert LINES in page
+    assert "self.note" not in page
+    assert LINES in quorate("report", "--trials", 0, "--source").out
+    page = Path("quorate-report.html").read_text()
     assert '<li class=x>            self.note = "&lt;script&gt;"' in page
     assert "<li>        if self.is_on is None:" in page
     assert LINES in page
@@ -143,6 +148,25 @@ def test_the_report_marks_the_lines_and_lists_what_is_off(quorate, lamp, monkeyp
         assert part in off
     for word in ("sun", "day", "eye"):
         assert f"&lt;{word}&gt;" in off
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("code", "place"),
+    [
+        (CODE.replace("not self.is_on", "False  # hush"), "bulb.py:8"),
+        (f"{CODE}TOKEN = 'hush' + 1\n", "bulb.py:9"),
+        (f"{CODE}TOKEN = 'hush' 1\n", "bulb.py:9"),
+    ],
+    ids=["divergence", "failed import", "syntax error"],
+)
+def test_a_page_names_the_line_of_a_failure_and_quotes_it_only_if_asked(quorate, lamp, code, place):
+    write(Path(), "bulb.py", code)
+    assert "hush" in quorate("ci", "--markdown", "summary.md").out
+    for page in (Path("summary.md").read_text(), api.report(out=None, trials=0).page()):
+        assert place in page
+        assert "hush" not in page
+    assert "hush" in api.report(out=None, trials=0, source=True).page()
 
 
 @pytest.mark.slow

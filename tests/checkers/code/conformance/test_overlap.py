@@ -641,7 +641,10 @@ def test_ci_and_the_report_show_a_race_with_the_line_of_the_code(conform, quorat
     assert ran.status < 2, ran.err
     page = Path("quorate-report.html").read_text()
     assert "has a race: book(" in page
-    assert "await asyncio.sleep(30)\n" in page
+    assert "seats.py:" in page
+    assert "asyncio.sleep(30)" not in page
+    quorate("report", "--workers", 1, "--trials=0", "--source")
+    assert "await asyncio.sleep(30)\n" in Path("quorate-report.html").read_text()
 
 
 TWO_LOCKS = """
