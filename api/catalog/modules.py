@@ -105,7 +105,10 @@ class ModuleModel(Model):
 
     @property
     def ingredients(self) -> tuple[object, ...] | None:
-        """The files that were read, unless one may have changed since, and the manifest's part."""
+        """The files that were read, and the manifest's part.
+
+        None if a file may have changed since, or if no cache may keep what the module has read.
+        """
         files = self.files
         try:
             texts = [(str(file), file.read_bytes()) for file in files]
@@ -113,6 +116,8 @@ class ModuleModel(Model):
         except OSError:
             return None
         warnings = [warning.message for warning in self.specification.module.warnings]
+        if any(read.is_confidential for read in self.source.inputs):
+            return None
         inputs = sorted((read.name, read.digest) for read in self.source.inputs)
         return (
             None if has_changed else (*texts, *warnings, *inputs, repr((self.source, self.roles)))

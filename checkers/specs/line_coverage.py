@@ -57,7 +57,7 @@ def line_coverage(
     actions = tuple(dataclasses.replace(one, body=marker.body(one.body)) for one in ir.actions)
     times: Counter[str] = Counter()  # the steps that enter each block
     if marker.lines:
-        marked = SpecIR(ir.name, ir.sorts, ir.variables, actions)
+        marked = ir.with_only(actions)
         native = compile_with_flags(marked, marker.lines, instance.universe)
         times = count_flags(native, marker.lines, graph.noted(native))
     ran: Counter[Line] = Counter()

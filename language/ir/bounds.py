@@ -39,4 +39,4 @@ def without_bounds(spec: SpecIR, chosen: Callable[[Action], bool] = lambda _: Tr
         rewritten(one, Require, lambda guard: () if guard.beyond else guard) if chosen(one) else one
         for one in spec.actions
     )
-    return SpecIR(spec.name, spec.sorts, spec.variables, actions)
+    return spec.with_only(actions)

@@ -10,6 +10,7 @@ value outside its type): that is a `Trap`, and which trap a node can raise is sa
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import NamedTuple
@@ -444,6 +445,7 @@ class SpecIR:
        stands for the others.
     5. With `trusts_symmetry`, unordered sorts are permuted whatever the code does with their nodes.
     6. Claims with formulas are about the runs that satisfy the TEMPORAL properties in `assumed`.
+    7. With `is_confidential`, constants may be secrets, so no cache keeps what is made of the spec.
     """
 
     name: str
@@ -458,6 +460,14 @@ class SpecIR:
     hidden: tuple[str, ...] = ()
     trusts_symmetry: bool = False
     assumed: tuple[Property, ...] = field(default=(), kw_only=True)
+    is_confidential: bool = field(default=False, kw_only=True)
+
+    def with_only(self, actions: tuple[Action, ...], added: Iterable[Variable] = ()) -> SpecIR:
+        """A spec of some actions alone, on the same variables and the `added` ones."""
+        variables = *self.variables, *added
+        return SpecIR(
+            self.name, self.sorts, variables, actions, is_confidential=self.is_confidential
+        )
 
     def variable(self, name: str) -> Variable:
         """The variable of that name; KeyError where there is none."""

@@ -245,6 +245,7 @@ class ModuleInstance(TranslatableInstance):
             symmetry=symmetry,
             automata=automata,
         )
+        remembers = remembers and not part.is_confidential
         return ModuleTranslator(self, semantics, part, remembers=remembers)
 
     def simulated(self) -> tuple[list[Alternative], Translator]:

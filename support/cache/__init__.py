@@ -25,6 +25,7 @@ from ..system import cache_home, others_can_write
 
 __all__ = [
     "LIMIT",
+    "NOWHERE",
     "cache_directory",
     "own_folder",
     "read",
@@ -41,6 +42,8 @@ _ENTRY = re.compile(
     r"[0-9a-f]{40}\.(obj|json|verdict|ir)|kernels-(narrow|wide|graph|swarm)-[0-9a-f]{24}\.(o|bc)"
     r"|dataclasses-[0-9a-f]{8}\.code"
 )
+NOWHERE = Path(os.devnull) / "nowhere"
+"""A folder for what must not be kept. It has no entries, and writing one does nothing."""
 _NO_HOME = Path(os.devnull)  # under which nothing can be kept
 _UNFINISHED = ".new-"
 _said: set[Path] = set()  # folders
@@ -119,6 +122,8 @@ def read(path: Path) -> bytes | None:
 
 def write(path: Path, content: bytes, *, quietly: bool = False) -> None:
     """Keep an entry, and now and then remove old ones where there are too many."""
+    if path.parent == NOWHERE:
+        return
     try:
         _make_private(path.parent)
         with replacing(path, _UNFINISHED) as file:

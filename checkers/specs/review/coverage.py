@@ -38,7 +38,7 @@ class CoverageProbes:
         ir = self.instance.ir
         states = ReachableStates.of(self.instance, symmetry).states
         flags = [name for (_, event), name in self.names.items() if event is not CoverPoint.REFUSES]
-        spec = SpecIR(ir.name, ir.sorts, ir.variables, self._actions)
+        spec = ir.with_only(self._actions)
         native = compile_with_flags(spec, flags, self.instance.universe)
         expand = StateExpander(native)
         steps = (expand(states[at : at + _PART])[0] for at in range(0, len(states), _PART))

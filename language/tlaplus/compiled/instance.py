@@ -221,7 +221,7 @@ class CompiledModule(TranslatedInstance):
             for claim in whole.claims
             if claim.initially is not None
         )
-        start = Specification(whole.module, whole.init, (), tuple(claims))
+        start = Specification(whole.module, whole.init, (), tuple(claims), inputs=whole.inputs)
         return Instance.from_ir(translate(start, self.inputs.semantics.evaluator, self.hints).ir)
 
     def remember(self, *, has_ended: bool) -> None:

@@ -204,12 +204,14 @@ class Input:
     """A file or a variable of the environment that a module has read.
 
     An `alteration` says how the value differs from what is in the file, in words after its name.
+    A value of the environment `is_confidential`, since that is where pipelines keep their secrets.
     """
 
     name: str
     digest: str
     remark: str = ""
     alteration: str = ""
+    is_confidential: bool = False
 
     def __str__(self) -> str:
         return f"{self.name} ({self.remark})" if self.remark else self.name
@@ -244,3 +246,8 @@ class Specification:
     evaluator_need: EvaluatorNeed | None = None
     symmetry: tuple[Mapping[ModelValue, ModelValue], ...] = ()
     assumed: tuple[AssumedFormula, ...] = ()
+
+    @property
+    def is_confidential(self) -> bool:
+        """True if one of the inputs is."""
+        return any(read.is_confidential for read in self.inputs)

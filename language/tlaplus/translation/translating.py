@@ -194,6 +194,7 @@ class _Translator:
             hidden=self._hidden(),
             trusts_symmetry=bool(self._sorts),
             assumed=self._assumed(),
+            is_confidential=specification.is_confidential,
         )
         own = tuple(self._shapes[: len(self._module.variables)])
         return Translation(ir, own, frozenset().union(*self._unwatched.values()))

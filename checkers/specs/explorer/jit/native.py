@@ -45,7 +45,7 @@ from quorate.language.ir.nodes import SpecIR, TrapKind
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 from quorate.language.values.universe import Universe
-from quorate.support.cache import cache_directory, read, read_sealed, write, write_sealed
+from quorate.support.cache import NOWHERE, cache_directory, read, read_sealed, write, write_sealed
 from quorate.support.installation import ROOT
 
 from ..lowering import marks
@@ -296,7 +296,7 @@ class _CompilationInput:
             told = f"more than {MOST_PROPERTIES} claims at once: choose some of them"
             raise NativeCompileError(told)
         self.layout = self.given_layout or StateLayout.of_spec(ir)
-        self.folder = self.cache_dir or cache_directory()
+        self.folder = NOWHERE if ir.is_confidential else self.cache_dir or cache_directory()
         self._codec = StateCodec(ir.variables, self.layout, self.universe or Universe.of(ir))
         places = [(part.word, part.shift) for part in self.layout.parts.values()]
         kinds = self.abstract, self.marked, self.lenient, self.compared

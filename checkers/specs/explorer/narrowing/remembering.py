@@ -38,7 +38,7 @@ class RememberedRoom:
         self._options = options
         self._first_ir = instance.ir
         self._path = None
-        if has_slack(instance.ir) or instance.provisional:
+        if (has_slack(instance.ir) or instance.provisional) and not instance.ir.is_confidential:
             self._path = self._path_for(instance)
         self._known = self._path and read_sealed(self._path)
 

@@ -95,7 +95,7 @@ class LabelledStepper:
         more = [
             variable for one in notes for variable in itertools.chain(one.parameters, *one.choices)
         ]
-        spec = nodes.SpecIR(ir.name, ir.sorts, (*ir.variables, *more), actions)
+        spec = ir.with_only(actions, more)
         layout = StateLayout.of(ir.variables).extended(more)
         native = compile_quickly(spec, universe=instance.universe, layout=layout)
         return cls(native, notes)

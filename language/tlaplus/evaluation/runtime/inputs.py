@@ -54,11 +54,14 @@ class Inputs:
     def read(self) -> tuple[Input, ...]:
         """All that was read. Its names have no value of the environment."""
         found = [
-            Input(f"${name}", _digest(value), "not set" if value is None else "")
+            Input(f"${name}", _digest(None), "not set")
+            if value is None
+            else Input(f"${name}", _digest(value), is_confidential=True)
             for name, value in sorted(self._variables.items())
         ]
         if self._environment is not None:
-            found.append(Input(_ENVIRONMENT, _digest(sorted(self._environment.items()))))
+            digest = _digest(sorted(self._environment.items()))
+            found.append(Input(_ENVIRONMENT, digest, is_confidential=True))
         for path, content in self._files.items():
             remark = alteration = ""
             if content is None:

@@ -197,9 +197,10 @@ def test_no_value_of_the_environment_is_printed(check, monkeypatch, formula):
 
 @pytest.mark.slow
 def test_the_caches_know_what_was_read(quorate, check, monkeypatch):
-    body = RING + 'I == x < JsonDeserialize("most.json") + atoi(IOEnv.MORE)'
+    less = r'IF "LESS" \in DOMAIN IOEnv THEN atoi(IOEnv.LESS) ELSE 0'
+    body = RING + f'I == x < JsonDeserialize("most.json") - {less}'
     Path("most.json").write_text("4")
-    monkeypatch.setenv("MORE", "0")
+    monkeypatch.delenv("LESS", raising=False)
     assert check(body, "INVARIANT I").status == 0
     Path("manifest.toml").write_text(
         '[model]\nname = "m"\ntitle = "M"\nspec = "M.tla"\n[[instances]]\nname = "one"\n'
@@ -210,9 +211,9 @@ def test_the_caches_know_what_was_read(quorate, check, monkeypatch):
     assert source_digest(find("M.tla")) == digest is not None
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     assert quorate("ci").status == 0
-    monkeypatch.setenv("MORE", "-1")
+    monkeypatch.setenv("LESS", "1")
     assert quorate("ci").status == 1
-    monkeypatch.setenv("MORE", "0")
+    monkeypatch.delenv("LESS")
     Path("most.json").write_text("3")
     assert quorate("ci").status == 1
 
@@ -545,3 +546,22 @@ def test_a_review_refuses_an_operator_that_it_reaches(check, quorate):
     assert check(f"{RING}I == x = 0 \\/ JavaTime > 0", "INVARIANT I").status == 2
     ran = quorate("review", "M.tla")
     assert (ran.status, "JavaTime is not supported" in ran.out + ran.err) == (2, True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("token", "is_kept"), [('"open"', True), ("IOEnv.TOKEN", False)])
+def test_nothing_is_cached_of_a_module_that_reads_the_environment(
+    quorate, check, monkeypatch, tmp_path, token, is_kept
+):
+    monkeypatch.setenv("TOKEN", "hush-hush")
+    monkeypatch.setenv("QUORATE_COMPILE", "always")
+    monkeypatch.setenv("QUORATE_CACHE", str(tmp_path / "cache"))
+    body = f'VARIABLE x\nInit == x = "a"\nNext == x\' = {token}\nI == x = "a"'
+    assert check(body, "INVARIANT I").status == 1
+    Path("manifest.toml").write_text(
+        '[model]\nname = "m"\ntitle = "M"\nspec = "M.tla"\n'
+        '[[instances]]\nname = "one"\nexpected = "violated"\nviolates = "I"\n'
+    )
+    api.report("m", out=None, trials=0, workers=1)
+    kept = {entry.suffix for entry in (tmp_path / "cache").glob("?" * 40 + ".*")}
+    assert kept >= {".ir", ".obj", ".verdict"} if is_kept else not kept
