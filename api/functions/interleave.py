@@ -10,10 +10,11 @@ from pathlib import Path
 from typing import Any
 
 from quorate.checkers.code.interleaving import Interleaving
+from quorate.checkers.code.interleaving.result import InterleavingVerdict
 from quorate.checkers.code.interleaving.search import TIME_LIMIT
 from quorate.support.annotations import signature_of
 from quorate.support.errors import UsageError
-from quorate.support.omissions import OmissionKind
+from quorate.support.omissions import INTERRUPTION, OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
 
@@ -54,7 +55,7 @@ class InterleavedProgram(Result[InterleavingReport]):
     """The result of `interleave`."""
 
     def _document(self) -> dict[str, Any]:
-        return self.evidence.document()
+        return self.evidence.document() | {"verdict": self.outcome}
 
     def _figures(self) -> Iterator[Figure]:
         if lines := list(self.evidence.found.lines(sys.maxsize)):
@@ -85,7 +86,7 @@ def interleave(
     Threads also change inside the `libraries`, which are named as for `import`.
     `releases` are the `NAME==VERSION` of `--with`. A library that is imported already stays as it
     is, and the result has a doubt.
-    A sample never shows that a program is right, so the status is at best `Status.INCONCLUSIVE`.
+    The result is true if several schedules ran, or the saved one, and none failed. It is no proof.
     A saved `schedule` that passes has a doubt if it was found under another PYTHONHASHSEED.
     """
     arguments.require_whole(0, MOST_PREEMPTIONS, preemptions=preemptions)
@@ -124,15 +125,27 @@ def interleave(
     if found.failure is not None:
         saved = schedule or _save(found, name, folder or DEFAULT_TRACE_DIR)
     covered = counted(found.different, "different schedule")
+    ending = _verdict(found, is_search=schedule is None)
     verdict = CommandResult(
-        status=found.verdict.status,
-        outcome=found.verdict.value,
+        status=ending.status,
+        outcome=ending.value,
         reason=found.reason,
         evidence=InterleavingReport(name, found, saved),
         covered=covered,
         omissions=(*unused, *judged.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")),
     )
     return InterleavedProgram.of(verdict)
+
+
+def _verdict(found: Interleaving, *, is_search: bool) -> InterleavingVerdict:
+    """To find nothing is a pass only after the whole work, and if that could have shown a race."""
+    if found.verdict is not InterleavingVerdict.NOTHING_FOUND:
+        return found.verdict
+    if INTERRUPTION in found.omissions:
+        return InterleavingVerdict.INTERRUPTED
+    if is_search and found.different < 2:
+        return InterleavingVerdict.SHOWED_NOTHING
+    return found.verdict
 
 
 def _function_named(program: str) -> Callable[[], object]:

@@ -89,7 +89,7 @@ def stress(
 
     `faults` are names, or rates by name. For `faults` and `only`, an empty list means no fault.
     `max_memory` is in bytes, for the whole process. With `html="-"`, no page is written.
-    No run shows that a system is right, so the status is at best `Status.INCONCLUSIVE`.
+    The result is true if the system worked under the faults and no check failed. It is no proof.
     """
     arguments.require_whole(0, seed=seed)
     arguments.require_whole(max_memory=max_memory)

@@ -29,7 +29,7 @@ def search(name: str, version: str, options: list[str]) -> dict[str, Any]:
         done = subprocess.run(
             [*command, *options], cwd=folder, capture_output=True, text=True, check=False
         )
-    if done.returncode not in (1, 3) or not done.stdout:
+    if done.returncode not in (0, 1, 3) or not done.stdout:
         sys.exit(done.stderr)
     result: dict[str, Any] = json.loads(done.stdout)
     return result

@@ -34,7 +34,7 @@ from ..terminal.own_process import continue_in_fork
 from ..terminal.screen import NotChecked, ScreenSection, show, to_copy, window
 from ..terminal.status import guarded
 
-EPILOG = "Exit status: 1 a failure was found, 2 wrong input, 3 none was, or it cannot be scheduled."
+EPILOG = "Exit status: 0 nothing found, 1 failed, 2 wrong input, 3 nothing shown or not scheduled."
 
 _PROGRAM = "A function without arguments, as path/to/file.py:name or package.module:name."
 _FAULT = (

@@ -29,7 +29,7 @@ from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import NotChecked, ScreenSection, more, show, to_copy, window
 from ..terminal.status import guarded
 
-EPILOG = "Exit status: 1 violated, 2 wrong input, 3 no violation found or nothing shown."
+EPILOG = "Exit status: 0 no violation found, 1 violated, 2 wrong input, 3 nothing shown."
 
 _TARGET = "A built-in name, such as raft, etcd or zookeeper, or a TOML file."
 _WORKLOAD = f"{', '.join(WORKLOADS)}, or file.py:Class. Default: the target's, or lin-kv."

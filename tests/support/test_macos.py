@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 QUORATE = "-m", "quorate.cli.main"
 FRAMEWORK = "__import__('sys').audit('apple.framework')"
 OBSTACLE = "needs a fork, but this process has used Apple's frameworks"
-SURVIVED = "nothing found: the same schedule in all 3 runs"
+SURVIVED = "showed nothing: the same schedule in all 3 runs"
 
 
 def run(folder, *words, **settings):

@@ -52,7 +52,9 @@ class InterleavingVerdict(StrVerdictEnum):
     """The verdict of a search. A sample of schedules never shows that a program is right."""
 
     FAILED = "failed", Status.VIOLATED
-    NOTHING_FOUND = "nothing found", Status.INCONCLUSIVE
+    NOTHING_FOUND = "nothing found", Status.HOLDS
+    SHOWED_NOTHING = "showed nothing", Status.INCONCLUSIVE
+    INTERRUPTED = "interrupted", Status.INCONCLUSIVE
     NOT_SCHEDULED = "not scheduled", Status.INCONCLUSIVE
 
 

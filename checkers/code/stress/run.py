@@ -62,7 +62,8 @@ class StressVerdict(StrVerdictEnum):
 
     VIOLATED = "violated", Status.VIOLATED
     SHOWED_NOTHING = "showed nothing", Status.INCONCLUSIVE
-    NO_VIOLATION = "no violation found", Status.INCONCLUSIVE
+    INTERRUPTED = "interrupted", Status.INCONCLUSIVE
+    NO_VIOLATION = "no violation found", Status.HOLDS
 
 
 @dataclass
@@ -123,10 +124,12 @@ class StressRunResult:
 
     @property
     def verdict(self) -> StressVerdict:
-        """`violated`, `showed nothing` or `no violation found`."""
+        """`violated`, `showed nothing`, `interrupted` or `no violation found`."""
         if self.violated:
             return StressVerdict.VIOLATED
-        return StressVerdict.SHOWED_NOTHING if self.reason else StressVerdict.NO_VIOLATION
+        if self.reason:
+            return StressVerdict.SHOWED_NOTHING
+        return StressVerdict.INTERRUPTED if self.interrupted else StressVerdict.NO_VIOLATION
 
     @property
     def reason(self) -> str:

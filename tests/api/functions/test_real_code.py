@@ -142,7 +142,7 @@ def test_import_and_its_command_agree(quorate):
     assert result.counterexamples[0].path is None
 
 
-@pytest.mark.parametrize(("complaints", "status"), [([], 3), (["wrong"], 1)])
+@pytest.mark.parametrize(("complaints", "status"), [([], 0), (["wrong"], 1)])
 def test_stress_and_its_command_agree(complaints, status, quorate, monkeypatch):
     """No two real runs are alike, so the run is a stand-in."""
 
@@ -263,11 +263,11 @@ def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
 
     monkeypatch.setattr("quorate.api.catalog.releases.packages.installed", installed)
     Path("program.py").write_text("from shop import VERSION\ndef run(): assert VERSION == 2\n")
-    assert outcome("shop==2") == ("nothing found", [])
+    assert outcome("shop==2") == ("showed nothing", [])
     assert outcome("shop==1") == ("failed", [])
     monkeypatch.syspath_prepend(tmp_path / "2" / "site-packages")
     import_module("shop")
-    assert outcome("shop==1") == ("nothing found", [OmissionKind.UNUSED_RELEASE])
+    assert outcome("shop==1") == ("showed nothing", [OmissionKind.UNUSED_RELEASE])
 
 
 def test_the_fixtures_take_limits_that_are_infinite_or_not_whole(check_spec, check_history):

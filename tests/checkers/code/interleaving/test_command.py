@@ -34,13 +34,19 @@ def test_a_failure_is_shown_saved_and_repeated(quorate):
 def test_a_schedule_of_version_1_repeats(quorate):
     kept = "--schedule", HERE / "version-1.schedule.json", "--json", "-"
     assert "sold twice" in quorate("interleave", f"{PROGRAMS}:sold_twice", *kept).json["reason"]
-    assert quorate("interleave", f"{PROGRAMS}:sold_once", *kept).status == 3
+    assert quorate("interleave", f"{PROGRAMS}:sold_once", *kept).status == 0
 
 
-def test_nothing_found_is_inconclusive_and_counted(quorate):
+def test_nothing_found_passes_and_is_counted(quorate):
     ran = quorate("interleave", f"{PROGRAMS}:sold_once", "--schedules", 30, "--json", "-")
-    assert (ran.status, ran.json["verdict"], ran.json["schedules"]) == (3, "nothing found", 30)
+    assert (ran.status, ran.json["verdict"], ran.json["schedules"]) == (0, "nothing found", 30)
     assert 3 < ran.json["different_schedules"] < 30
+
+
+def test_a_program_with_only_one_schedule_shows_nothing(quorate):
+    Path("alone.py").write_text("async def main():\n    pass\n")
+    ran = quorate("interleave", "alone.py:main", "--schedules", 3, "--json", "-")
+    assert (ran.status, ran.json["verdict"]) == (3, "showed nothing")
 
 
 @pytest.mark.parametrize(
@@ -104,7 +110,7 @@ def test_a_public_race(program, racy, repaired, tmp_path, monkeypatch):
     command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
     function, *options = program.split()
     command += [HERE / "libraries" / function, *options, "--time-limit=100"]
-    for release, status in ((racy, 1), (repaired, 3))[: 1 + bool(repaired)]:
+    for release, status in ((racy, 1), (repaired, 0))[: 1 + bool(repaired)]:
         words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
         ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
         assert ran.returncode == status, ran.stdout + ran.stderr

@@ -121,7 +121,7 @@ def test_without_the_mistake_nothing_is_found_and_all_stays_on_loopback(tmp_path
         finally:
             process.terminate()
         found = json.load(process.stdout)
-    assert (process.returncode, found["verdict"]) == (3, "no violation found")
+    assert (process.returncode, found["verdict"]) == (3, "interrupted")
     assert len(users := [one.name for one in spy.iterdir()]) >= 4
     assert "elsewhere" not in users
 
