@@ -55,7 +55,9 @@ class RequestHead:
 
 
 @lru_cache(64)  # A client sends the same fields again and again.
-def _checked(method: str, version: str, lines: tuple[tuple[bytes, bytes], ...], has_tls: bool) -> tuple[int, bool]:
+def _checked(
+    method: str, version: str, lines: tuple[tuple[bytes, bytes], ...], has_tls: bool
+) -> tuple[int, bool]:
     fields: dict[bytes, bytes] = {}
     for line in lines:  # The values of a repeated field are joined, as in a list.
         name = line[0].lower()

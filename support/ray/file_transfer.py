@@ -87,9 +87,8 @@ def _not_ignored(folder: Path) -> set[Path] | None:
     if listed is not None:
         return set(listed)
     if any((place / ".git").exists() for place in (folder, *folder.parents)):
-        raise UsageError(
-            f"--cluster: cannot tell which files git ignores, since `git ls-files` fails in {folder}"
-        )
+        cause = f"`git ls-files` fails in {folder}"
+        raise UsageError(f"--cluster: cannot tell which files git ignores, since {cause}")
     return None
 
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 
 from quorate.language.inspection import CoverPoint, Site
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import Action, Const, For, If, Require, SourceSpan, SpecIR, Stmt
+from quorate.language.ir.nodes import Action, Const, For, If, Require, SourceSpan, Stmt
 from quorate.language.ir.types import BOOL
 from quorate.language.ir.walk import conjuncts
 

@@ -15,9 +15,11 @@ from quorate.cli.explore_server.worker import SpecWorker
 @contextlib.contextmanager
 def served(model: str, traces: Path, *settings: str) -> Iterator[ExploreServer]:
     options = ExploreOptions(model, None, settings, (), None, traces, 120)
-    with contextlib.closing(SpecWorker(options)) as worker:
-        with running(ExploreServer(worker, 0)) as server:
-            yield server
+    with (
+        contextlib.closing(SpecWorker(options)) as worker,
+        running(ExploreServer(worker, 0)) as server,
+    ):
+        yield server
 
 
 @contextlib.contextmanager

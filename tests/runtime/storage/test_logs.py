@@ -149,3 +149,9 @@ def test_using_a_closed_log_is_an_error(tmp_path: Path) -> None:
     log.close()
     with pytest.raises(StorageError, match="closed"):
         log.append("t", b"a", forced=True)
+
+
+def test_only_its_owner_can_read_a_new_log(tmp_path: Path) -> None:
+    with SqliteLog(tmp_path / "log.sqlite") as log:
+        log.append("key", b"value", forced=True)
+        assert {file.stat().st_mode & 0o777 for file in tmp_path.iterdir()} == {0o600}

@@ -167,7 +167,8 @@ def test_an_entry_of_another_user_is_ignored(
 
 
 @pytest.mark.parametrize(
-    ("group", "members", "is_used"), [("ada", [], True), ("ada", ["bob"], False), ("staff", [], False)]
+    ("group", "members", "is_used"),
+    [("ada", [], True), ("ada", ["bob"], False), ("staff", [], False)],
 )
 def test_a_group_may_write_if_it_is_the_users_own(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, group: str, members: list[str], is_used: bool
