@@ -32,6 +32,8 @@ class SqliteLog:
         self._broken = ""  # by this error
         # The open transaction, for SQLite takes all of it back when one statement of it fails.
         self._pending: list[tuple[str, tuple[object, ...]]] = []
+        with contextlib.suppress(OSError):  # The file exists, or SQLite will name the obstacle.
+            self._path.touch(0o600, exist_ok=False)  # SQLite would let all users read it.
         try:
             self._connection = sqlite3.connect(self._path, isolation_level=None, timeout=0)
         except sqlite3.Error as error:
