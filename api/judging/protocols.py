@@ -5,10 +5,11 @@ from __future__ import annotations
 import functools
 import time
 from collections.abc import Sequence
+from dataclasses import replace
 
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.reports.contents import ProtocolReport
-from quorate.reports.evidence.sources import with_listings, without_source
+from quorate.reports.evidence.sources import code_sources, without_source
 from quorate.reports.judged import JobResult
 from quorate.support.errors import UsageError
 from quorate.support.processes import ProcessDied, apart
@@ -54,9 +55,14 @@ def contents_of(
         for number, made in apart(work, of_each, configuration.workers or usable_cores()):
             if isinstance(made, ProcessDied):
                 made = without_more(*of_each[number], str(made))
-            protocols[number] = with_listings(made) if source else made
+            protocols[number] = _with_listings(made) if source else made
             progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")
     return tuple(protocols[number] for number in range(len(manifests)))
+
+
+def _with_listings(protocol: ProtocolReport) -> ProtocolReport:
+    rows = (replace(row, sources=code_sources(row.evidence)) for row in protocol.conformed)
+    return replace(protocol, conformed=tuple(rows))
 
 
 def _protocol(

@@ -15,7 +15,6 @@ from quorate.language.base.diagnostics import read_source
 from quorate.support.files import lines_of
 from quorate.support.passwords import error_without_passwords
 
-from ..contents import ProtocolReport
 from ..judged import JobResult
 from ..summaries import ConformanceSummary
 
@@ -48,12 +47,6 @@ def _without_source_of_race(job: JobResult) -> JobResult:
     table = dict(zip(table_lines(rows, sys.maxsize), table_lines(bare, sys.maxsize), strict=True))
     details = tuple(table.get(line, line) for line in job.details)
     return replace(job, evidence=replace(test, race=race), details=details)
-
-
-def with_listings(protocol: ProtocolReport) -> ProtocolReport:
-    """A model whose implementations have their `code_sources`."""
-    rows = (replace(row, sources=code_sources(row.evidence)) for row in protocol.conformed)
-    return replace(protocol, conformed=tuple(rows))
 
 
 def code_sources(evidence: Evidence) -> dict[str, dict[int, str]]:
