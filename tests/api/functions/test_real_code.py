@@ -142,7 +142,7 @@ def test_import_and_its_command_agree(quorate):
     assert result.counterexamples[0].path is None
 
 
-@pytest.mark.parametrize(("complaints", "status"), [([], 0), (["wrong"], 1)])
+@pytest.mark.parametrize(("complaints", "status"), [([], 3), (["wrong"], 1)])
 def test_stress_and_its_command_agree(complaints, status, quorate, monkeypatch):
     """No two real runs are alike, so the run is a stand-in."""
 
@@ -157,6 +157,24 @@ def test_stress_and_its_command_agree(complaints, status, quorate, monkeypatch):
     result = api.stress("raft", {"rate": 2.5}, faults={"crash": 0.5, "pause": None})
     assert ran.status == result.status == status
     assert ran.json == result.document()
+
+
+@pytest.mark.parametrize(
+    ("found", "outcome", "status"),
+    [
+        ({}, "no violation found", 0),
+        ({"nothing": "no operation has succeeded"}, "showed nothing", 3),
+        ({"interrupted": True}, "interrupted", 3),
+    ],
+)
+def test_stress_passes_only_after_its_whole_work(found, outcome, status, monkeypatch):
+    def run(setup, faults, folder):
+        (folder / "history.jsonl").touch()
+        return StressRunResult(folder, **found)
+
+    monkeypatch.setattr("quorate.checkers.code.stress.search.run", run)
+    result = api.stress("raft", faults=[], html="-")
+    assert (result.outcome, result.status) == (outcome, status)
 
 
 def test_a_log_map_is_an_object():
@@ -244,7 +262,7 @@ def test_a_schedule_that_passes_under_other_hashes_is_doubted(
     saved = api.interleave(lambda: 1 / 0).evidence.saved
     saved.write_text(json.dumps(json.loads(saved.read_text()) | change))
     result = api.interleave(lambda: None, schedule=saved)
-    assert result.outcome == "nothing found"
+    assert result.status == (3 if is_doubted else 0)
     assert (OmissionKind.STALE_SCHEDULE in [doubt.kind for doubt in result.doubts]) == is_doubted
 
 

@@ -34,7 +34,8 @@ def test_a_failure_is_shown_saved_and_repeated(quorate):
 def test_a_schedule_of_version_1_repeats(quorate):
     kept = "--schedule", HERE / "version-1.schedule.json", "--json", "-"
     assert "sold twice" in quorate("interleave", f"{PROGRAMS}:sold_twice", *kept).json["reason"]
-    assert quorate("interleave", f"{PROGRAMS}:sold_once", *kept).status == 0
+    ran = quorate("interleave", f"{PROGRAMS}:sold_once", *kept)
+    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (3, ["stale_schedule"])
 
 
 def test_nothing_found_passes_and_is_counted(quorate):
@@ -110,10 +111,10 @@ def test_a_public_race(program, racy, repaired, tmp_path, monkeypatch):
     command = [sys.executable, "-c", "from quorate.cli.main import main; main()", "interleave"]
     function, *options = program.split()
     command += [HERE / "libraries" / function, *options, "--time-limit=100"]
-    for release, status in ((racy, 1), (repaired, 0))[: 1 + bool(repaired)]:
+    for release, statuses in ((racy, {1}), (repaired, {0, 3}))[: 1 + bool(repaired)]:
         words = [*command, "--with", release, f"--schedules={by_depth(50, 1000)}"]
         ran = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
-        assert ran.returncode == status, ran.stdout + ran.stderr
+        assert ran.returncode in statuses, ran.stdout + ran.stderr
 
 
 def test_a_named_release_wins_over_the_dependency_of_another(tmp_path, monkeypatch):
