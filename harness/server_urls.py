@@ -11,6 +11,7 @@ from pathlib import Path
 from quorate.support.errors import UsageError
 from quorate.support.stalls import excused
 
+from .event_loop.drivers.redis_py import note_unscheduled_writes
 from .event_loop.scheduler import here, unscheduled
 from .servers import leases
 from .servers.setup import postgres, redis
@@ -66,6 +67,8 @@ def redis_url(*, server: str | None = None, env: str | None = None) -> str:
         _require_top_level("redis_url")
         with excused():
             provider = redis.ThrowawayRedis() if server is None else redis.NamedRedis(server)
+            if server is not None:
+                note_unscheduled_writes()
         _register(server, provider, provider.url)
     return _given_out(_urls[server], server, env)
 

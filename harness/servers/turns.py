@@ -6,6 +6,7 @@ so the one whose turn has just ended cannot take the next as well.
 
 from __future__ import annotations
 
+import errno
 import functools
 import hashlib
 import itertools
@@ -89,15 +90,29 @@ def _position(name: str) -> int:
     return 2 * int.from_bytes(hashlib.sha256(name.encode()).digest()[:7])
 
 
+def shared_path(ending: str) -> str:
+    """The path of a file for all commands of this user, which may differ in TMPDIR."""
+    folder = "/tmp" if os.access("/tmp", os.W_OK) else tempfile.gettempdir()
+    return f"{folder}/quorate-{os.getuid()}.{ending}"
+
+
+def shared_file(ending: str, flags: int = 0) -> int:
+    """Open or create that file. Raises OSError, also if it is another user's."""
+    path = shared_path(ending)
+    file = os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW | flags, 0o600)
+    if os.fstat(file).st_uid != os.getuid():
+        os.close(file)
+        raise PermissionError(errno.EACCES, "it belongs to another user", path)
+    return file
+
+
 @functools.cache
 def _file() -> int:
-    """It stays open, since to close it would free all locks. Commands may differ in TMPDIR."""
-    folder = "/tmp" if os.access("/tmp", os.W_OK) else tempfile.gettempdir()
-    path = f"{folder}/quorate-{os.getuid()}.lock"
+    """It stays open, since to close it would free all locks."""
     try:
-        return os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+        return shared_file("lock")
     except OSError as error:
-        raise Unschedulable(f"it needs the lock file {path}: {error.strerror}") from None
+        raise Unschedulable(f"it needs the lock file {error.filename}: {error.strerror}") from None
 
 
 def _after_fork() -> None:

@@ -20,6 +20,7 @@ from . import permissions, resp, scripts
 from .commands import Command
 from .expiry import SHIFT, Deadlines, if_unchanged
 from .known import CommandInfo
+from .ownership import written_keys
 from .resp import RedisClient, ReplyError, Word
 from .undo import UndoLog
 
@@ -161,6 +162,12 @@ class Keyspace:
             is_translated = command.words[0].lower() in scripts.translations()
             request.omissions += info.omissions(command, is_translated=is_translated)
 
+    def note_keys(self, words: list[bytes]) -> None:
+        """Let the reset of a named database delete the keys that a command writes."""
+        for number in self.numbers:
+            if written := written_keys.get(Database(self.named_address, str(number))):
+                written.note(words, self.monitor.call)
+
     def load(self, script: bytes) -> bytes:
         """Load a translation, and return its digest. Raises ReplyError."""
         if script not in self._digests:
@@ -178,6 +185,7 @@ class Keyspace:
             "order": str(self.clock.seed),
             "prefix": self.prefix,
             "databases": [*self.numbers, number],
+            "notes_keys": self.named_address in partly_provided,
             "is_heard": draws and self._are_sets_heard(),
         }
         return json.dumps(run)
@@ -209,6 +217,8 @@ class Keyspace:
                     request.omissions += (_OUTSIDE_EXPIRY,)
                 case [b"called", *words]:
                     self.judge(Command(b"", words=words), request)
+                case [b"sent", *words]:
+                    self.note_keys(words)
                 case [b"failed", error]:
                     request.omissions += permissions.doubts(error)
                 case [b"group", key, group]:

@@ -102,6 +102,8 @@ class Translator:
             is_admin = b"admin" in info.flags and command.name not in _HARMLESS_ADMINISTRATION
             if is_admin or command.name in _REFUSED or command.name.endswith("SUBSCRIBE"):
                 raise refusal(command.name if command is request else f"{command.name} in MULTI")
+        if b"readonly" not in info.flags:
+            self._keyspace.note_keys(command.words)
         return special or Translation(command.payload)
 
     def _program(self, command: Command, request: Command) -> Translation | None:

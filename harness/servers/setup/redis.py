@@ -5,20 +5,24 @@ from __future__ import annotations
 import hashlib
 import os
 import socket
-from collections.abc import Iterator
+import threading
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
+from typing import Any
 
-from quorate.support.errors import UsageError
+from quorate.support.errors import UsageError, abridged
 from quorate.support.keeper import family, kept
 from quorate.support.omissions import OmissionKind
 from quorate.support.stalls import excused
+from quorate.support.system import register_at_fork
 
 from ...outside import OutsideRecord, current_record, note_omission
 from ..contract import Address, Unschedulable
 from ..leases import Database, in_turn, partly_provided
 from ..protocols import known_servers
 from ..redis.keyspace import EVENTS
-from ..redis.resp import OK, RedisClient, ReplyError, encode, pairs
+from ..redis.ownership import WrittenKeys, written_keys
+from ..redis.resp import RedisClient, ReplyError, Word, pairs
 from ..redis.server import RedisServer
 from ..turns import free_number, turn
 from .throwaway import redis_server
@@ -27,8 +31,10 @@ from .urls import ServerUrl, address_text
 __tracebackhide__ = True  # for pytest
 
 _ANSWERING = 30.0  # seconds
-_CLEAR_SERVER = encode("FLUSHALL"), encode("SCRIPT", "FLUSH"), encode("FUNCTION", "FLUSH")
 _OWN_SETTINGS = b"port", b"dir", b"logfile", b"pidfile", EVENTS  # The relay passes on the last.
+
+_noting = threading.Lock()
+register_at_fork(after_in_child=_noting._at_fork_reinit)  # type: ignore[attr-defined]
 
 
 class _Target:
@@ -48,6 +54,7 @@ class _Target:
         if number and not number.isdecimal():
             raise UsageError("the database in the URL of Redis has to be a number")
         self.database = Database(self.address, str(int(number or 0)))
+        self.where = f"database {self.database.name} of Redis at {address_text(self.address)}"
         self._client: RedisClient | None = None
 
     def connect(self) -> RedisClient:
@@ -78,22 +85,23 @@ class _Target:
             return {(name, value) for name, value in found if name not in _OWN_SETTINGS}
         return set()
 
-    def clear(self, *commands: bytes) -> None:
-        """Run commands, of which the first must succeed. Raises Unschedulable."""
-        with excused():
-            for client in (self._client, None):  # A fork finds the connection closed.
-                try:
-                    self._client = used = client or self.connect()
-                    used.link.sendall(b"".join(commands))
-                    answers = [used.receive() for _ in commands]
-                    if answers[0] == OK:
-                        return
-                    problem = self.problem(answers[0][1:].decode().strip())
-                except (OSError, ReplyError) as error:
-                    problem = self.problem(error)
-                if self._client is not None:
-                    self._client.close()
-        raise Unschedulable(f"it gets no empty database from {problem}")
+    def call(self, *words: Word) -> Any:
+        """Run a command that may be repeated. Raises OSError and ReplyError."""
+        if self._client is not None:
+            with suppress(OSError):  # A fork finds the connection closed.
+                return self._client.call(*words)
+            self._client.close()
+        self._client = self.connect()
+        return self._client.call(*words)
+
+    @contextmanager
+    def clearing(self) -> Iterator[None]:
+        """Turn the errors of a reset into Unschedulable."""
+        try:
+            with excused():
+                yield
+        except (OSError, ReplyError) as error:
+            raise Unschedulable(f"it gets no empty database from {self.problem(error)}") from None
 
     def problem(self, error: object) -> str:
         """The words for an error."""
@@ -148,7 +156,8 @@ class ThrowawayRedis:
         with free_number(f"{family().folder.name} Redis", self._last_server) as number:
             self._last_server = number
             server = self._server(number)
-            server.clear(encode("FLUSHALL"))  # The relay keeps a run's scripts itself.
+            with server.clearing():
+                server.call("FLUSHALL")  # The relay keeps a run's scripts itself.
             if self._compared_for is not current_record():
                 self._compared_for = current_record()
                 for name, _ in sorted(self._named.settings() - server.settings()):
@@ -173,12 +182,16 @@ class ThrowawayRedis:
     @contextmanager
     def in_place(self) -> Iterator[None]:
         """See `Provider`."""
-        self._named.clear(*_CLEAR_SERVER)
+        with self._named.clearing():
+            self._named.call("FLUSHALL")
+            with suppress(ReplyError):  # An old server has no functions.
+                self._named.call("SCRIPT", "FLUSH")
+                self._named.call("FUNCTION", "FLUSH")
         yield
 
 
 class NamedRedis:
-    """See `Provider`. Only the named database is ours, so the runs take turns."""
+    """See `Provider`. The runs take turns in the named database, and leave others' keys alone."""
 
     function = "redis_url"
 
@@ -186,9 +199,17 @@ class NamedRedis:
         """Raises UsageError."""
         self.url = url
         self._named = _Target(url)
+        self._asked = _Target(url)
+        """Has the connection of `note`."""
         self._channel = kept(claimed, url)
         self._was_lent = family().folder / self._channel
         self._aliases = self._named.aliases()
+        try:
+            self._written = WrittenKeys(self._named.call, self._named.database.name)
+        except (OSError, ReplyError) as error:
+            raise UsageError(f"cannot use {self._named.problem(error)}") from None
+        for alias in self._aliases:
+            written_keys[Database(alias, self._named.database.name)] = self._written
         partly_provided.update(self._aliases)
         known_servers.update(dict.fromkeys(self._aliases, RedisServer))
 
@@ -213,8 +234,20 @@ class NamedRedis:
         """See `Provider`."""
         with in_turn(asked):
             self._was_lent.touch()
-            self._named.clear(encode("FLUSHDB"))
+            with self._named.clearing():
+                others = self._written.delete(self._named.call)
+            if others:
+                key = abridged(repr(min(others))[1:], 60)
+                raise Unschedulable(
+                    f"it finds the key {key} in {self._named.where}, and has not seen the code "
+                    "write it: name a database that no other program uses, or no server"
+                )
             yield asked
+
+    def note(self, words: Sequence[bytes]) -> None:
+        """Hear of a command that any thread of the program sends outside a scheduled run."""
+        with _noting, suppress(OSError):  # The program will notice that the server is gone.
+            self._written.note(words, self._asked.call)
 
     def in_place(self) -> AbstractContextManager[Database]:
         """See `Provider`."""
@@ -226,24 +259,27 @@ def claimed(url: str) -> Iterator[str]:
     """Take an empty database for the commands of this user and machine. Raises UsageError.
 
     A claim is a subscription to the channel that is given, so it is no key and ends with its
-    process. The last command to leave empties the database.
+    process. The last command to leave deletes the keys that all of them have written.
     """
     target = _Target(url)
     prefix = f"quorate:claim:{target.database.name}:"
     channel = prefix + hashlib.sha256(f"{socket.gethostname()} {os.getuid()}".encode()).hexdigest()
-    where = f"database {target.database.name} of Redis at {address_text(target.address)}"
     try:
         with turn(channel), closing(target.connect()) as client, ExitStack() as on_failure:
             holder = on_failure.enter_context(closing(target.connect()))
             holder.call("SUBSCRIBE", channel)
+            written = WrittenKeys(client.call, target.database.name)
+            is_first = client.call("PUBSUB", "NUMSUB", channel)[1] == 1
             refusal = ""
             if len(client.call("PUBSUB", "CHANNELS", f"{prefix}*")) > 1:
                 refusal = "is in use by Quorate on another machine or account: name another"
-            elif client.call("PUBSUB", "NUMSUB", channel)[1] == 1 and client.call("DBSIZE"):
+            elif is_first and client.call("DBSIZE"):
                 refusal = "has keys, and Quorate empties only what it has filled: name an empty one"
             if refusal:
                 holder.call("UNSUBSCRIBE")
-                raise UsageError(f"{where} {refusal}")
+                raise UsageError(f"{target.where} {refusal}")
+            if is_first:
+                written.forget()
             on_failure.pop_all()
     except (OSError, ReplyError) as error:
         raise UsageError(f"cannot use {target.problem(error)}") from None
@@ -253,4 +289,5 @@ def claimed(url: str) -> Iterator[str]:
         with suppress(OSError), turn(channel), closing(holder):  # The server may be gone.
             holder.call("UNSUBSCRIBE")
             if not holder.call("PUBSUB", "NUMSUB", channel)[1]:
-                holder.call("FLUSHDB")
+                written.delete(holder.call)
+                written.forget()

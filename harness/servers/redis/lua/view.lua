@@ -51,6 +51,7 @@ function view.pcall(...)
     error('refused')
   end
   note_call(words)
+  if run.notes_keys then note('sent', unpack(words)) end
   if not handlers[name] then return try(...) end
   if version == 2 or name == 'increx' or name:match('^sort') then return handlers[name](words) end
   redis.setresp(2)
