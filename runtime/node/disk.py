@@ -12,7 +12,7 @@ from ..contract.identity import ClusterIdentity, NodeIdentity
 from ..storage import FileLog, SqliteLog
 from ..storage.file import make_folder
 from .config import ConfigError
-from .marks import FolderHistory, PeerMarks
+from .marks import FolderHistory, PeerMarks, last_writes, marked_folder
 
 _APART = "\x1f"  # between the name of a core and its key
 _IDENTITY = f"{_APART}identity"
@@ -44,6 +44,8 @@ class DataFolder:
         self.must_force = False
         entries = self.log.entries()
         stored = [entry for key, entry in entries if key == _IDENTITY]
+        self.is_new = not stored
+        """True if no node has run in this folder."""
         found: Any = json.loads(stored[0]) if stored else {**identity, "founders": founders}
         self.founders: tuple[str, ...] = tuple(found["founders"])
         clusters = [json.loads(entry) for key, entry in entries if key == _CLUSTER]
@@ -109,6 +111,25 @@ class DataFolder:
             with SqliteLog(path) as old:
                 for key, entry in old.entries():
                     self.log.append(f"{_APART * 2}{key}", entry, forced=False)
+
+
+def require_latest(logs: Mapping[Path, FileLog]) -> None:
+    """Raise ConfigError if one of some folders has heard of a write that another lacks."""
+    witnesses = {x: PeerMarks(x / "marks") for x in logs if (x / "marks").is_file()}
+    for folder, log in logs.items():
+        entries = log.entries()
+        stored = dict(entries)
+        node = json.loads(stored[_IDENTITY])["node"]
+        generation = json.loads(stored.get(_GENERATIONS, b"{}")).get(node, 0)
+        name = marked_folder(stored.get(_FOLDER + node, b"").decode("latin-1"), generation)
+        writes = last_writes(log, entries)
+        for witness, marks in witnesses.items():
+            mark = marks.get(node, name)
+            if mark is not None and mark.writes > writes.get(mark.run, 0):
+                raise ConfigError(
+                    f"{folder} is an older copy: {witness} has heard of a later write of {node}. "
+                    "Leave this folder out"
+                )
 
 
 def entries_by_core(log: FileLog) -> dict[str, list[tuple[str, bytes]]]:

@@ -43,19 +43,24 @@ def stored_bar(entries: Sequence[tuple[str, bytes]]) -> str:
     return next((entry.decode() for key, entry in entries if key == _FORGOTTEN), "")
 
 
+def last_writes(log: FileLog, entries: Sequence[tuple[str, bytes]]) -> dict[int, int]:
+    """The number of the last write of each run, in the order of the runs."""
+    found = {}
+    run = 0
+    for start in (decode_mark(entry) for key, entry in entries if key == _RUN):
+        found[run] = start.writes
+        run = start.run
+    return found | {run: log.writes}
+
+
 class FolderHistory:
     """The runs that have written to a log. The writes of earlier releases belong to run 0."""
 
     def __init__(self, log: FileLog, entries: Sequence[tuple[str, bytes]]) -> None:
         """Begin a run. Its entry becomes durable with its first write."""
         self._log = log
-        self._last_writes: dict[int, int] = {}
-        run = 0
-        for start in (decode_mark(entry) for key, entry in entries if key == _RUN):
-            self._last_writes[run] = start.writes
-            run = start.run
-        self._last_writes[run] = log.writes
-        self.mark = WriteMark(run, log.writes)
+        self._last_writes = last_writes(log, entries)
+        self.mark = WriteMark(next(reversed(self._last_writes)), log.writes)
         """The last durable write."""
         self.bar = stored_bar(entries)
         """The reason why the node must not take part with this folder, if there is one."""
@@ -92,7 +97,8 @@ class PeerMarks:
         self._is_synced = True
         self._places: dict[bytes, int] = {}
         self._marks: dict[bytes, WriteMark] = {}
-        path.touch(0o600)
+        if not path.exists():
+            path.touch(0o600)
         data = path.read_bytes()
         self._end = len(data) - len(data) % _SLOT.size
         for place in range(0, self._end, _SLOT.size):
@@ -134,6 +140,11 @@ class PeerMarks:
         if self._file is not None:
             os.close(self._file)
             self._file = None
+
+
+def marked_folder(folder: str, generation: int) -> str:
+    """The name under which the marks of a folder are kept. Each generation has its own."""
+    return f"{folder} {generation}" if generation else folder
 
 
 def _key(peer: str, folder: str) -> bytes:

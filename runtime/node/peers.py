@@ -33,7 +33,7 @@ from . import greetings
 from .config import ConfigError, HostPort, NodeConfig, NodeSettings
 from .disk import DataFolder
 from .http import bound
-from .marks import decode_mark, encode_mark
+from .marks import decode_mark, encode_mark, marked_folder
 from .metrics import NodeMetrics
 from .tls import PEER_NAME, FailedHandshakes, HandshakeProbe
 
@@ -498,10 +498,7 @@ class PeerStreams:
         return None if self._me.is_flawed else self._marks.get(peer, self._folder_of(peer))
 
     def _folder_of(self, peer: str) -> str:
-        """The name under which a peer's marks are kept. Each generation has its own."""
-        folder = self._me.met.get(peer, "")
-        generation = self._me.generations.get(peer)
-        return f"{folder} {generation}" if generation else folder
+        return marked_folder(self._me.met.get(peer, ""), self._me.generations.get(peer, 0))
 
     def _read(self, link: _PeerLink, read: Callable[[], Awaitable[Any]]) -> asyncio.Task[None]:
         folder = self._folder_of(link.name)

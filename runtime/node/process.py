@@ -111,6 +111,7 @@ class _NodeProcess:
         if not node.settings.rejoin:
             node.take_part()
         node.driver.commit()
+        self._tell_founding()
         await node.peers.start()
         node.driver.spawn(self._keep_house())
         await asyncio.sleep(0)  # The first tick may dial further peers.
@@ -125,6 +126,16 @@ class _NodeProcess:
         with suppress(OSError):
             sys.stdout.write(f"{node.name} ready: {scheme}://{clients}, peers at {peers}\n")
             sys.stdout.flush()
+
+    def _tell_founding(self) -> None:
+        """Say that the store is new, since a mistyped folder looks healthy."""
+        node = self.node
+        is_returning = node.settings.lost_data or node.settings.rejoin
+        if node.driver.disk.is_new and node.founders and not is_returning:
+            others = ", ".join(sorted(node.config.peers))
+            company = f"with {others}" if others else "alone"
+            folder = node.config.data.absolute()
+            node.say(f"{folder} has no data, so this node founds a new store {company}")
 
     def _is_barred(self) -> bool:
         """Apply what the folder itself shows of a loss. True if that ends the node."""

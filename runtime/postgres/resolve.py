@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
+from itertools import starmap
 from pathlib import Path
 
 import msgspec
@@ -13,7 +14,7 @@ from quorate.support.results import Status, VerdictEnum
 
 from ..contract import ProtocolError
 from ..node.config import ConfigError
-from ..node.disk import entries_by_core
+from ..node.disk import entries_by_core, require_latest
 from ..node.marks import stored_bar
 from ..node.service import NodeService, built_in, find
 from ..storage import FileLog, StorageError
@@ -64,11 +65,12 @@ async def resolve(
     starts later comes to the same outcomes.
     """
     with ExitStack() as locks:
-        read = (_read(one, locks) for one in dict.fromkeys(one.resolve() for one in folders))
+        files = {one: _opened(one, locks) for one in dict.fromkeys(map(Path.resolve, folders))}
         logs: dict[str, TransactionLog] = {}
-        for log in read:
+        for log in starmap(_read, files.items()):
             if logs.setdefault(log.identity.log, log) is not log:
                 raise ConfigError(f"two folders hold the log of {log.identity.node}")
+        require_latest(files)
         databases: list[PostgresDatabase] = []
         found = []
         number = 0
@@ -135,11 +137,17 @@ def judge(name: TransactionName, logs: Mapping[str, TransactionLog]) -> tuple[In
     return InDoubtOutcome.IN_DOUBT, "no node has decided yet: start them, and they will"
 
 
-def _read(folder: Path, locks: ExitStack) -> TransactionLog:
+def _opened(folder: Path, locks: ExitStack) -> FileLog:
     if not (folder / "log").is_file():
         raise ConfigError(f"{folder} is not the data folder of a node")
     try:
-        log = locks.enter_context(FileLog(folder / "log"))
+        return locks.enter_context(FileLog(folder / "log"))
+    except StorageError as error:
+        raise ConfigError(str(error)) from None
+
+
+def _read(folder: Path, log: FileLog) -> TransactionLog:
+    try:
         if reason := stored_bar(log.entries()):
             raise ConfigError(f"{folder}: {reason}. Leave this folder out")
         parts = entries_by_core(log)

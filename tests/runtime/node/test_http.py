@@ -33,7 +33,7 @@ def node(tmp_path_factory):
     with LocalCluster("raft", {"n1": None}, folder, patient) as cluster:
         yield leader_of(cluster.nodes)
         assert cluster.nodes[0].stop() == 0
-        assert len(cluster.nodes[0].output.read_text().splitlines()) == 1
+        assert len(cluster.nodes[0].output.read_text().splitlines()) == 2  # founded, ready
 
 
 def message(line, *fields, body=b""):

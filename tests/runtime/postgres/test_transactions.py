@@ -8,6 +8,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from types import SimpleNamespace
 
 import pytest
 
@@ -182,7 +183,7 @@ def test_an_older_copy_does_not_roll_back_a_vote_that_it_has_forgotten(server, q
         kill(restored)
         server.run("postgres", "ALTER DATABASE n1 ALLOW_CONNECTIONS true")
         shutil.rmtree(restored.data)
-        copy.rename(restored.data)
+        shutil.copytree(copy, restored.data)
         for peer in peers:  # The database answers sooner than they do.
             peer.process.send_signal(signal.SIGSTOP)
         restored.start()
@@ -193,6 +194,8 @@ def test_an_older_copy_does_not_roll_back_a_vote_that_it_has_forgotten(server, q
         assert restored.process.wait(PATIENCE) == 2
     assert server.prepared() == ["n1"]
     assert resolve(quorate, server, [restored])[0] == 2
+    never_started = SimpleNamespace(data=copy)
+    assert resolve(quorate, server, [never_started, *peers])[0] == 2
     assert resolve(quorate, server, peers) == (0, ["commit"])
     assert server.having(6) == ["n1", "n2"]
 
