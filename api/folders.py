@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from quorate.support.errors import UsageError
-from quorate.support.files import write_whole
+from quorate.support.outputs import require_replaceable, write_output
+from quorate.support.outputs.forms import OutputForm
 from quorate.support.passwords import without_passwords
 
 from .observer import notify
@@ -55,7 +56,7 @@ def require_writable(folder: Path, what: str, *, create: bool = False) -> None:
         raise UnwritablePath(f"{what}: cannot write in {there}: {error.strerror}") from None
 
 
-def require_file(path: Path, what: str) -> None:
+def _require_file(path: Path, what: str) -> None:
     """Raise UsageError for a path that cannot be a file, UnwritablePath for a protected one."""
     if path.is_dir():
         raise UsageError(f"{what}: is a folder")
@@ -65,10 +66,19 @@ def require_file(path: Path, what: str) -> None:
         raise UnwritablePath(f"{what}: the file is not writable")
 
 
-def write_or_note(path: Path, text: str, option: str) -> bool:
+def require_output(
+    path: Path, form: OutputForm, what: str, *, excused: type[UsageError] | tuple[()] = ()
+) -> None:
+    """Raise UsageError for a file that must stay, and unless that is `excused`, for a bad path."""
+    require_replaceable(path, form, what)
+    with as_warnings(excused):
+        _require_file(path, what)
+
+
+def write_or_note(path: Path, text: str, form: OutputForm, option: str) -> bool:
     """Write the file of an option and return True. A failure is only noted, to keep the verdict."""
     try:
-        write_whole(path, without_passwords(text))
+        write_output(path, without_passwords(text), form)
     except OSError as error:
         notify(f"error: {option} {path}: not written: {error.strerror}")
         return False

@@ -147,10 +147,22 @@ def lines_of(text: str) -> list[str]:
 
 
 def write_whole(path: Path, text: str | bytes, *, is_durable: bool = False) -> None:
-    """Write a file whole, or leave what is there. Raises OSError."""
-    data = text.encode() if isinstance(text, str) else text
+    """Write a file whole, or leave what is there. Raises OSError.
+
+    It replaces any file. What a user gets as an output goes through `outputs`, which does not.
+    """
+    with written_whole(
+        path, text.encode() if isinstance(text, str) else text, is_durable=is_durable
+    ):
+        pass
+
+
+@contextlib.contextmanager
+def written_whole(path: Path, data: bytes, *, is_durable: bool = False) -> Iterator[None]:
+    """Write a draft, which takes the place of a file if the block succeeds. Raises OSError."""
     if path.exists() and not path.is_file():  # a pipe or a device
         path.write_bytes(data)
+        yield
         return
     path = Path(os.path.realpath(path))  # a link stays one
     kept_mode = path.stat().st_mode & 0o7777 if path.exists() else None
@@ -161,6 +173,7 @@ def write_whole(path: Path, text: str | bytes, *, is_durable: bool = False) -> N
             os.chmod(file.name, kept_mode)
         if is_durable:
             sync(file.fileno())
+        yield
 
 
 @contextlib.contextmanager

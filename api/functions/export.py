@@ -16,8 +16,8 @@ from quorate.language.ir.capacity import parts
 from quorate.language.ir.types import INT
 from quorate.language.tla_export.module import TlaModule, TlcChecks, write_module
 from quorate.support.errors import UsageError
-from quorate.support.files import write_whole
 from quorate.support.omissions import Omission, OmissionKind, Variant
+from quorate.support.outputs import forms, sealed, write_output, write_outputs
 from quorate.support.passwords import without_passwords
 from quorate.support.results import CommandResult, Status
 from quorate.traces.display.mermaid import mermaid
@@ -37,7 +37,7 @@ from ..catalog.layers import select_layer
 from ..catalog.model import Model
 from ..catalog.registry import manifest_of
 from ..catalog.settings import CheckSettings, instance_options, stored
-from ..folders import require_file, require_writable
+from ..folders import require_output, require_writable
 from ..progress import ProgressCallback
 from ..results import Result
 from ..running.instances import build
@@ -45,7 +45,7 @@ from ..running.replay import load
 from ..running.second_opinion import require_same
 
 TLA = "tla"
-OF_TRACES = ("mermaid", "shiviz", "tlc")
+OF_TRACES = {"mermaid": forms.MERMAID, "shiviz": forms.SHIVIZ, "tlc": forms.TLC_TRACE}
 
 _SIZING = 500_000
 """States of the search that finds the sizes of collections."""
@@ -139,8 +139,9 @@ def export_model(
     files |= {out / f"{stem}.cfg": text for stem, text in module.further.items()}
     try:
         out.mkdir(parents=True, exist_ok=True)
-        for path, text in files.items():
-            write_whole(path, text)
+        write_outputs({out / f"{module.name}.tla": module.text} | files, forms.EXPORT)
+    except FileExistsError as error:
+        raise UsageError(f"{error.filename}: {error.strerror} with --out") from None
     except OSError as error:
         raise UsageError(f"--out {out}: {error.strerror}") from None
     omissions += [*module.omissions(), *doubts]
@@ -148,7 +149,7 @@ def export_model(
         status=Status.HOLDS,
         outcome="exported",
         reason=module.name,
-        evidence=ExportReport(module.text, tuple(files)),
+        evidence=ExportReport(sealed(module.text, forms.EXPORT), tuple(files)),
         covered=model.name,
         omissions=tuple(omissions),
     )
@@ -225,7 +226,7 @@ def export_trace(
     """
     files = () if out is None or str(out) == "-" else (out,)
     for file in files:
-        require_file(file, f"--out {file}")
+        require_output(file, OF_TRACES[to], f"--out {file}")
     if not path.exists():
         raise UsageError(
             f"cannot read the trace {path}: there is no such file "
@@ -255,7 +256,7 @@ def export_trace(
         text = mermaid(trace) if to == "mermaid" else shiviz(trace)
     for file in files:
         try:
-            write_whole(file, without_passwords(text))
+            write_output(file, without_passwords(text), OF_TRACES[to])
         except OSError as error:
             raise UsageError(f"--out {file}: not written: {error.strerror}") from None
     return Exported.of(

@@ -14,11 +14,13 @@ from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission
+from quorate.support.outputs import forms, require_replaceable
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 from quorate.traces import itf
 from quorate.traces.interchange.matching import broken_earlier, match_with_doubts
 from quorate.traces.interchange.reading import read_foreign
+from quorate.traces.itf.keeping import SUFFIX
 from quorate.traces.trace import OF_RUNS, Trace, TraceMeta
 
 from .. import arguments
@@ -33,7 +35,7 @@ from ..progress import ProgressCallback
 from ..results import Counterexample, Result
 from ..running.instances import prepared
 from ..running.results import sign
-from ..running.saving import SUFFIX
+from ..running.saving import save_trace
 from ..running.second_opinion import doubts_along, require_same
 
 
@@ -96,6 +98,9 @@ def _convert(
     target = out or DEFAULT_TRACE_DIR / (re.sub(r"(\.itf)?\.json$", "", path.name) + SUFFIX)
     if target.exists() and path.exists() and target.samefile(path):
         raise UsageError(f"{path} would be overwritten: name another file with --out")
+    saved = None if target == Path("-") else target
+    if out is not None and saved is not None:
+        require_replaceable(saved, forms.TRACE, f"--out {saved}")
     foreign = read_foreign(path)
     instance = prepared(model, settings.parameters, settings.flaws)
     meta = TraceMeta(model.name, note=f"written by {foreign.tool}", processes=instance.processes)
@@ -114,10 +119,12 @@ def _convert(
     words = ["quorate", "import", str(path), "--model", model.name]
     command = shlex.join([*words, *instance_options(settings, parameters)])
     trace = sign(found, model, settings, parameters, command)
-    saved = None if target == Path("-") else target
     if saved is not None:
         require_writable(saved.parent, f"--out {saved}", create=True)
-        itf.write(trace, saved, instance.ir, instance.universe)
+        if out is None:
+            target = saved = save_trace(trace, saved, instance)
+        else:
+            itf.write(trace, saved, instance.ir, instance.universe)
     report = ImportReport(
         trace=trace,
         path=saved,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-import re
+import os
 import shlex
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -14,7 +14,7 @@ from quorate.language.ir.nodes import PropertyKind
 from quorate.language.translated import TranslatableInstance
 from quorate.reports.json_objects import Json
 from quorate.support.errors import UsageError
-from quorate.support.files import read_text
+from quorate.support.outputs import forms, require_replaceable
 from quorate.traces.trace import Setting
 
 from .. import arguments
@@ -41,9 +41,6 @@ if TYPE_CHECKING:
     from quorate.language.instance import Instance
 
 LARGEST_CLAUSE = 6
-FOUND_BY = "Found by: quorate infer "
-"""Marks a generated file, which may be overwritten."""
-_HEAD_OF_MODULE = re.compile(r"---- MODULE \w+ ----\nEXTENDS \w+\n\n(\\\*.*\n)+")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -145,14 +142,14 @@ def _write(out: Path, inference: InferenceResult) -> bool:
     """Write the invariants, if there are any, and return True. A failure is only noted."""
     invariants = inference.found
     if not invariants.conjunction:
-        return bool(invariants.names) and write_or_note(out, invariants.text, "--out")
+        return bool(invariants.names) and write_or_note(out, invariants.text, _form(out), "--out")
     from quorate.checkers.specs.symbolic.infer.modules import pasting
 
     parts = inference.instance, out.stem, invariants.text
     if why := pasting.objection_to_extension(*parts):
         notify(f"error: --out {out}: not written: outside {inference.instance.name}, {why}")
         return False
-    return write_or_note(out, pasting.extension(*parts), "--out")
+    return write_or_note(out, pasting.extension(*parts), _form(out), "--out")
 
 
 def _require_out(out: Path, model: Model) -> None:
@@ -160,19 +157,14 @@ def _require_out(out: Path, model: Model) -> None:
         raise UsageError(f"--out {out}: {why}")
     with as_warnings():  # The result has the invariants in any case.
         require_writable(out.parent, f"--out {out}")
-    if out.exists() and not _is_generated(out):
-        raise UsageError(f"--out {out}: exists and was not generated: name another file")
+    require_replaceable(out, _form(out), f"--out {out}")
+    inputs = [*model.files, *(getattr(one, "__file__", "") for one in model.python_modules)]
+    if any(os.path.realpath(file) == os.path.realpath(out) for file in inputs):
+        raise UsageError(f"--out {out}: the model reads this file: name another")
 
 
-def _is_generated(file: Path) -> bool:
-    try:
-        text = read_text(file)
-    except UnicodeDecodeError:
-        return False
-    if file.suffix == ".tla":  # A module into which lemmas are pasted has the mark further down.
-        head = _HEAD_OF_MODULE.match(text)
-        text = head[0] if head else ""
-    return FOUND_BY in text
+def _form(file: Path) -> forms.OutputForm:
+    return forms.TLA_LEMMAS if file.suffix == ".tla" else forms.LEMMAS
 
 
 def _search(

@@ -12,6 +12,7 @@ from quorate.reports.json_objects import Json
 from quorate.reports.measures import MarkovReport
 from quorate.support.errors import UsageError
 from quorate.support.omissions import within
+from quorate.support.outputs import forms
 from quorate.support.results import CommandResult, Status
 from quorate.support.toml import TomlEntry
 
@@ -22,7 +23,7 @@ from ..catalog.layers import select_layer
 from ..catalog.manifest import MeasureEntry
 from ..catalog.model import Model
 from ..catalog.settings import assignments, resolve_settings
-from ..folders import require_file, write_or_note
+from ..folders import require_output, write_or_note
 from ..observer import notify
 from ..progress import ProgressCallback
 from ..results import Result
@@ -218,14 +219,14 @@ class _ChainExporter:
         self.written = False
         self._target = target if callable(target) else arguments.path_of("export", target)
         if isinstance(self._target, Path):
-            require_file(self._target, f"--export {self._target}")
+            require_output(self._target, forms.CHAIN, f"--export {self._target}")
 
     def __call__(self, chain: MarkovChain, question: MarkovQuery) -> None:
         from quorate.checkers.specs.measure.export import export_chain
 
         if isinstance(self._target, Path):
             text = export_chain(chain, question, drn=self._target.suffix == ".drn")
-            self.written = write_or_note(self._target, text, "--export")
+            self.written = write_or_note(self._target, text, forms.CHAIN, "--export")
         else:
             self._target(export_chain(chain, question, drn=False))
             self.written = True

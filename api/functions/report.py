@@ -13,6 +13,7 @@ from quorate.reports.json_objects import Json
 from quorate.reports.problems import KNOWN, assurance, problems
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
+from quorate.support.outputs import forms
 from quorate.support.results import CommandResult, Status, gravest
 from quorate.support.version import VERSION
 
@@ -31,7 +32,7 @@ from ..catalog.configuration import (
 from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.objects import held
 from ..catalog.registry import find
-from ..folders import require_file, write_or_note
+from ..folders import require_output, write_or_note
 from ..judging.change.review import review_change
 from ..judging.earlier_facts import project_at
 from ..judging.implied import is_implied, reported_manifest
@@ -103,7 +104,7 @@ def report(
     configuration = overridden(configuration, slow=slow, workers=workers)
     file = arguments.optional_path("out", out)
     if file is not None:
-        require_file(file, f"--out {file}")
+        require_output(file, forms.PAGE, f"--out {file}")
 
     set_ = arguments.assignments_of(parameters)
     named = _named(models, set_)
@@ -133,7 +134,7 @@ def report(
     note_jobs(jobs)
     traces = tuple(kept_traces(trace for job in jobs for trace in job.counterexamples.values()))
     result = replace(ReportResult.of(_verdict(contents)), _traces=traces)
-    if file is None or write_or_note(file, result.page(), "--out"):
+    if file is None or write_or_note(file, result.page(), forms.PAGE, "--out"):
         return result
     return without_page(result)
 

@@ -21,6 +21,7 @@ from quorate.reports.timeline import page, timeline
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
+from quorate.support.outputs import forms, require_replaceable
 from quorate.support.results import CommandResult
 
 from .. import arguments
@@ -97,6 +98,8 @@ def stress(
     deadline = _deadline(time_limit or TIME_LIMIT)
     parent = arguments.optional_path("trace_dir", trace_dir)
     html = arguments.optional_path("html", html)
+    if html is not None and html != Path("-"):
+        require_replaceable(html, forms.PAGE, f"--html {html}")
     if isinstance(parameters, Mapping):
         parameters = [f"{name}={value}" for name, value in parameters.items()]
     settings = arguments.assignments_of(parameters)
@@ -149,7 +152,7 @@ def stress(
     )
     verdict = _verdict(report)
     if report.html != Path("-"):
-        write_or_note(report.html, timeline_page(verdict), "--html")
+        write_or_note(report.html, timeline_page(verdict), forms.PAGE, "--html")
     return StressedSystem.of(verdict)
 
 

@@ -12,6 +12,7 @@ from quorate.language.tlaplus.modules.finding import bytes_of
 from quorate.language.tlaplus.pluscal.writing import translated_file
 from quorate.support.errors import UsageError
 from quorate.support.files import write_whole
+from quorate.support.outputs import forms, require_replaceable
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 
@@ -57,6 +58,7 @@ def translate(
     """Write the translation of a PlusCal algorithm into its module, as `quorate translate` does.
 
     `options` are those of PlusCal, such as `"-wf -label"`. After an error the file is unchanged.
+    If it changes, its former text is kept with the suffix `.old`.
     """
     path = arguments.path_of("module", module)
     if path.suffix != ".tla" and not os.path.isfile(path):
@@ -67,7 +69,7 @@ def translate(
     before = bytes_of(path)
     after, translation = translated_file(before, str(path), words)
     if after != before:
-        _write(path, after)
+        _replace(path, before, after)
     labels = tuple((label.name, label.span.line) for label in translation.added_labels)
     steps = sum(len(routine.labels) for routine in translation.algorithm.routines)
     verdict = CommandResult(
@@ -87,10 +89,14 @@ def translate(
     return TranslatedModule.of(verdict)
 
 
-def _write(path: Path, data: bytes) -> None:
+def _replace(path: Path, before: bytes, after: bytes) -> None:
+    """Keep the former file as `pcal.trans` does, since its translation may have been edited."""
     if not os.access(path, os.W_OK):
         raise UsageError(f"cannot write {path}: it is read-only")
+    backup = path.with_suffix(".old")
+    require_replaceable(backup, forms.BACKUP, f"cannot keep {path} as {backup}")
     try:
-        write_whole(path, data)
+        write_whole(backup, before)
+        write_whole(path, after)
     except OSError as failure:
         raise UsageError(f"cannot write {path}: {failure.strerror}") from None

@@ -19,8 +19,9 @@ from quorate.checkers.specs.assertions import TRAP_KINDS
 from quorate.checkers.specs.explorer.queries.structure import SpecDigests
 from quorate.checkers.specs.second_opinion.budgets import budget
 from quorate.reports.summaries import CheckSummary, RunInputs
-from quorate.support.files import write_whole
 from quorate.support.omissions import OmissionKind
+from quorate.support.outputs import forms, write_output
+from quorate.traces.itf.keeping import free_path
 
 from ..cache.entries import entry_key, read_entry, source_digest, write_entry
 from ..catalog.manifest import InstanceEntry
@@ -113,11 +114,13 @@ def cached_verdict(
         return CachedVerdict(_for_present_model(question, result), {}, earlier=True)
     if entry.surroundings != question.surroundings():
         return None
-    traces = {name: trace_dir / file for name, (file, _) in entry.traces.items()}
+    traces = {
+        name: free_path(trace_dir / file, text) for name, (file, text) in entry.traces.items()
+    }
     try:
         trace_dir.mkdir(parents=True, exist_ok=True)
         for name, (_, text) in entry.traces.items():
-            write_whole(traces[name], text)
+            write_output(traces[name], text, forms.TRACE)
     except OSError:
         return None  # the search says what is wrong with the folder
     return CachedVerdict(entry.check.saved_in(traces), traces, earlier=True)

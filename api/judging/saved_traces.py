@@ -14,12 +14,12 @@ from quorate.reports.summaries import FlawVerdict
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.itf.document import read_document
+from quorate.traces.itf.keeping import SUFFIX
 from quorate.traces.trace import TraceMeta
 
 from ..catalog.manifest import InstanceEntry, Manifest
 from ..catalog.named_code import model_reference
 from ..catalog.registry import spec_place
-from ..running.saving import SUFFIX
 from .implementations import ConformanceJob
 
 WriteTimes = Mapping[Path, int]

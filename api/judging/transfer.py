@@ -12,6 +12,7 @@ from quorate.reports.judged import JobResult
 from quorate.reports.summaries import CheckSummary
 from quorate.support.files import read_text, write_whole
 from quorate.traces.itf.document import document_of
+from quorate.traces.itf.keeping import free_path
 
 Texts = Mapping[Path, str]
 
@@ -26,9 +27,14 @@ def read_all(files: Iterable[Path]) -> Texts:
 
 
 def write_all(texts: Texts) -> None:
-    """Write files with their folders. Raises OSError."""
+    """Write traces with their folders. Raises OSError.
+
+    Their results name these paths already, so another file that is there moves to a numbered one.
+    """
     for file, text in texts.items():
         file.parent.mkdir(parents=True, exist_ok=True)
+        if (free := free_path(file, text)) != file:
+            file.replace(free)
         write_whole(file, text)
 
 

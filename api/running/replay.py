@@ -36,7 +36,8 @@ from quorate.traces import itf
 from quorate.traces.claims.lifted import LiftedTrace
 from quorate.traces.formatting import step_text
 from quorate.traces.itf.document import ItfDocument, read_document
-from quorate.traces.itf.retaking import lacks_variables, needs_retaking, retaken
+from quorate.traces.itf.keeping import SUFFIX
+from quorate.traces.itf.retaking import decoded, lacks_variables, retaken
 from quorate.traces.trace import Outcome, Trace, TraceError, stored
 
 from ..catalog.built_in import CORPUS, OF_CORPUS, is_built_in
@@ -50,7 +51,7 @@ from ..observer import (
 from .coroutines import model_of_trace
 from .instances import CORRECT, implementation, runnable, under_python, with_flaws
 from .lifts import RefiningImplementation, lift_of
-from .saving import SUFFIX, saved_of
+from .saving import saved_of
 from .second_opinion import doubts_along
 
 
@@ -450,13 +451,6 @@ def _place_of(path: Path) -> Path:
         if is_built_in(manifest.path) and (CORPUS / manifest.name).is_dir():
             return CORPUS / manifest.name
     raise UsageError(f"{path}: Quorate comes with no counterexamples of {model.name}")
-
-
-def decoded(document: ItfDocument, instance: Instance) -> Trace:
-    """The trace of a document, for which the instance gets enough capacity."""
-    if needs_retaking(document, instance):
-        return with_capacity(instance, lambda: retaken(document, instance))
-    return with_capacity(instance, lambda: itf.decode(document, instance.ir, instance.universe))
 
 
 def saved_failures(

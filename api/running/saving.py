@@ -8,11 +8,18 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 
+from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
+from quorate.language.ir.capacity import OutOfCapacity
+from quorate.language.retries import with_capacity
 from quorate.support.errors import UsageError
 from quorate.support.files import partition_place
+from quorate.support.limits import LimitReached
 from quorate.traces import itf
 from quorate.traces.itf.document import ItfDocument, document_of
+from quorate.traces.itf.files import render_json, write_atomically
+from quorate.traces.itf.keeping import SUFFIX, free_path
+from quorate.traces.itf.retaking import decoded
 from quorate.traces.trace import Setting, Trace, setting_text
 
 from ..catalog.loading import split_module
@@ -23,7 +30,6 @@ from ..folders import require_writable
 from ..observer import notify
 from .engines import EXPLORE
 
-SUFFIX = ".itf.json"
 MOST_BYTES = 200
 """Maximum length of a file name. The usual limit is 255, and temporary names are longer."""
 
@@ -47,11 +53,8 @@ def save(
         require_writable(folder, f"--trace-dir {folder}", create=True)
         folder.mkdir(parents=True, exist_ok=True)
         for name, trace in traces.items():
-            path = folder / names[name]
             try:
-                instance = instance_of(trace)
-                itf.write(trace, path, instance.ir, instance.universe)
-                saved[name] = path
+                saved[name] = save_trace(trace, folder / names[name], instance_of(trace))
             except (OSError, UsageError) as error:
                 problems[str(error)] = None
     except (OSError, UsageError) as error:
@@ -61,6 +64,30 @@ def save(
             for place in made:
                 place.rmdir()
     return saved, "; ".join(problems)
+
+
+def save_trace(trace: Trace, path: Path, instance: Instance) -> Path:
+    """Write a trace, but not over one that the spec no longer allows. Raises TraceError."""
+    trace.validate()
+    text = render_json(itf.encode(trace, instance.ir, instance.universe))
+    path = free_path(path, text, lambda old: not _is_of_earlier_design(old, instance))
+    write_atomically(path, text)
+    return path
+
+
+def _is_of_earlier_design(document: ItfDocument, instance: Instance) -> bool:
+    from quorate.harness.repairs import is_repaired, shows_mistake  # The harness is slow to import.
+    from quorate.harness.replay import replay_on_spec
+
+    def is_refused() -> bool:
+        trace = decoded(document, instance)
+        on_spec = replay_on_spec(trace, instance.reference(), instance.ir, instance.universe)
+        return is_repaired(trace, on_spec)
+
+    try:
+        return shows_mistake(document.required_header()) and with_capacity(instance, is_refused)
+    except (UsageError, SpecErrors, LimitReached, OutOfCapacity):
+        return True  # It does not even fit the spec's variables or actions.
 
 
 def in_memory(trace: Trace, instance: Instance) -> ItfDocument:

@@ -16,6 +16,7 @@ from quorate.support.limits import Limit, LimitReached
 from quorate.support.omissions import Omission
 from quorate.traces import itf
 from quorate.traces.itf.document import document_of
+from quorate.traces.itf.retaking import decoded
 from quorate.traces.trace import Trace, TraceMeta, stored
 
 from ..catalog.layers import select_layer
@@ -124,7 +125,7 @@ class OpenedInstance:
         if self.recorded is None:
             return OpenedInstance(model, instance)
         document = itf.encode(self.recorded, self.instance.ir, self.instance.universe)
-        recorded = replay.decoded(document_of(document, "the trace"), instance)
+        recorded = decoded(document_of(document, "the trace"), instance)
         return OpenedInstance(model, instance, recorded)
 
     def shortest(self, here: NamedPath | None, goal: str, seconds: float) -> NamedPath | None:

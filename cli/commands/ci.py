@@ -32,6 +32,7 @@ from quorate.reports.sarif import sarif
 from quorate.reports.summaries import NodeSummary
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
+from quorate.support.outputs import forms
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.diagram import MOST_STEPS, sketch, steps_heading
 from quorate.traces.display.fitting import TextSizeLimit
@@ -75,9 +76,11 @@ class _CiOutputWriters:
 
     def __init__(self, asked: CiOutputTargets) -> None:
         self._json = JsonOutput(asked.json, excused=UsageError)
-        self._junit = OutputTarget(asked.junit, "--junit", excused=UsageError)
-        self._sarif = OutputTarget(asked.sarif, "--sarif", excused=UsageError)
-        self._markdown = OutputTarget(asked.markdown, "--markdown", excused=UsageError)
+        self._junit = OutputTarget(asked.junit, "--junit", forms.JUNIT, excused=UsageError)
+        self._sarif = OutputTarget(asked.sarif, "--sarif", forms.SARIF, excused=UsageError)
+        self._markdown = OutputTarget(
+            asked.markdown, "--markdown", forms.SUMMARY, excused=UsageError
+        )
         outputs = (self._json, self._junit, self._sarif, self._markdown)
         on_stdout = [output for output in outputs if output.on_stdout]
         if len(on_stdout) > 1:

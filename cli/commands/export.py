@@ -8,7 +8,7 @@ from typing import Annotated
 
 import typer
 
-from quorate.api.functions.export import TLA, ExportReport, export
+from quorate.api.functions.export import OF_TRACES, TLA, ExportReport, export
 from quorate.api.results import Result
 from quorate.support.escaping import plain
 
@@ -67,5 +67,5 @@ def command(
         with tolerating_closed_output():
             sys.stdout.write(plain("".join(f"{path}\n" for path in report.files)))
     elif not report.files:
-        OutputTarget("-", "--out").write_text(report.text)
+        OutputTarget("-", "--out", OF_TRACES[to]).write_text(report.text)
     return result

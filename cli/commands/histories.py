@@ -16,6 +16,7 @@ from quorate.checkers.code.histories.isolation.levels import LEVELS
 from quorate.checkers.code.histories.models import MODELS
 from quorate.support.errors import UsageError
 from quorate.support.omissions import INTERRUPTION
+from quorate.support.outputs import forms
 from quorate.support.results import CommandResult, Status
 from quorate.traces.display.fitting import Line
 
@@ -75,9 +76,9 @@ def command(
     json: options.JsonOption = None,
 ) -> CommandResult[Sequence[JudgedHistory]]:
     """Check that what clients saw is linearizable, or that transactions are isolated."""
-    data = JsonOutput(json)
-    page = OutputTarget(html, "--html")
     _require_outputs(files, html, json)
+    data = JsonOutput(json)
+    page = OutputTarget(html, "--html", forms.PAGE)
     texts: list[list[str]] = []
     drawings: list[Any] = []
 

@@ -9,6 +9,7 @@ from typing import Annotated
 from quorate import api
 from quorate.api.catalog.named_code import replay_command
 from quorate.api.functions.import_trace import ImportReport
+from quorate.support.outputs import forms
 from quorate.support.results import CommandResult
 from quorate.traces import itf
 
@@ -31,7 +32,7 @@ def command(
     cfg: options.CfgOption = None,
 ) -> CommandResult[ImportReport]:
     """Convert a trace from Apalache, Quint or TLC into a Quorate trace of the model."""
-    output = OutputTarget(None if out is None else str(out), "--out")
+    output = OutputTarget(None if out is None else str(out), "--out", forms.TRACE)
     result = api.import_trace(trace, model, set_, instance=instance, flaws=flaw, out=out, cfg=cfg)
     report = result.evidence
     if report.path is not None:

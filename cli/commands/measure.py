@@ -12,6 +12,7 @@ import typer
 from quorate import api
 from quorate.api.results import Result
 from quorate.reports.measures import MarkovReport
+from quorate.support.outputs import forms
 
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
@@ -71,7 +72,7 @@ def command(
 ) -> Result[Sequence[MarkovReport]]:
     """Compute availability, recovery times and costs of a model, as a Markov chain with rates."""
     output = JsonOutput(json)
-    chain = OutputTarget(str(export) if export else None, "--export")
+    chain = OutputTarget(str(export) if export else None, "--export", forms.CHAIN)
     result = api.measure(
         model,
         set_,

@@ -21,6 +21,7 @@ from quorate.api.functions.report import (
 )
 from quorate.api.judging.report_data import ReportLimits
 from quorate.reports.contents import ReportContents
+from quorate.support.outputs import forms
 
 from ..rendering.changes import review_details
 from ..rendering.projects import project_limits
@@ -65,7 +66,7 @@ def command(
 ) -> ReportResult:
     """Write an HTML page with verdicts and step-by-step counterexamples, for a design review."""
     out = out or DEFAULT_OUT
-    output = OutputTarget(str(out), "--out")
+    output = OutputTarget(str(out), "--out", forms.PAGE)
     continue_in_fork()
     result = api.report(
         models or None,

@@ -19,6 +19,7 @@ from quorate.checkers.code.stress.search import StressSearchResult
 from quorate.checkers.code.stress.workloads import WORKLOADS
 from quorate.support.errors import UsageError
 from quorate.support.omissions import INTERRUPTION, Omission
+from quorate.support.outputs import forms
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 from quorate.traces.display.fitting import Line
@@ -72,7 +73,7 @@ def command(
 ) -> CommandResult[StressReport]:
     """Run a system as real processes under faults, and judge what its clients saw."""
     data = JsonOutput(json)
-    page = OutputTarget(html, "--html")
+    page = OutputTarget(html, "--html", forms.PAGE)
     if html is not None and html == json:
         raise UsageError("--html and --json need different targets")
     result = stress(
@@ -88,7 +89,7 @@ def command(
         time_limit=_time_left(time_limit or TIME_LIMIT),
         max_memory=max_memory,
         trace_dir=trace_dir,
-        html=html,
+        html="-" if page.on_stdout else html,
     )
     interrupts.answered()
     if not page.on_stdout:

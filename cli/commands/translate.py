@@ -27,7 +27,7 @@ def command(
     ] = None,
     json: JsonOption = None,
 ) -> CommandResult[TranslationReport]:
-    """Write the translation of a PlusCal algorithm into its module. Nothing else is changed."""
+    """Write the translation of a PlusCal algorithm into its module. The former is kept as .old."""
     output = JsonOutput(json)
     return show(translate(module, options=options or ()), output, _details, whole=True)
 

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 from quorate.api.catalog.settings import assignments
-from quorate.api.running.saving import SUFFIX
 from quorate.api.running.stepping import OpenedInstance, open_model, open_trace
 from quorate.checkers.specs.stepping.navigator import DEADLOCK, SOUGHT
 from quorate.language.retries import with_capacity
@@ -20,6 +19,7 @@ from quorate.support.omissions import doubt_lines
 from quorate.support.plurals import counted
 from quorate.traces import itf
 from quorate.traces.itf.document import read_document
+from quorate.traces.itf.keeping import SUFFIX
 from quorate.traces.trace import TraceError
 
 from .questions import ExploreOptions, WebUiRequest

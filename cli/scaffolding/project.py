@@ -17,8 +17,8 @@ from quorate.api.catalog.manifest import read_table
 from quorate.api.catalog.schema import schema_text
 from quorate.support import toml
 from quorate.support.errors import UsageError
-from quorate.support.files import write_whole
 from quorate.support.installation import ROOT
+from quorate.support.outputs import forms, require_replaceable, write_output
 
 from . import requirement
 from .languages import language_named
@@ -46,13 +46,13 @@ _REQUIREMENTS = "specs/requirements.txt"
 
 @dataclass(frozen=True)
 class ScaffoldFile:
-    """A new file, or text that is `appended` to one that exists. One that `replaces` may exist."""
+    """A new file, or text that is `appended` to one that exists. It `replaces` one of that form."""
 
     name: str
     text: str
     about: str
     appended: bool = False
-    replaces: bool = False
+    replaces: forms.OutputForm | None = None
 
 
 @dataclass
@@ -229,8 +229,9 @@ def _make_folder(folder: Path, undo: contextlib.ExitStack) -> None:
 def _write(file: ScaffoldFile, path: Path, undo: contextlib.ExitStack) -> None:
     text = file.text
     if file.replaces and path.is_file():
+        require_replaceable(path, file.replaces, f"nothing was written: {path}")
         undo.callback(path.write_bytes, path.read_bytes())
-        write_whole(path, text)
+        write_output(path, text, file.replaces)
         return
     if file.appended and b"\r\n" in path.read_bytes():
         text = text.replace("\n", "\r\n")

@@ -12,11 +12,11 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.api.folders import UnwritablePath, as_warnings, require_file
+from quorate.api.folders import UnwritablePath, require_output
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
-from quorate.support.files import write_whole
 from quorate.support.omissions import Omission, omission_keys
+from quorate.support.outputs import forms, standard_stream, write_output
 from quorate.support.passwords import without_passwords
 
 from .interrupts import answered
@@ -32,23 +32,27 @@ if TYPE_CHECKING:
 class OutputTarget:
     """The target of an option such as `--json`: None for none, `-` for stdout, else a file.
 
-    Raises UsageError where it cannot be written, but only warns where that is `excused`.
+    Raises UsageError where it cannot be written, but only warns where that is `excused`. A file
+    that is no earlier output of this `form` is never excused.
     """
 
     def __init__(
         self,
         target: str | None,
         option: str,
+        form: forms.OutputForm,
         *,
         excused: type[UsageError] | tuple[()] = (),
     ) -> None:
         self._option = option
         self.wanted = target is not None
-        self.on_stdout = target == "-"
+        self._form = form
+        self.on_stdout = target == "-" or (
+            target is not None and standard_stream(Path(target)) == 1
+        )
         self._path = None if target is None or self.on_stdout else Path(target)
         if self._path is not None:
-            with as_warnings(excused):
-                require_file(self._path, f"{option} {target}")
+            require_output(self._path, form, f"{option} {target}", excused=excused)
 
     def write_text(self, text: str) -> bool:
         """Write the text. On failure, report the error and return False."""
@@ -59,7 +63,7 @@ class OutputTarget:
                 sys.stdout.write(plain(text) if sys.stdout.isatty() else without_passwords(text))
         elif self._path is not None:
             try:
-                write_whole(self._path, without_passwords(text))
+                write_output(self._path, without_passwords(text), self._form)
             except OSError as error:
                 say(f"error: {self._option} {self._path}: not written: {error.strerror}")
                 return False
@@ -73,7 +77,7 @@ class JsonOutput(OutputTarget):
     def __init__(
         self, target: str | None, *, excused: type[UsageError] | tuple[()] = UnwritablePath
     ) -> None:
-        super().__init__(target, "--json", excused=excused)
+        super().__init__(target, "--json", forms.RESULT, excused=excused)
 
     def write(self, document: dict[str, Any], omissions: Iterable[Omission] = ()) -> bool:
         """Write the one object with its doubts and limits, as `write_text` does."""

@@ -18,9 +18,10 @@ from quorate.api.running.modules.report import (
     ModuleRun,
     ParseReport,
 )
-from quorate.support.files import write_whole
+from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind, doubt_lines, limit_lines
+from quorate.support.outputs import forms, require_replaceable, write_output
 from quorate.support.system import usable_cores
 
 from . import files
@@ -107,6 +108,7 @@ class TlcRun:
         if not os.path.isfile(self._configuration()):
             console.error(f"The configuration file {self._configuration()} was not found.")
             return OTHER_FAILURE
+        self._require_outputs()
         console.say(Message.COMPUTING_INITIAL, "Computing initial states...")
         result = self._result(module)
         report = result.evidence
@@ -246,19 +248,34 @@ class TlcRun:
         number, worker = divmod(self._written_runs, self._workers)
         self._written_runs += 1
         path = Path(f"{self._options.run_files}_{worker}_{number}")
-        _write(path, files.run_text(run, path.name))
+        _write(path, files.run_text(run, path.name), forms.TLC_RUN)
+
+    def _require_outputs(self) -> None:
+        """Raise UsageError for a file that must stay. What a spec prints has no form to tell by."""
+        options = self._options
+        if options.dump is not None:
+            require_replaceable(options.dump, forms.TLC_STATES, f"-dump {options.dump}")
+        for form, path in options.trace_files:
+            if form == "json":
+                require_replaceable(path, forms.TLC_TRACE, f"-dumpTrace json {path}")
+        if (
+            (printed := options.user_file)
+            and printed.suffix in (".tla", ".cfg")
+            and printed.exists()
+        ):
+            raise UsageError(f"-userFile {printed}: would replace a module or a configuration")
 
     def _write_files(self, report: ModuleReport) -> None:
         options = self._options
         if options.dump is not None and (graph := report.graph) is not None:
             text = files.dot_text(graph, options.dot) if options.dot else files.states_text(graph)
-            _write(options.dump, text)
+            _write(options.dump, text, forms.TLC_STATES)
         run = report.failures[0].run if report.failures else None
         if run is None:
             return
         for form, path in options.trace_files:
             if form == "json":
-                _write(path, files.json_text(run, report.variables))
+                _write(path, files.json_text(run, report.variables), forms.TLC_TRACE)
                 self._console.line(f'"CounterExample written: {path}"')
             else:
                 text = f"note: Quorate writes no trace in the format {form}; it writes json"
@@ -320,6 +337,6 @@ def _duration(seconds: float, *, tool: bool) -> str:
     return f"{minutes:02}min {rest:02}s" if minutes else f"{rest:02}s"
 
 
-def _write(path: Path, text: str) -> None:
+def _write(path: Path, text: str, form: forms.OutputForm) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
-    write_whole(path, text)
+    write_output(path, text, form)

@@ -23,7 +23,7 @@ _NO_ALGORITHM = "Beginning of algorithm string --algorithm not found"
 
 
 def pcal(words: Sequence[str], console: Console) -> int:
-    """Translate the file that the last word names. Like Java's translator, keep it as `.old`."""
+    """Translate the file that the last word names."""
     console.line(f"pcal.trans as served by Quorate {api.__version__}")
     try:
         _translate(words, console)
@@ -47,9 +47,7 @@ def _translate(words: Sequence[str], console: Console) -> None:
     text = text_of(path)
     if "--algorithm" not in text and "--fair" not in text:
         raise UsageError(_NO_ALGORITHM)
-    before = path.read_bytes()
     report = api.translate(path, options=options).evidence
-    path.with_suffix(".old").write_bytes(before)
     if "-reportLabels" in options and (labels := report.added_labels):
         console.line(f"The following {'labels were' if labels[1:] else 'label was'} added:")
         for label, line in labels:

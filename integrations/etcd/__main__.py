@@ -13,6 +13,8 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from quorate.support.outputs import forms, write_output
+
 from .cluster import EtcdError, cluster
 from .experiments import EXPERIMENTS
 from .recorder import EtcdLockRecorder
@@ -26,7 +28,7 @@ def record(program: str, folder: Path) -> None:
             run = EtcdLockRecorder(members, name, pool)
             path = folder / f"{name}.ndjson"
             kept = experiment(run)
-            path.write_text("".join(f"{json.dumps(line)}\n" for line in run.lines()), "utf-8")
+            write_output(path, "".join(f"{json.dumps(x)}\n" for x in run.lines()), forms.RECORDING)
             sys.stdout.write(f"{path}: {claim} {'kept' if kept else 'broken'}\n")
 
 

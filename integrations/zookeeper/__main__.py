@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 
+from quorate.support.outputs import forms, require_replaceable, write_output
 from quorate.support.programs import scratch_folder
 
 from .ensemble import SERVERS, ZooKeeperEnsemble, exercise, missing
@@ -47,10 +48,11 @@ def main(arguments: Sequence[str] | None = None) -> None:
     if reason := missing():
         parser.exit(2, f"{reason}\n")
     try:
+        require_replaceable(given.output, forms.RECORDING, str(given.output))
         if given.keep:
             given.keep.mkdir(parents=True, exist_ok=True)
         events = record(given.writes, given.keep)
-        given.output.write_text("".join(f"{json.dumps(one)}\n" for one in events))
+        write_output(given.output, "".join(f"{json.dumps(x)}\n" for x in events), forms.RECORDING)
     except (OSError, ValueError) as error:
         parser.exit(2, f"{error}\n")
     command = f"quorate validate {given.output} --model zab-zookeeper --map zookeeper"

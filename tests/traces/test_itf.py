@@ -228,7 +228,8 @@ def test_the_old_file_stays_where_writing_fails(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     path = tmp_path / "t.itf.json"
-    path.write_text("old")
+    old = '{"#meta": {"format": "quorate"}}'
+    path.write_text(old)
 
     def full(_: int) -> None:
         raise OSError(28, "No space left on device")
@@ -236,7 +237,7 @@ def test_the_old_file_stays_where_writing_fails(
     monkeypatch.setattr("os.fsync", full)
     with pytest.raises(TraceError, match="No space left"):
         itf.write(disagreement(), path, VOTE, UNIVERSE)
-    assert path.read_text() == "old"
+    assert path.read_text() == old
     assert list(tmp_path.iterdir()) == [path]
 
 

@@ -19,8 +19,8 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaValues
 from quorate.language.values.universe import Universe
-from quorate.support.files import write_whole
 from quorate.support.omissions import SourceLine
+from quorate.support.outputs import forms, write_output
 from quorate.support.passwords import without_passwords
 
 from ..trace import Trace, TraceError, TraceMeta
@@ -157,7 +157,7 @@ def write_atomically(path: Path, text: str) -> None:
     """Write the text of a trace, with the folders above it. Raises TraceError."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        write_whole(path, text, is_durable=True)
+        write_output(path, text, forms.TRACE, is_durable=True)
     except (OSError, UnicodeError) as error:
         reason = error.strerror if isinstance(error, OSError) else str(error)
         raise TraceError(f"cannot write the trace {path}: {reason}") from None

@@ -13,18 +13,26 @@ from typing import Any
 from quorate.language.declare.processes import variables_of
 from quorate.language.instance import Instance
 from quorate.language.outline import SpecOutline
+from quorate.language.retries import with_capacity
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap
 
 from ..formatting import GenericRecord
 from ..trace import Trace, TraceError
 from .document import ItfDocument, object_at
-from .files import decode_label, is_untyped, require_variables
+from .files import decode, decode_label, is_untyped, require_variables
 from .untyped import untyped
 from .values import Json, ValueCodec
 
 _LENDERS = 500
 """Reachable states whose locals are tried in the first state of an `inductive` trace."""
+
+
+def decoded(document: ItfDocument, instance: Instance) -> Trace:
+    """The trace of a document, for which the instance gets enough capacity."""
+    if needs_retaking(document, instance):
+        return with_capacity(instance, lambda: retaken(document, instance))
+    return with_capacity(instance, lambda: decode(document, instance.ir, instance.universe))
 
 
 def needs_retaking(document: ItfDocument, instance: Instance) -> bool:

@@ -20,6 +20,7 @@ from quorate.support.files import from_here
 from quorate.support.version import VERSION
 from quorate.traces.itf.document import document_of, read_document
 from quorate.traces.itf.files import render_json, write_atomically
+from quorate.traces.itf.keeping import SUFFIX
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import NODES_ENGINE, TraceMeta, stored
 
@@ -27,7 +28,7 @@ from ...catalog.named_code import replay_command
 from ...catalog.objects import IN_MEMORY
 from ...folders import require_writable
 from ..instances import CORRECT
-from ..saving import SUFFIX, joined_name
+from ..saving import joined_name
 from .clusters import ClusterPlan
 from .drawing import drawn, values_read
 from .files import SavedFailure, decode_failure, encode_failure

@@ -12,6 +12,7 @@ from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.support.errors import UsageError
 from quorate.support.limits import NO_DEADLINE, Deadline, raise_if_cancelled
 from quorate.traces.itf.document import ItfDocument, read_document
+from quorate.traces.itf.keeping import SUFFIX
 from quorate.traces.trace import Trace
 
 from ...cache.entries import guides_key, read_entry, write_entry
@@ -25,7 +26,7 @@ from ..engines import CheckLimits, answer
 from ..instances import runnable
 from ..replay import files_of, load
 from ..results import sign
-from ..saving import SUFFIX, in_memory
+from ..saving import in_memory
 from .clusters import judging_model, own_manifests
 
 _STATES = 100_000  # of one search

@@ -24,6 +24,7 @@ from quorate.support.omissions import Omission, OmissionKind, Variant, as_limits
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.traces.itf.document import ItfDocument
+from quorate.traces.itf.keeping import SUFFIX
 from quorate.traces.trace import Outcome, Trace, TraceError
 
 from ...catalog.model import Model
@@ -33,7 +34,6 @@ from ..conform import SECONDS
 from ..instances import CORRECT
 from ..replay import LoadedTrace, correct_design, load
 from ..replay_verdict import ReplayedFile
-from ..saving import SUFFIX
 from .clusters import ClusterPlan, planned
 from .files import decode_failure
 from .verdict import NodeReport, reported

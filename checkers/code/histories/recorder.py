@@ -18,7 +18,7 @@ from weakref import WeakKeyDictionary
 
 from quorate.support.annotations import signature_of
 from quorate.support.errors import UsageError
-from quorate.support.files import write_whole
+from quorate.support.outputs import forms, write_output
 
 from .fields import RESPONSE
 from .models import MODELS
@@ -148,9 +148,12 @@ class Recorder:
         self._add("nemesis", "info", name, None, value)
 
     def save(self, path: str | PathLike[str]) -> None:
-        """Write the events as JSON lines, which `quorate histories` reads."""
+        """Write the events as JSON lines, which `quorate histories` reads.
+
+        Raises FileExistsError for a file that is no such history.
+        """
         rows = ({name: thawed(one) for name, one in event.items()} for event in self.events)
-        write_whole(Path(path), "".join(json.dumps(row) + "\n" for row in rows))
+        write_output(Path(path), "".join(json.dumps(row) + "\n" for row in rows), forms.HISTORY)
 
 
 def _data(value: Any) -> Any:

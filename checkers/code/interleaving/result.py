@@ -13,7 +13,7 @@ from typing import Any, Self
 from quorate.harness.event_loop.schedule import ZEROS, Schedule, crashing_functions, duration
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.support.errors import UsageError
-from quorate.support.files import read_text, write_whole
+from quorate.support.files import read_text
 from quorate.support.limits import Cause, Limit, Reason, Stop, kind_of
 from quorate.support.omissions import (
     Omission,
@@ -24,6 +24,7 @@ from quorate.support.omissions import (
     merged,
     sentences,
 )
+from quorate.support.outputs import forms, write_output
 from quorate.support.passwords import without_passwords
 from quorate.support.plurals import counted
 from quorate.support.results import Status, StrVerdictEnum
@@ -283,7 +284,7 @@ class Interleaving:
         about = {"program": program, "failure": reason, **self.saved.document()}
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            write_whole(path, json.dumps(about, indent=2) + "\n")
+            write_output(path, json.dumps(about, indent=2) + "\n", forms.SCHEDULE)
         except OSError as error:
             return f"the schedule was not saved in {path.parent}: {error.strerror}"
         return ""

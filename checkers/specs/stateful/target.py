@@ -14,6 +14,8 @@ from quorate.support.omissions import sentences
 from quorate.traces import itf
 from quorate.traces.claims.lassos import finite_runs_note
 from quorate.traces.display.code import as_code
+from quorate.traces.itf.files import render_json, write_atomically
+from quorate.traces.itf.keeping import free_path
 from quorate.traces.trace import Outcome, Trace
 
 from ...result import RandomSearchCoverage, Violation
@@ -120,10 +122,11 @@ class HypothesisTarget:
             return None
         file = re.sub(r"[^\w=-]+", "-", f"{self.instance.name}.{found.property}")
         path = self._folder / f"{file}.itf.json"
-        path.parent.mkdir(parents=True, exist_ok=True)
         meta = dataclasses.replace(trace.meta, model=name)
         trace = dataclasses.replace(trace, meta=meta)
-        itf.write(trace, path, self.instance.ir, self.instance.universe)
+        text = render_json(itf.encode(trace, self.instance.ir, self.instance.universe))
+        path = free_path(path, text)
+        write_atomically(path, text)
         return path
 
 

@@ -10,6 +10,7 @@ from typing import ClassVar
 
 from quorate.api.saved_runs import LIBRARY, RUNS
 from quorate.language.roles.words import words_in
+from quorate.support.outputs import forms
 
 from ..project import ProjectScaffold, ScaffoldFile, quoted, template
 from .shapes import Shape, ShapeKind, SpecTypes, TypedAction
@@ -100,7 +101,9 @@ class NativeLanguage(ABC):
         for name in self.library:
             place = "lines" if name == self.library[0] else f"native/{type(self).__name__.lower()}"
             text = template(f"{place}/{name}")
-            yield ScaffoldFile(f"{self.library_folder}/{name}", text, _KEEP, replaces=True)
+            yield ScaffoldFile(
+                f"{self.library_folder}/{name}", text, _KEEP, replaces=forms.NATIVE_TEST
+            )
         self._records[types.constants] = "Constants"
         self._declarations.append(self._record("Constants", types.constants.parts))
         yield self.actions(
@@ -113,7 +116,9 @@ class NativeLanguage(ABC):
         )
 
     def _generated(self, name: str, text: str) -> ScaffoldFile:
-        return ScaffoldFile(name, text, "the spec's actions, with their types", replaces=True)
+        return ScaffoldFile(
+            name, text, "the spec's actions, with their types", replaces=forms.NATIVE_TEST
+        )
 
     def _glue(self, name: str, text: str) -> ScaffoldFile:
         return ScaffoldFile(name, text, "the glue, which calls your code for each step")

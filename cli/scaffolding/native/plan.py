@@ -20,8 +20,10 @@ from quorate.api.saved_runs import LIBRARY, RUNS, files_name, spec_digest
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text
+from quorate.support.outputs import forms
 from quorate.support.suggestions import unknown
 from quorate.traces.itf.document import read_document
+from quorate.traces.itf.keeping import SUFFIX, free_path
 
 from ..project import ProjectScaffold, ScaffoldFile, quoted, write, written
 from ..specs import manifest_of, plan_manifest
@@ -40,7 +42,6 @@ LANGUAGES: dict[str, type[NativeLanguage]] = {
     "typescript": TypeScript,
 }
 _TRACES = "traces"
-_TRACE = ".itf.json"
 
 
 def write_native_test(spec: Path, language: str) -> tuple[ProjectScaffold, str]:
@@ -123,7 +124,7 @@ def _add_generated(
     campaign = "conform", spec, "--against", code.name, "--fail-fast"
     plan.files += writer.renewed(types, [run.name for run in runs], campaign)
     about = "the runs that replay without Python"
-    plan.files.append(ScaffoldFile(f"{own}/{RUNS}", text, about, replaces=True))
+    plan.files.append(ScaffoldFile(f"{own}/{RUNS}", text, about, replaces=forms.NATIVE_TEST))
     return types
 
 
@@ -131,10 +132,12 @@ def _counterexamples(
     plan: ProjectScaffold, model: Model, kept: str, against: str
 ) -> Iterator[SavedRun]:
     """The runs of the traces that are `kept` beside the test. New ones of the model join them."""
-    traces = {path.name: path for path in sorted((plan.folder / kept).glob(f"*{_TRACE}"))}
+    traces = {path.name: path for path in sorted((plan.folder / kept).glob(f"*{SUFFIX}"))}
     for folder in DEFAULT_TRACE_DIR, plan.folder / DEFAULT_TRACE_DIR:
-        traces |= {x.name: x for x in sorted(folder.glob(f"*{_TRACE}")) if _is_of(model, x)}
-    stems = {name: f"saved_{name.removesuffix(_TRACE).partition('.')[2]}" for name in traces}
+        for path in sorted(folder.glob(f"*{SUFFIX}")):
+            if _is_of(model, path):
+                traces[free_path(plan.folder / kept / path.name, read_text(path)).name] = path
+    stems = {name: f"saved_{name.removesuffix(SUFFIX).partition('.')[2]}" for name in traces}
     names = identifiers(traces, lambda name: snake(stems.get(name, name)), ())
     for name, path in sorted(traces.items()):
         try:
@@ -144,7 +147,9 @@ def _counterexamples(
             plan.notes.append(f"{path} is left out: {str(error).splitlines()[0]}")
             continue
         about = "a counterexample, kept for the next renewal"
-        plan.files.append(ScaffoldFile(f"{kept}/{name}", read_text(path), about, replaces=True))
+        plan.files.append(
+            ScaffoldFile(f"{kept}/{name}", read_text(path), about, replaces=forms.TRACE)
+        )
 
 
 def _is_of(model: Model, trace: Path) -> bool:

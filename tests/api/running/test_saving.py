@@ -16,7 +16,7 @@ from quorate.api.running.saving import MOST_BYTES, file_name
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import MANIFEST, write
 from quorate.tests.depth import by_depth
-from quorate.traces import TraceError, itf
+from quorate.traces import TraceError
 
 FULL = pytest.mark.skipif(not Path("/dev/full").exists(), reason="this machine has no /dev/full")
 
@@ -83,10 +83,10 @@ def test_a_name_that_would_be_too_long_is_cut_and_stays_apart(lock: str) -> None
 def unwritable(monkeypatch: pytest.MonkeyPatch) -> None:
     """Traces cannot be written."""
 
-    def refuse(trace: object, path: Path, *_: object) -> None:
+    def refuse(path: Path, text: str) -> None:
         raise TraceError(f"cannot write the trace {path}: no room")
 
-    monkeypatch.setattr(itf, "write", refuse)
+    monkeypatch.setattr("quorate.api.running.saving.write_atomically", refuse)
 
 
 @pytest.mark.usefixtures("unwritable")

@@ -77,6 +77,15 @@ def test_only_its_own_files_are_written_anew(quorate: Quorate) -> None:
     assert Path("shards.py").read_text(encoding="utf-8") == SHARDS
     assert quorate(*words, "lemmas.py").status == 0
     assert quorate(*words, "lemmas.py").status == 0
+    lemmas = Path("lemmas.py").read_text()
+    Path("lemmas.py").write_text(f"{lemmas}# mine\n")
+    assert "was edited" in quorate(*words, "lemmas.py").err
+    Path("lemmas.py").write_text(lemmas)
+    Path("manifest.toml").write_text(
+        '[model]\nname = "shards"\ntitle = "Shards"\nspec = "shards:Shards"\n'
+        '[[properties]]\nname = "lemma"\ntarget = "lemmas:lemma_1"\n'
+    )
+    assert "the model reads this file" in quorate(*words, "lemmas.py").err
 
 
 @pytest.mark.parametrize(

@@ -310,3 +310,11 @@ def test_bbolt_alarms_only_without_its_syncs(quorate, command, monkeypatch, mist
     ran = quorate("conform", SPEC, "--stages", "crashes", "--time-limit", 900, "--json", "-")
     assert ran.status == status, ran
     assert [doubt for doubt in ran.json["doubts"] if "file" in str(doubt)] == []
+
+
+@pytest.mark.parametrize("language", ["go"])
+def test_a_renewal_replaces_no_file_of_the_user(quorate, command):
+    Path("quorate/steps.go").write_text("package mine\n")
+    before = {file: file.read_bytes() for file in Path("quorate").rglob("*") if file.is_file()}
+    assert quorate("init", SPEC, "--renew").status == 2
+    assert {file: file.read_bytes() for file in before} == before

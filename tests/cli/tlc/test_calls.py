@@ -225,7 +225,6 @@ def test_a_script_can_translate_and_then_check(quorate):
         ran = quorate("tlc", "pcal.trans", "-termination", "-reportLabels", "A")
         assert (ran.status, "  Lbl_1 at line 5, column" in ran.out) == (0, True)
         assert Path("A.old").read_text() == before
-        before = Path("A.tla").read_text()
     assert Path("A.cfg").read_text().splitlines() == [
         "SPECIFICATION Spec",
         "PROPERTY Termination",
@@ -235,7 +234,7 @@ def test_a_script_can_translate_and_then_check(quorate):
     ]
     ran = quorate("tlc", "A")
     assert (ran.status, "Warning" in ran.out) == (0, False)
-    Path("A.tla").write_text(before.replace("x := 1", "x := 2"))
+    Path("A.tla").write_text(Path("A.tla").read_text().replace("x := 1", "x := 2"))
     stale = "The PlusCal algorithm in module A has changed since its last translation."
     assert stale in quorate("tlc", "tla2sany.SANY", "A").out
     assert "quorate translate" in quorate("tlc", "A").out.partition("Warning: ")[2]
