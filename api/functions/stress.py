@@ -150,7 +150,7 @@ def stress(
         html=html or folder / "report.html",
         commands={} if isinstance(target, StressTarget) else _repetitions(again, only, found),
     )
-    verdict = _verdict(report)
+    verdict = _verdict(report, are_faults_named=faults is not None)
     if report.html != Path("-"):
         write_or_note(report.html, timeline_page(verdict), forms.PAGE, "--html")
     return StressedSystem.of(verdict)
@@ -224,17 +224,24 @@ def _repetitions(command: str, only: str | None, found: StressSearchResult) -> d
     return commands
 
 
-def _verdict(report: StressReport) -> CommandResult[StressReport]:
+def _verdict(report: StressReport, *, are_faults_named: bool) -> CommandResult[StressReport]:
     run = report.found.first
     began, ended = run.window
     covered = f"{ended - began:.1f} s under the faults of seed {report.seed}"
+    # A target's own faults are drawn by chance, so a sample need not have each of them.
+    omissions = (
+        replace(one, is_doubt=are_faults_named)
+        if one.kind is OmissionKind.INEFFECTIVE_FAULT and one.is_doubt
+        else one
+        for one in run.omissions
+    )
     return CommandResult(
         status=run.verdict.status,
         outcome=run.verdict.value,
         reason=run.reason,
         evidence=report,
         covered=covered,
-        omissions=(*run.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")),
+        omissions=(*omissions, OmissionKind.SAMPLE.of(f"all but {covered}")),
     )
 
 
