@@ -35,11 +35,9 @@ def _options() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, help="start no case later than this")
     parser.add_argument("--attach", choices=ATTACHMENTS, help="attach all code in this way")
     parser.add_argument("--command", choices=["ci", "conform"], help="default: drawn")
-    parser.add_argument("--strict", action=argparse.BooleanOptionalAction, help="default: drawn")
     parser.add_argument("--write", type=Path, help="only write the first case to this new folder")
     parser.add_argument("-v", "--verbose", action="store_true", help="show what Quorate has said")
     parser.add_argument("--also", type=int, nargs="+", default=[], help="further seeds")
-    parser.add_argument("--old-rules", action="store_true", help="name no version in `strict`")
     parser.add_argument("--fast", action="store_true", help="intercept once, and begin with less")
     parser.add_argument("--rename", action="store_true", help="compare with renamed copies instead")
     return parser.parse_args()
@@ -52,10 +50,7 @@ def main() -> int:
 
     def drawn(seed: int) -> Case:
         case = case_of(seed, options.attach)
-        case = replace(case, command=options.command or case.command)
-        if options.old_rules:
-            case = replace(case, strict="true")
-        return case if options.strict is None else replace(case, is_strict=options.strict)
+        return replace(case, command=options.command or case.command)
 
     if options.write:
         _write(drawn(options.first), options.write)
@@ -142,15 +137,13 @@ def _summarise(findings: list[Finding]) -> None:
     breached = sum(bool(finding.breaches) for finding in findings)
     print(f"seeds {findings[0].case.seed} to {findings[-1].case.seed}")
     print(f"{len(findings)} cases: {len(harmful)} harmful, {len(right)} right, {breached} breached")
-    strict = [finding for finding in harmful if finding.case.is_strict]
-    strict = [finding for finding in strict if not finding.case.has_wrong_adapter]
-    spared = [finding.case.seed for finding in strict if finding.ending is not Ending.FAILED]
-    if strict:
-        share = 1 - len(spared) / len(strict)
-        print(f"strict rules fail {share:.1%} of {len(strict)} harmful mutants; not {spared[:30]}")
-    endings = Counter(finding.ending for finding in right if finding.case.is_strict)
-    for ending, count in endings.most_common():
-        print(f"under strict rules, right code {ending.value} in {count} cases")
+    mutants = [finding for finding in harmful if not finding.case.has_wrong_adapter]
+    spared = [finding.case.seed for finding in mutants if finding.ending is not Ending.FAILED]
+    if mutants:
+        share = 1 - len(spared) / len(mutants)
+        print(f"{share:.1%} of {len(mutants)} harmful mutants fail; not {spared[:30]}")
+    for ending, count in Counter(finding.ending for finding in right).most_common():
+        print(f"right code {ending.value} in {count} cases")
     children = os.times()
     seconds = time.process_time() + children.children_user + children.children_system
     print(f"{seconds / len(findings):.2f} processor seconds for each case")

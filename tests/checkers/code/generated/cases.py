@@ -29,7 +29,6 @@ NATIVE = "NATIVE"
 """A program as a native test is one: with pipes of its own, files and threads."""
 ATTACHMENTS = ("IN_PROCESS", SCHEDULED, "PROCESS_NETWORK", "CLIENT_ONLY", PROGRAM)
 SPLITS = Mistake.SPLIT_BY_CRASH, Mistake.SPLIT_BY_OVERLAP
-NEWEST_RULES = '"0.4"'
 
 
 class AdapterMistake(Enum):
@@ -73,11 +72,8 @@ class Case:
     """The variables that the adapter shows, and `RESULTS` if it passes results on."""
     command: str
     """`ci` or `conform`. Both run the same campaign, so a case takes only one of them."""
-    is_strict: bool
     keeps_trace: bool
     """True if the trace from before the repair is still in the folder that `ci` reads."""
-    strict: str = "true"
-    """The value of the setting, if the project is strict."""
     adapter: AdapterMistake | AdapterStyle | None = None
     target: str = ""
     """The step or the variable that the adapter's mistake is about."""
@@ -94,7 +90,6 @@ class Case:
             self.attachment,
             self.command,
             *(f"hides {name}" for name in everything if name not in self.reported),
-            f"strict = {self.strict}" if self.is_strict else "not strict",
         ]
         return ", ".join(facts)
 

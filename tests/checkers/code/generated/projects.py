@@ -14,6 +14,7 @@ from .native_tests import native_sources
 from .specs import FLAW, class_text, configuration_text, module_text
 
 IMPLEMENTATION = "server"
+_SETTINGS = '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\ncode_time = 0\n'
 
 
 def model_name(subject: Subject) -> str:
@@ -34,7 +35,7 @@ def write_spec(folder: Path, subject: Subject, design: Design) -> None:
     else:
         files = {f"{name}.py": class_text(design, subject.flaw)}
     files["manifest.toml"] = _manifest(subject)
-    files["pyproject.toml"] = _settings("false")
+    files["pyproject.toml"] = _SETTINGS
     _write(folder, files)
 
 
@@ -50,14 +51,8 @@ def write_code(folder: Path, case: Case) -> None:
     files = {
         **(native_sources(case) if is_native else sources_of(case, model_name(case.subject))),
         "manifest.toml": _manifest(case.subject) + implementation,
-        "pyproject.toml": _settings(case.strict if case.is_strict else "false"),
     }
     _write(folder, files)
-
-
-def _settings(strict: str) -> str:
-    text = '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\ncode_time = 0\n'
-    return f"{text}strict = {strict}\n"
 
 
 def _manifest(subject: Subject) -> str:

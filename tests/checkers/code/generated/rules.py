@@ -5,14 +5,16 @@
    limit does not count.
 2. Right code never fails.
 3. Code that has a flaw is never cleared of it.
-4. A campaign during which the code has logged a state that breaks a claim never passes in silence.
+4. No run during which the code has logged a state that breaks a claim has status 0: not `ci`,
+   `conform`, `check_code` or `replay --fixed`. Only `conform`, which is no gate, may pass if the
+   adapter keeps that state from it, and a doubt names the mistake. No such run ends in silence.
 5. A wrong adapter fails, or has a doubt that names its mistake. Calling no code never passes.
-6. Faultless code with a right adapter has none of the doubts that only newer rules have. An object
-   that resets itself does outlive its crash, though, and may be named for that. So may the guess
-   of a network or a receiver that the project does not declare. A program that has no other files
-   may be named for writing our log.
-7. A pass reports a line as run if the code has logged it, and otherwise as not run. If the code
-   is elsewhere, or its adapter says so, the pass may say instead that it saw no lines.
+6. Faultless code with a right adapter has only the doubts that are true of its setup. An object
+   that resets itself does outlive its crash, and may be named for that. So may what the adapter
+   does not show, and the guess of a network or a receiver that the project does not declare.
+   A program that has no other files may be named for writing our log.
+7. A campaign that does not fail reports a line as run if the code has logged it, and otherwise as
+   not run. If the code is elsewhere, or its adapter says so, it may say instead that it saw no lines.
 8. Renaming the project's words keeps the verdict, or the output names the guess: see `../renamed/`.
 """
 
@@ -40,12 +42,12 @@ from quorate.tests.checkers.code.renamed.rule import Verdict, both_styles, compa
 from quorate.tests.imports import forgetting
 
 from .adapters import code_file
-from .cases import NEWEST_RULES, SCHEDULED, AdapterMistake, AdapterStyle, Case, Restart
+from .cases import SCHEDULED, AdapterMistake, AdapterStyle, Case, Restart
 from .designs import Mistake, Mutation, mutated
 from .drawing import Subject
 from .logs import LOG, logging_lines, read_log
 from .projects import IMPLEMENTATION, model_name, write_code, write_spec
-from .search import Move, Run
+from .search import RESULTS, Move, Run
 from .specs import FLAW
 
 _TRACE_DIR = Path("quorate-traces")
@@ -186,7 +188,7 @@ class Project:
             replayed.append(self.unrepaired)
         breaches += [
             *_campaign_breaches(case, outcome, replayed),
-            *_new_doubts(case, case.command, outcome),
+            *_false_doubts(case, case.command, outcome),
             *self._replay_breaches(case, self.flawed, "replay of a flaw"),
             *self._replay_breaches(case, self.unrepaired, "replay from before a repair"),
         ]
@@ -201,19 +203,19 @@ class Project:
         return api.conform(self.name, workers=1, time_limit=math.inf)
 
     def _replay_breaches(self, case: Case, trace: SavedTrace, command: str) -> Iterator[Breach]:
-        has_flaw = case.has(trace.mistake, trace.run)
-        if not has_flaw and (case.has_wrong_adapter or not case.is_right_along(trace.run)):
-            return  # No rule says how this replay is to end.
+        LOG.write_bytes(b"")
         outcome = _ended(
             case, lambda: api.replay(trace.path, against=IMPLEMENTATION, fixed=True), clears=True
         )
+        yield from _passes_over_violations(case, command, outcome)
+        has_flaw = case.has(trace.mistake, trace.run)
+        if not has_flaw and (case.has_wrong_adapter or not case.is_right_along(trace.run)):
+            return  # No other rule says how this replay is to end.
         ending = outcome.ending
         said = outcome.said
-        yield from _new_doubts(case, command, outcome)
+        yield from _false_doubts(case, command, outcome)
         if case.has_wrong_adapter and ending is not Ending.ERROR:
-            # Older rules cannot stop here, since right code behind this adapter looks the same.
-            must_stop = case.is_strict and case.strict == NEWEST_RULES
-            if outcome.holds and (must_stop or not _names_the_adapter(case, outcome.result)):
+            if outcome.holds:
                 yield Breach(3, command, "code with the flaw is cleared by its adapter", said)
         elif ending is Ending.ERROR or (ending is Ending.FAILED and not has_flaw):
             yield _breach(3 if has_flaw else 2, command, ending, said)
@@ -258,13 +260,26 @@ def _is_settled(case: Case, outcome: Outcome, counts: str) -> bool:
     return not outcome.is_silent
 
 
+def _passes_over_violations(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
+    violations = read_log(case.subject.design).violations
+    if not (violations and outcome.holds):
+        return
+    is_kept_from_us = case.hides_something or case.has_wrong_adapter
+    if command == "conform" and is_kept_from_us and outcome.ending is Ending.DOUBTED:
+        if not outcome.result.as_gate():
+            return
+        command = "check_code"  # It is `conform`, taken as a gate.
+    yield Breach(4, command, "code that broke a claim has status 0", f"{violations}\n{outcome.said}")
+
+
 def _log_breaches(case: Case, outcome: Outcome) -> Iterator[Breach]:
+    yield from _passes_over_violations(case, case.command, outcome)
     log = read_log(case.subject.design)
     is_named = _BREAKS_A_CLAIM in outcome.said or log.violations.keys() & _words(outcome.doubts)
-    if log.violations and outcome.is_silent and not is_named:
+    if log.violations and outcome.ending is Ending.UNDECIDED and not is_named:
         what = f"code that broke a claim in the campaign {outcome.ending.value}"
         yield Breach(4, case.command, what, f"{log.violations}\n{outcome.said}")
-    if outcome.holds:
+    if outcome.result is not None and outcome.ending not in (Ending.FAILED, Ending.ERROR):
         for what, lines in _misreported(case, outcome.result, log.lines).items():
             if lines:
                 yield Breach(7, case.command, what, f"{sorted(lines)}\n{outcome.said}")
@@ -301,10 +316,12 @@ def _evidence_in(document: object) -> Iterator[dict]:
                 yield from _evidence_in(part)
 
 
-def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
+def _false_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
     if not case.is_faultless:
         return
-    doubts = [doubt for doubt in outcome.doubts if doubt.since]
+    doubts = [doubt for doubt in outcome.doubts if doubt.kind not in _ABOUT_TIME]
+    hidden = {*case.subject.design.variables, RESULTS} - {*case.reported}
+    doubts = [doubt for doubt in doubts if not _is_about(doubt, hidden)]
     if case.restart is Restart.IN_PLACE and case.adapter is not AdapterStyle.SOCKET:
         doubts = [doubt for doubt in doubts if _OUTLIVED not in doubt.detail]
     undeclared = [Role.RECEIVERS] if case.names_network else [Role.RECEIVERS, Role.NETWORK]
@@ -312,7 +329,14 @@ def _new_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
     doubts = [doubt for doubt in doubts if not doubt.subject.endswith(guessed)]
     doubts = [doubt for doubt in doubts if doubt.subject != f"it writes {LOG} outside its folder"]
     for kind in sorted({doubt.kind.name for doubt in doubts}):
-        yield Breach(6, command, f"faultless code has the new doubt {kind}", outcome.said)
+        yield Breach(6, command, f"faultless code has the doubt {kind}", outcome.said)
+
+
+def _is_about(doubt: Omission, hidden: set[str]) -> bool:
+    """True if it says no more than that the adapter does not show some things."""
+    if doubt.kind is OmissionKind.UNCOMPARED_RESULT and RESULTS in hidden:
+        return True
+    return doubt.kind is OmissionKind.HIDDEN_STATE and hidden.issuperset(doubt.subjects)
 
 
 def _campaign_breaches(case: Case, outcome: Outcome, traces: list[SavedTrace]) -> Iterator[Breach]:

@@ -9,7 +9,6 @@ from random import Random
 from .cases import (
     ATTACHMENTS,
     NATIVE,
-    NEWEST_RULES,
     PROGRAM,
     SCHEDULED,
     SPLITS,
@@ -89,6 +88,8 @@ def _plain_case(random: Random, seed: int, subject: Subject, attachment: str | N
         drops_refused=random.random() < 0.3,
         checks_network=random.random() < 0.5 or is_async or NETWORK not in reported,
     )
+    command = random.choice(["ci", "conform", "conform"])
+    random.random()  # Without this draw, the seeds that tests name would have other cases.
     return Case(
         seed=seed,
         subject=subject,
@@ -96,16 +97,15 @@ def _plain_case(random: Random, seed: int, subject: Subject, attachment: str | N
         attachment=attachment,
         style=style,
         reported=tuple(reported),
-        command=random.choice(["ci", "conform", "conform"]),
-        is_strict=random.random() < 0.5,
+        command=command,
         keeps_trace=random.random() < 0.4,
     )
 
 
 def _varied(random: Random, case: Case) -> Case:
+    random.randrange(3)  # This draw too keeps the cases of the seeds.
     case = replace(
         case,
-        strict=random.choice(["true", NEWEST_RULES, NEWEST_RULES]),
         restart=random.choice(list(Restart)),
         style=replace(case.style, catches=random.random() < 0.2),
     )
@@ -279,7 +279,6 @@ def _as_native_test(random: Random, case: Case) -> Case:
         case,
         attachment=NATIVE,
         mutations=random.choice([case.mutations, random.choice(splits or [()])]),
-        strict=NEWEST_RULES,
         names_network=design.has_network,
         style=replace(case.style, is_async=True, checks_network=True),
     )

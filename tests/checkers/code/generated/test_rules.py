@@ -62,7 +62,6 @@ def test_the_sample_has_each_kind_of_case():
     assert {case.command for case in cases} == {"ci", "conform"}
     for question in (
         lambda case: case.is_right,
-        lambda case: case.is_strict,
         lambda case: case.hides_something,
         lambda case: case.subject.is_module,
         lambda case: len(case.mutations) == 2,
@@ -90,7 +89,6 @@ def test_a_campaign_without_its_guards_is_caught(tmp_path, monkeypatch):
         mutations=(subject.unrepaired,),
         reported=subject.design.variables,
         command="conform",
-        is_strict=True,
     )
     with project_in(tmp_path / "project", subject) as project:
         assert project.judge(case).ending is Ending.FAILED

@@ -8,7 +8,7 @@ from quorate.benchmarks.mistakes.planting import lift_time_limit, planted, proje
 
 from .renamer import read_project
 
-_SETTINGS = '[tool.quorate]\nmanifests = ["manifest.toml"]\nstrict = true\ncode_time = 0\n'
+_SETTINGS = '[tool.quorate]\nmanifests = ["manifest.toml"]\ncode_time = 0\n'
 _MANIFEST = """
 model = {{ name = "sample", title = "A sample", spec = "{spec}" }}
 instances = [{{ name = "small", parameters = {{}} }}]
