@@ -28,6 +28,7 @@ from ..user_errors import BUGS, is_adapters_module, is_own, module_of, raised_by
 from .elsewhere import CallSearch, may_lead_to_code
 from .lines import Gap, LineRecorder, ProbedFile, functions_of, with_cached_answers
 from .modules import OURS, has_flaws, is_code
+from .overrides import OverrideSearch
 from .ownership import ImplementationCode
 from .probes import Handler, ProbedFunction, Site, switch_of
 from .summary import CodeRan, Refuser, StepEvidence
@@ -68,6 +69,7 @@ class Fact(StrEnum):
     IN_PLACE = auto()  # A crash has marked no node as down, so it includes a restart.
     CHANGED = auto()  # with the variable
     NEW_KEYS = auto()  # of a variable
+    OVERRIDDEN = auto()  # with the method of the code, and the name, file and line of the adapter's
     DROPPED = auto()  # with the exception's class, function, file and line
     CAUGHT = auto()  # The same in a scheduled case, with only the class and the function.
 
@@ -85,6 +87,8 @@ class _Step:
     has_returned: bool = False
     is_impossible: bool = False
     search: CallSearch | None = None
+    overrides: dict[ProbedFunction, ProbedFunction] = field(default_factory=dict)
+    """The adapter's methods that have run, by those of the code that they have not called."""
     caught: list[tuple[Handler, bool, tuple[str, ...]]] = field(default_factory=list)
 
 
@@ -116,6 +120,7 @@ class StepRecord(LineRecorder):
         self.is_apart = adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED)
         self.session: SessionNotes | None = None
         self._step: _Step | None = None
+        self._overrides = OverrideSearch(self.functions)
         self._sites: dict[tuple[str, int], Site] = {}
         self._taken: Counter[tuple[str, bool]] = Counter()
         self._routine: dict[str, list[_Step]] = {}
@@ -268,11 +273,21 @@ class StepRecord(LineRecorder):
         self._arm()
         if step.search is not None:
             step.search.is_over = True
+        if step.is_alone and step.work < Work.WRITER:
+            self._note_overrides(step)
         is_unseen = step.is_elsewhere or self._has_unseen_thread
         if step.is_credited and is_unseen and step.work < Work.WRITER:
             self.table.note(Fact.ELSEWHERE, step.label.action)
         if self.session is not None and self._has_skipped_restart(step):
             self.session.objects.restarted(has_run_code=False)
+
+    def _note_overrides(self, step: _Step) -> None:
+        """Note the adapter's methods that have decided a step, or done its work, for the code."""
+        for original, own in step.overrides.items():
+            if not step.work or own.work is Work.WRITER:
+                names = original.code.co_qualname, own.code.co_qualname
+                place = own.code.co_filename, str(own.line)
+                self.table.note(Fact.OVERRIDDEN, step.label.action, *names, *place)
 
     def _has_skipped_restart(self, step: _Step) -> bool:
         """True if a restart has run no code after a fault, although it always does without one."""
@@ -380,15 +395,25 @@ class StepRecord(LineRecorder):
             file.usual[number] = is_birth and self._note_birth(frame)
             file.alert[number] = site.is_entry or function.work is Work.WRITER
             if step is not None:
+                step.overrides.pop(function, None)
                 self._note_line(step, site, frame)
         elif site.handler is not None:
             self._note_caught(site.handler, sys.exception())
         else:
             is_helper = site.is_entry and self.code.is_beside_session(function.code)
             file.usual[number] = False
-            file.alert[number] = is_helper
+            original = self._overrides.original_of(function, frame) if site.is_entry else None
+            file.alert[number] = is_helper or original is not None
+            if original is not None and step is not None and self._stands_in(step, original):
+                step.overrides[original] = function
             if is_helper and step is not None and step.is_credited:
                 self._note_helper(step, function)
+
+    def _stands_in(self, step: _Step, original: ProbedFunction) -> bool:
+        """False for a method that the code calls by itself, as those of a clock or a transport."""
+        name = original.code.co_name
+        is_action = name == step.label.action and not step.work
+        return is_action or not self._overrides.is_used_by_code(name)
 
     def _note_helper(self, step: _Step, function: ProbedFunction) -> None:
         """Note a call in the adapter's file, where a class may well be a part of the code."""

@@ -152,7 +152,17 @@ class RecordReader:
 
     def false_states(self) -> list[Omission]:
         """The doubts that the states which the adapter has shown were those of the real code."""
-        return [*self._survivors(), *self._echoes()]
+        return [*self._survivors(), *self._echoes(), *self._overridden()]
+
+    def _overridden(self) -> Iterator[Omission]:
+        actions: dict[tuple[str, ...], list[str]] = {}
+        for action, *method in self._table.notes(Fact.OVERRIDDEN):
+            if action not in self._record.declared:
+                actions.setdefault(tuple(method), []).append(action)
+        for (original, own, file, line), steps in actions.items():
+            place = SourceLine(from_here(file), int(line), own)
+            doubt = OmissionKind.OVERRIDDEN_CODE.of(original, f"{own} ran in its place", place)
+            yield replace(doubt, steps=tuple(steps))
 
     def _played(self) -> Iterator[Omission]:
         names = [x.action for x in self.evidence.played if x.needs_code and not x.is_declared]

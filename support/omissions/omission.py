@@ -19,6 +19,7 @@ class BaseKind(Enum):
 
     def __init__(self, _number: int) -> None:
         record = RECORDS[self.name]
+        self.topic = record.topic
         self.cause = record.cause
         self.template = record.text
         self.short = record.short

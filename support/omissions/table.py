@@ -16,6 +16,8 @@ from .classes import OmissionClass
 class KindRecord:
     """All that is said about one kind of omission, or one of its variants."""
 
+    topic: str
+    """The name of its file, such as `figures`."""
     cause: Cause
     meaning: str
     """The explanation in the manual and in SARIF."""
@@ -49,5 +51,5 @@ RECORDS = {
     name: record
     for file in sorted(_FOLDER.glob("*.toml"))
     for kind, keys in toml.read(file).value.items()
-    for name, record in _records(kind.upper(), keys)
+    for name, record in _records(kind.upper(), keys | {"topic": file.stem})
 }
