@@ -7,11 +7,13 @@ import re
 import warnings
 from collections.abc import Iterable
 from contextlib import nullcontext, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from quorate.api.accepted_doubts import Acceptances
 from quorate.api.judging.schedules import (
     NOTHING,
     SHORT_DELAYS,
@@ -26,8 +28,10 @@ from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.harness.servers.leases import expecting_writes
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
-from quorate.support.omissions import Omission, OmissionKind, Variant
+from quorate.support.omissions import Omission, OmissionClass, OmissionKind, Variant, doubt_lines
 from quorate.support.omissions.lists import has_interrupt
+from quorate.support.results import Status
+from quorate.support.stopping import status_with, stopping_doubts, stopping_reason
 
 from ..plugin import doubt_properties, from_root
 from . import kinds
@@ -185,10 +189,33 @@ class InterleavedTest:
                 self._doubts += _shortfall(judged.found, options)
             if is_clean and not self._has_changed and (name := program.changed.value):
                 self._doubts.append(OmissionKind.UNSEEN_CHANGE.of(name.decode(errors="ignore")))
+            stop = self._stop_by_doubts()
+            if is_clean and stop:
+                self._is_only_for_fixtures = self._runs_plainly
+                text = stop
         except UsageError as error:
             text = str(error)
         if text:
             pytest.fail(plain(text), pytrace=False)
+
+    def _stop_by_doubts(self) -> str:
+        """Apply the acceptances, and return the message for the doubts that stop the test.
+
+        A marked test is a gate. Any other has not asked for schedules, so it need not get them.
+        """
+        test = self._item.nodeid.partition("[")[0]  # An entry is not to cover all other tests.
+        named = [replace(one, subject=test) if _is_general(one) else one for one in self._doubts]
+        acceptances = Acceptances()
+        self._doubts = list(acceptances.applied(named))
+        doubts = stopping_doubts(self._doubts, is_gate=self._mark is not None)
+        if self._mark is None:
+            doubts = tuple(doubt for doubt in doubts if doubt.class_ is not OmissionClass.UNDONE)
+        if not doubts:
+            return ""
+        lines = [stopping_reason(doubts), *doubt_lines(doubts)]
+        if status_with(doubts) is Status.VIOLATED:
+            return "failed: " + "\n".join(lines)
+        return "inconclusive: " + "\n".join([*lines, acceptances.advice(doubts)])
 
     def _searched(self, options: dict[str, Any]) -> tuple[TestProgram, ScheduleJudgement]:
         """Search, and begin anew whenever a run has asked for a further wider fixture."""
@@ -277,6 +304,11 @@ class InterleavedTest:
         if not os.environ.get("PYTHONHASHSEED", "").isdigit():
             lines.append("note: sets of strings had a random order; set PYTHONHASHSEED to fix it")
         return lines
+
+
+def _is_general(omission: Omission) -> bool:
+    """True for a doubt whose words have no place for a subject."""
+    return omission.is_doubt and "{}" not in omission.variant.template
 
 
 def _shortfall(found: Interleaving, options: dict[str, Any]) -> list[Omission]:
