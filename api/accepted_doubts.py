@@ -19,6 +19,7 @@ from quorate.support.omissions.acceptances import (
 if TYPE_CHECKING:
     from .catalog.manifest import Manifest
     from .catalog.model import Model
+    from .catalog.settings import CheckSettings
 
 
 def acceptances_for(manifest: Manifest, code: str, instance: str) -> tuple[AcceptedDoubt, ...]:
@@ -41,6 +42,13 @@ class Acceptances:
     model: Model | None = None
     code: str = ""
     instance: str = ""
+
+    @classmethod
+    def of_check(cls, model: Model, settings: CheckSettings, code: str = "") -> Acceptances:
+        """Those for some settings. The entries of an instance hold only with its parameters."""
+        entry = settings.entry
+        is_listed = entry is not None and entry.parameters == settings.parameters
+        return cls(model, code, entry.name if entry and is_listed else "")
 
     def applied(self, omissions: Sequence[Omission]) -> tuple[Omission, ...]:
         """The omissions, with the reason in each doubt that is accepted. Raises ManifestError."""

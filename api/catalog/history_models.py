@@ -9,6 +9,7 @@ from quorate.checkers.code.histories.specs import SpecModel
 from quorate.support.errors import UsageError
 from quorate.support.suggestions import unknown
 
+from ..accepted_doubts import Acceptances
 from .layers import select_layer
 from .registry import find
 from .settings import typed_parameters
@@ -20,8 +21,8 @@ def spec_model(
     set_: Sequence[str] | None,
     flaws: Sequence[str] | None,
     unlogged: Sequence[str],
-) -> SpecModel:
-    """The spec with its options. Raises UsageError, SpecErrors."""
+) -> tuple[SpecModel, Acceptances]:
+    """The spec with its options, and its accepted doubts. Raises UsageError, SpecErrors."""
     try:
         named = find(name)
     except UsageError:
@@ -35,4 +36,5 @@ def spec_model(
     if missing := [key for key in required if key not in given]:
         options = " ".join(f"--set {key}=..." for key in missing)
         raise UsageError(f"{model.spec_name} needs values for its parameters: {options}")
-    return SpecModel(model.spec, given, settings.flaws, unlogged)
+    found = SpecModel(model.spec, given, settings.flaws, unlogged)
+    return found, Acceptances.of_check(model, settings)

@@ -17,6 +17,7 @@ from quorate.traces.formatting import step_text
 from quorate.traces.trace import Outcome
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.locations import located
@@ -109,10 +110,10 @@ def bisect(
             _find_borders(report, good, bad)
     except KeyboardInterrupt:
         report.interrupted = True
-    return bisection_result(report)
+    return bisection_result(report, Acceptances(loaded.model, implementation))
 
 
-def bisection_result(report: BisectReport) -> Result[BisectReport]:
+def bisection_result(report: BisectReport, acceptances: Acceptances) -> Result[BisectReport]:
     """The result of a search that has ended, or was interrupted."""
     omissions = list(report.omissions())
     outcome = "first bad"
@@ -136,7 +137,7 @@ def bisection_result(report: BisectReport) -> Result[BisectReport]:
         covered=counted(len(report.tried), "version"),
         omissions=tuple(omissions),
     )
-    return BisectedVersions.of(verdict)
+    return BisectedVersions.of(verdict, acceptances)
 
 
 def _loaded(

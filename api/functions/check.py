@@ -170,7 +170,5 @@ def check(
         )
     report = replace(report, result=replace(report.result, total_seconds=clock.elapsed))
     say_unsaved(report.unsaved, folder)
-    entry = settings.entry
-    listed = entry.name if entry and entry.parameters == settings.parameters else ""
     code = (against or "").removesuffix(CORRECT)
-    return CheckedSpec.of(check_result(report), Acceptances(model, code, listed))
+    return CheckedSpec.of(check_result(report), Acceptances.of_check(model, settings, code))

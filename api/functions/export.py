@@ -30,6 +30,7 @@ from quorate.traces.itf.untyped import as_trace
 from quorate.traces.trace import Trace
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.bounds import bounds_of
@@ -153,7 +154,7 @@ def export_model(
         covered=model.name,
         omissions=tuple(omissions),
     )
-    return Exported.of(result)
+    return Exported.of(result, Acceptances.of_check(model, settings))
 
 
 def module_of(model: Model, settings: CheckSettings) -> TlaModule:

@@ -22,6 +22,7 @@ from quorate.support.results import CommandResult, Status, gravest
 from quorate.support.suggestions import unknown
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import Parameters, SpecLike
 from ..calls import api_function
 from ..figures import Figure
@@ -114,7 +115,7 @@ def histories(
         raise arguments.refusal("fields", fields, 'names by role, such as {"key": "k"}')
     fields = mapped_names(fields)
     with running_user_code():
-        named = _model(
+        named, acceptances = _model(
             model or TRANSACTIONS[0],
             instance=instance,
             assignments=arguments.assignments_of(parameters),
@@ -150,7 +151,8 @@ def histories(
         return _summary(found, is_alone=len(runs) == 1)
 
     with doing("checking the histories"):
-        return JudgedHistories.of(_verdict([judged(files, source) for files, source in runs]))
+        verdict = _verdict([judged(files, source) for files, source in runs])
+        return JudgedHistories.of(verdict, acceptances)
 
 
 def _model(
@@ -160,7 +162,7 @@ def _model(
     assignments: Sequence[str],
     flaws: Sequence[str],
     unlogged: Sequence[str],
-) -> SequentialModel | str:
+) -> tuple[SequentialModel | str, Acceptances]:
     if not isinstance(model, SequentialModel):
         model = arguments.model_name(model)
         if model not in (*MODELS, *TRANSACTIONS):
@@ -170,7 +172,7 @@ def _model(
     if instance or assignments or flaws or unlogged:
         name = model if isinstance(model, str) else "a model object"
         raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")
-    return model
+    return model, Acceptances()
 
 
 def _runs(history: HistoryLike, *, one_run: bool) -> list[tuple[str | None, Source]]:

@@ -24,6 +24,7 @@ from quorate.traces.itf.keeping import SUFFIX
 from quorate.traces.trace import OF_RUNS, Trace, TraceMeta
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
@@ -141,7 +142,7 @@ def _convert(
         covered=covered,
         omissions=(*guesses, *doubts),
     )
-    return ImportedTrace.of(verdict)
+    return ImportedTrace.of(verdict, Acceptances.of_check(model, settings))
 
 
 def _remarks(trace: Trace, instance: Instance) -> Iterator[str]:

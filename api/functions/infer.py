@@ -18,6 +18,7 @@ from quorate.support.outputs import forms, require_replaceable
 from quorate.traces.trace import Setting
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
@@ -135,7 +136,8 @@ def infer(
         out=out if is_written else None,
         conjunction=invariants.conjunction,
     )
-    return cast("Result[InferenceReport]", CheckedSpec.of(check_result(report)))
+    result = CheckedSpec.of(check_result(report), Acceptances.of_check(model, settings))
+    return cast("Result[InferenceReport]", result)
 
 
 def _write(out: Path, inference: InferenceResult) -> bool:

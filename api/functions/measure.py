@@ -17,6 +17,7 @@ from quorate.support.results import CommandResult, Status
 from quorate.support.toml import TomlEntry
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
@@ -101,6 +102,7 @@ def measure(
         symmetry=symmetry, max_states=max_states, time_limit=time_limit, seed=seed, export=exporter
     )
     reports = []
+    model = None
     if spec is None:
         reports.append(_without_model(source, questions[0]))
     else:
@@ -113,7 +115,7 @@ def measure(
     if exporter is not None and not exporter.written:
         notify(f"error: --export {'-' if callable(export) else export}: no chain was written")
         verdict = replace(verdict, status=Status.USAGE)
-    return Measurements.of(verdict)
+    return Measurements.of(verdict, Acceptances(model, instance=instance or ""))
 
 
 def _rate_source(rates: PathLike | Mapping[str, object] | None) -> RateSource | None:

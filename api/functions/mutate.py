@@ -16,6 +16,7 @@ from quorate.support.results import CommandResult, Status
 from quorate.support.system import usable_cores
 
 from .. import arguments
+from ..accepted_doubts import Acceptances
 from ..apart.calls import Arguments, apart_if, is_name
 from ..arguments import AdapterLike, Parameters, PathLike, SpecLike
 from ..calls import api_function
@@ -198,7 +199,7 @@ def mutate_model(
     if needless := len(report.score.stale) - len(report.score.dangling):
         reasons = counted(needless, "reason is", "reasons are")
         notify(f"warning: {reasons} no longer needed; remove the stale reasons for survivors")
-    return JudgedMutants.of(_verdict(report, omissions))
+    return JudgedMutants.of(_verdict(report, omissions), Acceptances(model, against or ""))
 
 
 def _verdict(report: MutationReport, omissions: list[Omission]) -> CommandResult[MutationReport]:

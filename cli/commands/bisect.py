@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Annotated, Any
 
 from quorate import api
+from quorate.api.accepted_doubts import Acceptances
 from quorate.api.arguments import optional_model_name
 from quorate.api.functions.bisect import BisectReport, bisection_result
 from quorate.api.results import Result
@@ -21,7 +22,7 @@ from ..terminal.status import guarded
 def _on_interrupt(trace: Path, package: str, json: str | None = None, **_: Any) -> None:
     """Write the JSON object of a search that was interrupted before it began."""
     report = BisectReport(trace=trace, package=package, interrupted=True)
-    JsonOutput(json).write_result(bisection_result(report))
+    JsonOutput(json).write_result(bisection_result(report, Acceptances()))
 
 
 @guarded(interrupted=_on_interrupt, doing="trying versions")
