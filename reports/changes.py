@@ -108,9 +108,10 @@ def in_order(found: Iterable[ReportChange]) -> tuple[ReportChange, ...]:
 
 def review_headline(review: ChangeReview) -> str:
     """The clause for the first line of a summary; empty if all promises stand as they did."""
-    if failing := sum(promise.fails for promise in review.promises):
+    unaccepted = [promise for promise in review.promises if not promise.accepted]
+    if failing := sum(promise.fails for promise in unaccepted):
         return counted(failing, "earlier claim now fails", "earlier claims now fail")
-    if unknown := sum(promise.is_undecided for promise in review.promises):
+    if unknown := sum(promise.is_undecided for promise in unaccepted):
         return f"{counted(unknown, 'earlier claim')} could not be checked"
     return "the claims have changed" if review.promises else ""
 
@@ -194,4 +195,5 @@ def _promise_json(promise: PromiseChange) -> Json:
         "text": promise_text(promise),
         "old_verdict": old.verdict.value if old else None,
         "counterexample": run,
+        "accepted": promise.accepted or None,
     }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from enum import Enum
 from functools import cached_property
@@ -12,7 +12,14 @@ from quorate.checkers.code.switches import SwitchedOff
 from quorate.checkers.result import CheckResult, Verdict
 from quorate.checkers.specs.review.result import ReviewResult
 from quorate.harness.evidence.summary import Evidence
-from quorate.support.omissions import Omission, OmissionKind, limits_among, sentences, within
+from quorate.support.omissions import (
+    Omission,
+    OmissionKind,
+    as_limits,
+    limits_among,
+    sentences,
+    within,
+)
 from quorate.support.results import Status
 from quorate.traces.itf.document import ItfDocument
 from quorate.traces.itf.untyped import as_trace
@@ -69,6 +76,13 @@ class ReportedInstance:
     def is_proof(self) -> bool:
         """True if the result is a proof, which a search of the same instance stands beside."""
         return bool(self.judged.result.proof.obligations)
+
+    @property
+    def is_unfinished_proof(self) -> bool:
+        """True if a limit has ended a proof. `ci` runs none, so that does not stop a report."""
+        job = self.judged
+        is_open = job.as_expected is CiVerdict.INCONCLUSIVE and not job.interrupted
+        return job.engine in ("prove", "induction") and is_open
 
 
 @dataclass(frozen=True)
@@ -167,7 +181,8 @@ class ModelAssumption:
 
     `told` is a sentence, or with `breaks`, the name of a claim, where that is violated. The
     counterexample is `shown`, or that of `instance`. Nothing is told of one that was not tried.
-    One that `is_spare` was tried, and the claims hold without it.
+    One that `is_spare` was tried, and the claims hold without it. It `is_violation` if a claim
+    breaks with a fault that the manifest does not give as a limit of the design.
     """
 
     text: str
@@ -179,6 +194,7 @@ class ModelAssumption:
     shown: CounterexampleView | None = None
     is_spare: bool = False
     is_fairness: bool = False
+    is_violation: bool = False
 
 
 @dataclass(frozen=True)
@@ -224,7 +240,7 @@ class ProtocolReport:
     measurements: tuple[MarkovReport, ...] = ()
     review: ReviewResult | None = None
     untested: tuple[JobResult, ...] = ()
-    """The code that has a doubt in place of a verdict."""
+    """The results that have doubts in place of a verdict."""
     files: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """The lines of each source file, for a spec that has no `listing`."""
     comments: Mapping[str, str] = field(default_factory=dict)
@@ -274,12 +290,22 @@ class ProtocolReport:
 
     @property
     def unchecked(self) -> list[JobResult]:
-        """The result for a spec without instances, if that keeps its project from passing."""
+        """The results without a verdict whose doubts keep the design from passing."""
         return [job for job in self.untested if job.stopping_doubts and not job.implementation]
 
+    @property
+    def broken_nearby(self) -> set[str]:
+        """The claims that its review or its trials have violated, just beyond the instances."""
+        findings = self.review.findings if self.review else ()
+        names = {finding.subject for finding in findings if finding.kind.is_violation}
+        return names | {premise.breaks for premise in self.premises if premise.is_violation}
+
     def count(self, ci_verdict: CiVerdict) -> int:
-        """The number of instances and implementations with this verdict."""
-        specs = sum(one.judged.ci_verdict is ci_verdict for one in self.cases)
+        """The number of instances, implementations and claims broken nearby with this verdict."""
+        cases = (case for case in self.cases if not case.is_unfinished_proof)
+        specs = sum(case.judged.ci_verdict is ci_verdict for case in cases)
+        if ci_verdict is CiVerdict.SURPRISING:
+            specs += len(self.broken_nearby)
         specs += sum(job.ci_verdict is ci_verdict for job in self.unchecked)
         return specs + sum(one.ci_verdict is ci_verdict for one in self.code)
 
@@ -474,6 +500,15 @@ class PromiseChange:
     happened: str
     sentence: str = ""
     old: OldClaimResult | None = None
+    accepted: str = ""
+    """The reason with which the manifest accepts its `doubt`."""
+
+    @property
+    def doubt(self) -> Omission | None:
+        """The doubt that the earlier form fails, or has no verdict."""
+        if self.fails:
+            return OmissionKind.BROKEN_PROMISE.of(self.name)
+        return OmissionKind.UNCHECKED_PROMISE.of(self.name) if self.is_undecided else None
 
     @property
     def fails(self) -> bool:
@@ -494,11 +529,20 @@ class ChangeReview:
     changes: tuple[ReportChange, ...] = ()
     promises: tuple[PromiseChange, ...] = ()
 
-    @property
-    def omissions(self) -> tuple[Omission, ...]:
-        """A doubt about the earlier promises that could not be checked."""
-        names = [promise.name for promise in self.promises if promise.is_undecided]
-        return (OmissionKind.UNCHECKED_PROMISE.listing(names),) if names else ()
+    def as_accepted_in(self, judged: Iterable[JobResult]) -> ChangeReview:
+        """The review with the reasons that some results have for its doubts."""
+        reasons = {
+            (job.model, doubt.kind, doubt.subject): doubt.accepted
+            for job in judged
+            for doubt in job.omissions
+        }
+        promises = (
+            replace(one, accepted=reasons.get((one.model, one.doubt.kind, one.name), ""))
+            if one.doubt
+            else one
+            for one in self.promises
+        )
+        return replace(self, promises=tuple(promises))
 
 
 @dataclass(frozen=True)
@@ -533,14 +577,15 @@ class ReportContents:
 
     @property
     def further_omissions(self) -> tuple[Omission, ...]:
-        """The omissions of its figures and reviews."""
+        """The limits of its figures and reviews. The doubts that count are among `judged`."""
         found: tuple[Omission, ...] = ()
         for protocol in self.protocols:
             for one in protocol.measurements:
-                found += within(f"{protocol.name}, measure {one.name}", one.omissions)
-            if protocol.review:
-                found += within(f"review of {protocol.name}", protocol.review.omissions)
-        return found + self.review.omissions
+                limits = (omission for omission in one.omissions if not omission.is_doubt)
+                found += within(f"{protocol.name}, measure {one.name}", limits)
+            if protocol.review:  # Nobody has asked for it, so it need not be finished.
+                found += within(f"review of {protocol.name}", as_limits(protocol.review.omissions))
+        return found
 
 
 def states(case: ReportedInstance) -> int | None:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from quorate.support.omissions import Omission, OmissionKind, gravest_first, merged
-from quorate.support.omissions.acceptances import AcceptedDoubt, entries_for
+from quorate.support.omissions.acceptances import AcceptedDoubt, advice_to_accept, entries_for
 from quorate.support.plurals import counted
 
 from .judged import JobResult
@@ -40,13 +40,18 @@ def with_doubts_closed(judged: Sequence[JobResult]) -> list[JobResult]:
 def omissions_of(judged: Iterable[JobResult]) -> tuple[Omission, ...]:
     """List each omission once for a spec or an implementation, with that as its scope."""
     found: dict[tuple[str, str, Omission], dict[str, None]] = {}
+    further: list[Omission] = []  # These have their scopes.
     for one in judged:
+        if one.is_further_work:
+            further += one.omissions
+            continue
         for omission in one.omissions:
             found.setdefault((one.model, one.implementation, omission), {})[one.instance] = None
-    return tuple(
+    scoped = (
         replace(omission, scope=f"{code} against {model}" if code else _scope(model, [*instances]))
         for (model, code, omission), instances in found.items()
     )
+    return (*scoped, *further)
 
 
 def _scope(model: str, instances: list[str]) -> str:
@@ -70,9 +75,17 @@ def missing_acceptances(judged: Iterable[JobResult]) -> list[AcceptedDoubt]:
         for entry in entries_for(job.stopping_doubts, job.implementation):
             instances.setdefault(entry, []).append(job.instance)
     return [
-        entry if entry.implementation else replace(entry, instances=tuple(filter(None, names)))
+        replace(entry, instances=tuple(dict.fromkeys(names)))
+        if all(names) and not entry.implementation
+        else entry
         for entry, names in instances.items()
     ]
+
+
+def advice_for(judged: Sequence[JobResult]) -> str:
+    """The entries that would let some results of one model pass, and the file for them."""
+    manifest = manifest_of(judged[0]) if judged[0].has_own_manifest else ""
+    return advice_to_accept(missing_acceptances(judged), manifest)
 
 
 def unneeded_lines(judged: Iterable[JobResult]) -> list[str]:

@@ -9,13 +9,12 @@ from pathlib import Path
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.growth import explanation_lines
 from quorate.support.omissions import SourceLine, gravest_first
-from quorate.support.omissions.acceptances import advice_to_accept
 from quorate.support.plurals import counted
 from quorate.support.stopping import stopping_reason
 from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.trace import AT_THE_END, Trace, TraceError
 
-from .doubts import manifest_of, missing_acceptances
+from .doubts import advice_for
 from .judged import CiVerdict, JobResult
 
 INSTANCE = "instance"
@@ -103,8 +102,7 @@ def _unaccepted(case: JobResult, judged: Sequence[JobResult]) -> str:
     own = [job for job in judged if (job.model, job.implementation) == owner]
     if case is not next(job for job in own if job.stopping_doubts):
         return text
-    manifest = manifest_of(case) if case.has_own_manifest else ""
-    return f"{text}\n{advice_to_accept(missing_acceptances(own), manifest)}"
+    return f"{text}\n{advice_for(own)}"
 
 
 def is_broken(judged: JobResult) -> bool:

@@ -100,4 +100,4 @@ def implementations(judged: Iterable[JobResult]) -> list[ImplementationResults]:
 
 def instances(judged: Iterable[JobResult]) -> list[JobResult]:
     """Select the results for specs."""
-    return [one for one in judged if not (one.implementation or one.is_untested)]
+    return [one for one in judged if not (one.implementation or one.has_only_doubts)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 from pathlib import Path
 
 from quorate.checkers.result import EVERY_STATE, CheckResult, Verdict, premises, with_stop_kind
@@ -48,6 +49,14 @@ class CiVerdict(VerdictEnum):
     SURPRISING = "surprising", Status.VIOLATED
     INCONCLUSIVE = "inconclusive", Status.INCONCLUSIVE
     FAILED = "failed", Status.USAGE
+
+
+class FurtherWork(StrEnum):
+    """The `engine` of a result that has only doubts: of earlier claims, a measure or a review."""
+
+    SINCE = "since"
+    MEASURE = "measure"
+    REVIEW = "review"
 
 
 @dataclass(frozen=True)
@@ -119,7 +128,7 @@ class JobResult:
     is_untested: bool = False
     """True for a spec or code that has no instance. It gets a doubt in place of a verdict."""
     doubts_without_evidence: tuple[Omission, ...] = ()
-    """The doubts about code whose process had to be killed."""
+    """The doubts of further work, or about code whose process had to be killed."""
     statements: tuple[StatementRow, ...] = ()
     """The requests to servers in the steps at which the code diverges."""
     tested: TestedCode = field(default_factory=TestedCode)
@@ -137,6 +146,16 @@ class JobResult:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "reason", with_stop_kind(self.reason))
+
+    @property
+    def is_further_work(self) -> bool:
+        """True for the doubts of earlier claims, a measure or a review."""
+        return self.engine in tuple(FurtherWork)
+
+    @property
+    def has_only_doubts(self) -> bool:
+        """True if it has doubts in place of a verdict."""
+        return self.is_untested or self.is_further_work
 
     @property
     def counterexamples(self) -> Mapping[str, Path | ItfDocument]:
@@ -262,7 +281,7 @@ class JobResult:
     @property
     def as_expected(self) -> CiVerdict:
         """The verdict compared with the expectation alone."""
-        if self.is_untested:
+        if self.has_only_doubts:
             return CiVerdict.EXPECTED
         if self.problem or self.verdict is None:
             return CiVerdict.FAILED

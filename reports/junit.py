@@ -59,7 +59,8 @@ def _cases(judged: JobResult) -> list[ElementTree.Element]:
 def _case(
     judged: JobResult, name: str, finding: ReportedFinding | None = None
 ) -> ElementTree.Element:
-    group = f"{judged.model}.{judged.listed_as or judged.instance}"
+    part = judged.engine if judged.is_further_work else judged.listed_as or judged.instance
+    group = f"{judged.model}.{part}"
     title = f"{name} ({judged.engine})"
     case = ElementTree.Element("testcase", classname=group, name=title, time="0.000")
     if finding is not None:

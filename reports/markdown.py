@@ -50,8 +50,9 @@ def tally(
 ) -> str:
     """Count instances and implementations by verdict: "2 instances passed, 1 instance failed"."""
     specs = [(one.ci_verdict, one.cached) for one in instances(judged)]
-    unchecked = (job for job in judged if job.is_untested and not job.implementation)
-    models = [(job.ci_verdict, False) for job in unchecked if job.stopping_doubts]
+    unchecked = (job for job in judged if job.has_only_doubts and not job.implementation)
+    stopped = {job.model: job.ci_verdict for job in unchecked if job.stopping_doubts}
+    models = [(verdict, False) for verdict in stopped.values()]
     code = [(x.ci_verdict, all(one.cached for one in x.judged)) for x in implementations(judged)]
     told = []
     for verdict, word in _WORDS.items():
@@ -76,10 +77,10 @@ _WORDS = {
 
 
 def _head(judged: Sequence[JobResult], review: ChangeReview, *, with_models: bool) -> Iterator[str]:
-    doubts = doubt_lines((*omissions_of(judged), *review.omissions))
+    doubts = doubt_lines(omissions_of(judged))
     also = f", with {counted(len(doubts), 'doubt')}" if doubts else ""
     first = f"{review_headline(review)}; " if review.promises else ""
-    is_broken = any(promise.fails for promise in review.promises)
+    is_broken = any(promise.fails and not promise.accepted for promise in review.promises)
     yield f"## Quorate: {first}{headline(judged, says_passed=not is_broken)}{also}"
     yield ""
     sentences = [text for text, _ in promise_sentences(review, with_models=with_models)]

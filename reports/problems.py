@@ -16,7 +16,7 @@ from quorate.traces.trace import Outcome
 from .contents import GOOD, PropertyRow, ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
 from .findings import SPEC_FIRST, is_broken
-from .judged import CiVerdict, JobResult
+from .judged import CiVerdict, FurtherWork, JobResult
 from .summaries import ConformanceSummary, FlawVerdict, NodeSummary, ReplayPair, ViolationSummary
 
 WRONG = "wrong"
@@ -32,6 +32,11 @@ PROVISOS = {
 }
 """The limits that can hide reachable states from a search, with their clause in a verdict."""
 _NODES_PASS = "code satisfies the claims that were judged, in every run that was tried"
+_WITHOUT_VERDICT = {
+    "": "The design has no instance",
+    FurtherWork.MEASURE: "A measure does not pass",
+}
+"""Earlier claims and the findings of a review have sentences of their own."""
 _EMPTY = {
     FindingKind.TYPES: "it is true whatever the design does",
     FindingKind.PREMISE: "the situation that it is about never arises",
@@ -147,6 +152,8 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     for case in protocol.cases:
         judged = case.judged
         link = f"{protocol.name}/{judged.instance}"
+        if case.is_unfinished_proof:
+            continue
         if judged.ci_verdict is CiVerdict.FAILED:
             told = f"The design could not be checked: {judged.problem}"
             yield ReportedProblem(WRONG, told, link, judged.place)
@@ -162,9 +169,20 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
             for violation in judged.check.violations:
                 yield _violation(protocol, case, violation, KNOWN, link)
     for judged in protocol.unchecked:
-        told = f"The design has no instance: {stopping_reason(judged.stopping_doubts)}."
-        yield ReportedProblem(OPEN, told, protocol.name)
+        if lead := _WITHOUT_VERDICT.get(judged.engine if judged.is_further_work else ""):
+            told = f"{lead}: {stopping_reason(judged.stopping_doubts)}."
+            yield ReportedProblem(OPEN, told, protocol.name)
     yield from _of_review(protocol)
+    yield from _of_trials(protocol)
+
+
+def _of_trials(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
+    findings = protocol.review.findings if protocol.review else ()
+    reviewed = {finding.subject for finding in findings if finding.kind.is_violation}
+    for premise in protocol.premises:
+        if premise.is_violation and premise.breaks not in reviewed:
+            told = f"{premise.told}, the claim {promise(protocol, premise.breaks)} is broken."
+            yield ReportedProblem(WRONG, told, f"{protocol.name}/assumptions")
 
 
 def _of_review(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
@@ -172,9 +190,14 @@ def _of_review(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
         weight = WRONG
         where = ", ".join(finding.instances)
         if finding.kind.is_empty:
+            if not _is_stopped_by(protocol, finding.subject):
+                continue
+            weight = OPEN
             told = f"says nothing in {where}: {_EMPTY[finding.kind]}"
         elif finding.change:
             told = f"holds in {where}, but is broken with {finding.change}"
+        elif finding.kind.is_violation:
+            told = f"is broken in {where}"
         elif finding.kind is FindingKind.FAIR_FAULT:
             weight = OPEN
             told = finding.text
@@ -183,6 +206,12 @@ def _of_review(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
         told = f"The claim {promise(protocol, finding.subject)} {told}."
         place = SourceLine(finding.file, finding.line) if finding.file else None
         yield ReportedProblem(weight, told, f"{protocol.name}/review", place)
+
+
+def _is_stopped_by(protocol: ProtocolReport, empty_claim: str) -> bool:
+    jobs = *protocol.judged, *protocol.untested
+    doubts = {(doubt.kind, doubt.subject) for job in jobs for doubt in job.stopping_doubts}
+    return (OmissionKind.EMPTY_CLAIM, empty_claim) in doubts
 
 
 def _surprises(

@@ -177,25 +177,28 @@ def _judge_project(
     if part.number == 1:
         judged += unchecked_specs(manifests)
     note_jobs(judged)
-    judged = with_acceptances(judged, manifests, configuration)
-    judged = [TypedJobResult(**vars(job)) for job in judged]
-    saved = (finding.path or finding.in_memory for finding in sorted_findings(judged))
-    traces = tuple(kept_traces(saved))
     review = None
     if revision is not None and part.number == 1:
         from ..judging.change.review import review_change
         from ..judging.earlier_facts import project_at
+        from ..judging.further_work import of_earlier_claims
 
         earlier = project_at(
             revision, (), configuration, folder, file=file, judges=False, cache=cache
         )
         review = review_change(revision.title, earlier, manifests, configuration, began)
+        judged += of_earlier_claims(review, manifests)
+    judged = with_acceptances(judged, manifests, configuration)
+    judged = [TypedJobResult(**vars(job)) for job in judged]
+    saved = (finding.path or finding.in_memory for finding in sorted_findings(judged))
+    traces = tuple(kept_traces(saved))
+    review = review and review.as_accepted_in(judged)
     verdict = _verdict(judged, time.perf_counter() - began)
     if review is not None and review.promises:
         reason = f"{review_headline(review)}; {verdict.reason}"
         if verdict.status is Status.HOLDS:
             reason = f"but {reason}"
-        verdict = replace(verdict, reason=reason, omissions=(*verdict.omissions, *review.omissions))
+        verdict = replace(verdict, reason=reason)
     return replace(JudgedProject.of(verdict), _traces=traces, review=review)
 
 

@@ -8,8 +8,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from quorate.reports.changes import changes, facts_of, in_order, promise_sentences, review_json
-from quorate.reports.contents import ReportContents
+from quorate.reports.contents import ChangeReview, ReportContents
+from quorate.reports.doubts import advice_for
 from quorate.reports.json_objects import Json
+from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.problems import KNOWN, assurance, problems
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
@@ -33,8 +35,9 @@ from ..catalog.manifest import MANIFEST, Manifest
 from ..catalog.objects import held
 from ..catalog.registry import find
 from ..folders import require_output, write_or_note
-from ..judging.change.review import review_change
+from ..judging.change.review import EarlierProject, review_change
 from ..judging.earlier_facts import project_at
+from ..judging.further_work import of_earlier_claims
 from ..judging.implied import is_implied, reported_manifest
 from ..judging.opening.commits import commit_with, with_commit
 from ..judging.protocols import contents_of
@@ -117,10 +120,9 @@ def report(
     revision = None if since is None else GitRevision.named(since)
     at_start = [commit_with(manifest.path) for manifest in manifests]
     effort = ReportLimits(trials=trials, slow=configuration.slow)
-    protocols = contents_of(manifests, configuration, effort=effort, cache=cache, source=source)
-    protocols = tuple(map(with_commit, protocols, manifests, at_start))
-    made = time.strftime("%Y-%m-%d %H:%M")
-    contents = ReportContents(made, VERSION, "quorate.api.report", protocols)
+    earlier = EarlierProject()
+    review = ChangeReview("")
+    further: list[JobResult] = []
     if revision is not None:
         earlier = project_at(
             revision, named, configuration, folder, file=config_file, judges=True, cache=cache
@@ -128,12 +130,20 @@ def report(
         review = review_change(
             revision.title, earlier, manifests, configuration, time.perf_counter()
         )
-        found = in_order([*review.changes, *changes(earlier.facts, facts_of(protocols))])
-        contents = replace(contents, since=review.since, changes=found, promises=review.promises)
+        further = of_earlier_claims(review, manifests)
+    protocols = contents_of(manifests, configuration, effort=effort, cache=cache, source=source, further=further)
+    protocols = tuple(map(with_commit, protocols, manifests, at_start))
+    made = time.strftime("%Y-%m-%d %H:%M")
+    contents = ReportContents(made, VERSION, "quorate.api.report", protocols, review.since)
+    contents = replace(
+        contents,
+        changes=in_order([*review.changes, *changes(earlier.facts, facts_of(protocols))]),
+        promises=review.as_accepted_in(contents.judged).promises,
+    )
     jobs = [job for protocol in protocols for job in protocol.judged]
     note_jobs(jobs)
     traces = tuple(kept_traces(trace for job in jobs for trace in job.counterexamples.values()))
-    result = replace(ReportResult.of(_verdict(contents)), _traces=traces)
+    result = replace(ReportResult.of(_verdict(contents)), _traces=traces, advice=_advice(contents))
     if file is None or write_or_note(file, result.page(), forms.PAGE, "--out"):
         return result
     return without_page(result)
@@ -163,6 +173,15 @@ def _verdict(contents: ReportContents) -> CommandResult[ReportContents]:
         covered=covered,
         omissions=contents.omissions,
     )
+
+
+def _advice(contents: ReportContents) -> str:
+    """The entries that would accept the doubts which keep each model from passing."""
+    stopped: dict[str, list[JobResult]] = {}
+    for job in contents.judged:
+        if job.stopping_doubts and job.ci_verdict is CiVerdict.INCONCLUSIVE:
+            stopped.setdefault(job.model, []).append(job)
+    return "\n\n".join(map(advice_for, stopped.values()))
 
 
 def _named(models: Sequence[str], set_: Sequence[str]) -> list[Manifest]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from quorate.checkers.code.stages import CampaignStage, stages_named
-from quorate.reports.judged import CiVerdict, JobResult
+from quorate.reports.judged import CiVerdict, FurtherWork, JobResult
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.omissions.acceptances import (
     AcceptedDoubt,
@@ -22,9 +22,13 @@ from ..catalog.manifest import Manifest, load
 from ..catalog.projects import project_acceptances
 from ..observer import current_observer, notify
 from ..running.conform import ENGINE
-from ..running.engines import EXPLORE, INDUCTION, PROVE
+from ..running.engines import EXPLORE
 from .implementations import outdated_expectations
 from .implied import is_implied
+
+_OF_EARLIER_CLAIMS = {OmissionKind.BROKEN_PROMISE, OmissionKind.UNCHECKED_PROMISE}
+_OF_REPORTS = {OmissionKind.EMPTY_CLAIM, *(x for x in OmissionKind if x.topic == "figures")}
+"""The doubts that a report's review or measures may have, although no check has them."""
 
 
 def with_acceptances(
@@ -43,23 +47,26 @@ def with_acceptances(
             found[first] = replace(found[first], further_doubts=of_caller)
             of_caller = ()
         manifest = _with_present_lines(written, [found[at] for at in own])
-        of_project = configuration.accepted_doubts or project_acceptances(written)
         for at in own:
-            job = found[at]
-            general = (x for x in of_project if x.is_for(job.implementation, job.instance))
-            found[at] = replace(
-                job,
-                accepted=(*_accepted(manifest, job), *general),
-                # `ci` runs no proof, and a report has the verdict of `ci`.
-                is_gated=job.engine not in (PROVE, INDUCTION),
-                has_own_manifest=not (is_implied(written) or is_built_in(written.path)),
-            )
+            found[at] = gated(found[at], manifest, configuration)
         jobs = [found[at] for at in own]
         for warning in outdated_expectations(manifest, jobs):
             notify(warning)
         if manifest.accepted_doubts and _is_complete(manifest, jobs, configuration):
             found[first] = replace(found[first], unneeded=tuple(_unneeded(manifest, jobs)))
     return found
+
+
+def gated(job: JobResult, manifest: Manifest, configuration: CiConfiguration) -> JobResult:
+    """A result with the acceptances of its manifest and its project. Other doubts stop it."""
+    of_project = configuration.accepted_doubts or project_acceptances(manifest)
+    general = (x for x in of_project if x.is_for(job.implementation, job.instance))
+    return replace(
+        job,
+        accepted=(*_accepted(manifest, job), *general),
+        has_own_manifest=not (is_implied(manifest) or is_built_in(manifest.path)),
+        is_gated=True,
+    )
 
 
 def _with_present_lines(manifest: Manifest, jobs: Sequence[JobResult]) -> Manifest:
@@ -101,7 +108,11 @@ def _unneeded(manifest: Manifest, jobs: Sequence[JobResult]) -> Iterator[Accepte
         # Another instance may have taken the action, and a run without that one has the doubt.
         return omission.is_doubt or omission.kind is OmissionKind.UNTAKEN_ACTION
 
-    for entry in manifest.accepted_doubts:
+    unseen = set(_OF_REPORTS)
+    if not any(job.engine == FurtherWork.SINCE for job in jobs):
+        unseen |= _OF_EARLIER_CLAIMS
+    unjudged = {kind.name.lower() for kind in unseen}
+    for entry in (entry for entry in manifest.accepted_doubts if entry.kind not in unjudged):
         own = (job for job in jobs if entry in job.accepted)
         doubts = [
             omission

@@ -29,12 +29,12 @@ from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 
 from ..catalog.model import Model
-from ..catalog.registry import with_members
+from ..catalog.registry import extended, with_members
 from ..catalog.settings import assignments, resolve_settings
 from ..running.check import run
 from ..running.engines import CheckLimits
 from ..running.instances import runnable
-from .reviewing import accepts
+from .reviewing import accepts, known_limits
 
 MOST_STATES = 1_000_000
 """States of one search without an assumption."""
@@ -234,7 +234,17 @@ def _of_settings(
             other = assignments({name: not value if isinstance(value, bool) else 1})
             found = ModelAssumption(_settings(holding[0], [name]), _descriptions([name], meanings))
             search = partial(_changed, trials.model, holding[0].judged.instance, set_=other)
-            yield trials.tried(found, holding[0], search, f" with {other[0]}")
+            found = trials.tried(found, holding[0], search, f" with {other[0]}")
+            is_fault = not value and name in trials.model.fault_switches
+            is_new = found.breaks and not _is_known(trials.model, name, found.breaks)
+            yield replace(found, is_violation=bool(is_fault and is_new))
+
+
+def _is_known(model: Model, fault: str, claim: str) -> bool:
+    """True if a manifest says that a claim fails with a fault, or expects it to fail somewhere."""
+    entries = (*model.instances, *(x for base in extended(model) for x in base.instances))
+    is_expected = any(entry.violates == claim and not entry.flaws for entry in entries)
+    return is_expected or (fault, claim) in known_limits(model)
 
 
 def _of_condition(

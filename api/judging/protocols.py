@@ -11,14 +11,18 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.reports.contents import ProtocolReport
 from quorate.reports.evidence.sources import code_sources, without_source
 from quorate.reports.judged import JobResult
+from quorate.reports.summaries import CheckSummary
 from quorate.support.errors import UsageError
+from quorate.support.omissions import as_limits
 from quorate.support.processes import ProcessDied, apart
 from quorate.support.system import usable_cores
 
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..observer import progress_meter
-from .acceptance import with_acceptances
+from ..running.engines import INDUCTION, PROVE
+from .acceptance import gated, with_acceptances
+from .further_work import of_report
 from .implementations import has_attached_code
 from .project import judge_cases, judge_implementations
 from .report_data import ReportLimits, protocol_of, without_more
@@ -32,20 +36,22 @@ def contents_of(
     effort: ReportLimits | None = None,
     cache: bool = True,
     source: bool = False,
+    further: Sequence[JobResult] = (),
 ) -> tuple[ProtocolReport, ...]:
     """The protocols, with everything that a page shows of them. Raises UsageError.
 
-    Only with `source` do they have the text of any line of an implementation.
+    Only with `source` do they have the text of any line of an implementation. The `further`
+    results are judged with their own.
     """
     cases = cases_of(manifests, slow=configuration.slow)
     if not (cases or has_attached_code(manifests, slow=configuration.slow)):
         raise UsageError("there is no instance to judge: add [[instances]] or use --slow")
     cases += [proof_of(manifest) for manifest in manifests if manifest.inductive]
     began = time.perf_counter()
-    judged = judge_cases(cases, configuration, cache=cache)
+    judged = list(map(_as_unasked, judge_cases(cases, configuration, cache=cache)))
     code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
     code += unchecked_specs(manifests)
-    both = with_acceptances([*judged, *code], manifests, configuration)
+    both = with_acceptances([*judged, *code, *further], manifests, configuration)
     if not source:
         both = list(map(without_source, both))
     of_each = [(one, [job for job in both if job.model == one.name]) for one in manifests]
@@ -55,6 +61,9 @@ def contents_of(
         for number, made in apart(work, of_each, configuration.workers or usable_cores()):
             if isinstance(made, ProcessDied):
                 made = without_more(*of_each[number], str(made))
+            manifest = manifests[number]
+            doubted = (gated(job, manifest, configuration) for job in of_report(manifest, made))
+            made = replace(made, untested=(*made.untested, *doubted))
             protocols[number] = _with_listings(made) if source else made
             progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")
     return tuple(protocols[number] for number in range(len(manifests)))
@@ -63,6 +72,13 @@ def contents_of(
 def _with_listings(protocol: ProtocolReport) -> ProtocolReport:
     rows = (replace(row, sources=code_sources(row.evidence)) for row in protocol.conformed)
     return replace(protocol, conformed=tuple(rows))
+
+
+def _as_unasked(job: JobResult) -> JobResult:
+    """The omissions of a proof are information, since only a report adds it."""
+    if job.engine in (PROVE, INDUCTION) and isinstance(job.evidence, CheckSummary):
+        return replace(job, evidence=replace(job.check, omissions=as_limits(job.check.omissions)))
+    return job
 
 
 def _protocol(

@@ -110,7 +110,7 @@ def protocol_of(
         assumptions=(*(condition.text for condition in instance.assumptions), *texts.conditions),
         conformed=tuple(_code_row(job) for job in judged if _has_row(job)),
         code=tuple(implementations(judged)),
-        untested=tuple(job for job in judged if job.is_untested),
+        untested=tuple(job for job in judged if job.has_only_doubts),
         out_of_reach=tuple(
             UnreachedFlaw(entry.name, entry.about, entry.source, entry.reason, entry.tried)
             for entry in manifest.out_of_reach
@@ -182,7 +182,7 @@ def without_more(manifest: Manifest, judged: Sequence[JobResult], problem: str) 
         about=(f"Only verdicts are available: {problem}",),
         cases=tuple(ReportedInstance(job) for job in instances(judged)),
         code=tuple(implementations(judged)),
-        untested=tuple(job for job in judged if job.is_untested),
+        untested=tuple(job for job in judged if job.has_only_doubts),
     )
 
 

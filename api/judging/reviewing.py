@@ -101,7 +101,7 @@ def subject_of(
         site_of=model.site_of,
         is_explained=partial(is_explained, model),
         known_violations=_known_violations(model, [*model.instances, *bases]),
-        limits=_limits(model),
+        limits=known_limits(model),
         under_python=partial(under_python, model),
         fixed_bounds=model.sizes.names.fixed,
         unwound=partial(unwound, model),
@@ -223,7 +223,7 @@ def _known_violations(
     return found
 
 
-def _limits(model: Model) -> dict[tuple[str, str], str]:
+def known_limits(model: Model) -> dict[tuple[str, str], str]:
     """The reason for each known limit, by parameter and claim. Raises UsageError."""
     parameters = [*model.parameters, *model.sizes.plain]
     claims = [*model.properties, DEADLOCK, ASSERTIONS]

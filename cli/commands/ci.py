@@ -163,7 +163,7 @@ def _details(
     """A line for each model, and the findings with one counterexample."""
     several = len({job.model for job in judged}) > 1
     for text, promise in promise_sentences(review, with_models=several) if review else ():
-        yield Text(text, style="red" if promise.fails else "yellow")
+        yield Text(text, style="red" if promise.fails and not promise.accepted else "yellow")
     found = sorted_findings(judged)
     if found and (several or is_verbose()):  # The line of a single model has the same counts.
         yield result.covered

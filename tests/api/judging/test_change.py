@@ -359,7 +359,7 @@ def test_a_change_is_named(quorate, name):
     before, after, expected = OTHERS[name]
     review = reviewed(before, after)
     assert expected in words(review), words(review)
-    assert bool(review.omissions) == ("could not be checked" in words(review))
+    assert bool(doubts_of(review)) == ("could not be checked" in words(review))
 
 
 @pytest.mark.slow
@@ -390,6 +390,10 @@ def test_a_built_in_model_is_the_same_as_itself():
     assert words(review_change("", earlier, chosen, CONFIGURATION, time.perf_counter())) == ""
 
 
+def doubts_of(review):
+    return [promise for promise in review.promises if promise.is_undecided]
+
+
 def commit():
     git("init", "-q")
     git("add", ".")
@@ -405,7 +409,7 @@ def test_every_summary_begins_with_the_old_promise(quorate, monkeypatch):
     monkeypatch.setenv("GITHUB_STEP_SUMMARY", "summary.md")
     monkeypatch.delenv("GITHUB_ACTIONS", raising=False)
     ran = quorate("ci", "--since", "HEAD", "--json", "ci.json")
-    assert ran.status == 0
+    assert ran.status == 3
     for text in (ran.out, Path("summary.md").read_text()):
         assert "1 earlier claim now fails" in text.splitlines()[0]
         assert "passed" not in text.splitlines()[0]

@@ -7,7 +7,7 @@ import pytest
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, quick_cases
 
-from .test_change import BUG, CLAIM, FAILS, PROCESS, WEAKER, member, reviewed, words
+from .test_change import BUG, CLAIM, FAILS, PROCESS, WEAKER, doubts_of, member, reviewed, words
 
 __all__ = ["own_imports", "quorate"]
 
@@ -61,7 +61,7 @@ def test_an_old_check_fails_exactly_if_the_design_has_the_bug(quorate, name, has
     review = review_of(old, new, before, [*after, BUG] if has_bug else after)
     assert review.promises
     assert (FAILS in words(review)) == has_bug, words(review)
-    assert has_bug or not review.omissions, words(review)
+    assert has_bug or not doubts_of(review), words(review)
 
 
 @pytest.mark.slow
@@ -75,7 +75,7 @@ def test_an_old_check_fails_exactly_if_the_design_has_the_bug(quorate, name, has
 )
 def test_a_check_is_not_put_back_by_a_guess(quorate, old, new, reason):
     review = review_of(old, new)
-    assert review.omissions
+    assert doubts_of(review)
     assert reason in words(review)
 
 
