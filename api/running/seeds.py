@@ -8,7 +8,9 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from quorate.checkers.code.histories import HistoryResult, check_history
+from quorate.checkers.code.histories import HistoryResult
+from quorate.checkers.code.histories.check import judge_history, model_of
+from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.checkers.code.simulation import InvariantMonitor
 from quorate.checkers.result import Verdict
 from quorate.harness.adapter import Adapter
@@ -97,7 +99,8 @@ def clients_saw(run: SimulationResult) -> HistoryResult | None:
     """The verdict about the history of a run's clients; None if there is none."""
     if run.clients is None or not run.clients.events:
         return None
-    return check_history(run.clients.events, run.clients.model, max_memory=256 << 20)
+    budget = HistoryBudget(None, 256 << 20)
+    return judge_history(run.clients.events, model_of(run.clients.model), budget)
 
 
 def judged(settings: CheckSettings, instance: Instance) -> list[str]:

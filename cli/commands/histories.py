@@ -27,8 +27,8 @@ from ..terminal.screen import more, present, verdict, window
 from ..terminal.status import guarded
 
 EPILOG = (
-    "Exit status: 0 linearizable, 1 not, 2 wrong input, 3 not decided. "
-    "The limits hold for each file. The memory limit is at most 4G unless you give one."
+    "Exit status: 0 linearizable, 1 not, 2 wrong input, 3 not decided, or nothing was "
+    "checked. The limits hold for each file. The memory limit is at most 4G unless you give one."
 )
 
 _FILES = "JSON, EDN, CSV or Jepsen's log, also in gzip or zstd; - for stdin."

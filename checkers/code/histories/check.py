@@ -16,6 +16,7 @@ from typing import Any
 from quorate.support.errors import UsageError
 from quorate.support.limits import INTERRUPTED, Limit, LimitReached, Stop
 from quorate.support.omissions import Omission, OmissionKind, Variant
+from quorate.support.stopping import stopping_doubts, stopping_reason
 
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization
@@ -63,7 +64,8 @@ def check_history(
     value of a register or counter. With `independent`, each value is a pair of key and value.
     `order` and `drop_cut_line` are the command's options, and `fields={"key": "k"}` is its
     `--field key=k`. The limits are seconds, and bytes beyond those that the process has
-    already. Raises UsageError for a wrong history.
+    already. A history that has checked nothing, as when no operation was answered, is not decided.
+    Raises UsageError for a wrong history.
 
     Transactions need no model. `isolation` names their level, such as `"serializable"`, and the
     result then also has `anomalies` and `satisfied`.
@@ -71,7 +73,7 @@ def check_history(
     chosen = model_of(model or TRANSACTIONS[0], initial)
     source = history.events if isinstance(history, Recorder) else history
     budget = HistoryBudget(time_limit, max_memory)
-    return judge_history(
+    found = judge_history(
         source,
         chosen,
         budget,
@@ -82,6 +84,9 @@ def check_history(
         drop_cut_line=drop_cut_line,
         fields=fields,
     )
+    if found and (doubts := stopping_doubts(found.omissions, is_gate=False)):
+        return replace(found, verdict=Verdict.INCONCLUSIVE, reason=stopping_reason(doubts))
+    return found
 
 
 def model_of(model: str | type | SequentialModel, initial: Any = None) -> SequentialModel:

@@ -227,16 +227,16 @@ class NodeTester:
         if self.options.answers is None:
             return None
         from ...result import Verdict
-        from ..histories import check_history
+        from ..histories.check import judge_history, model_of
+        from ..histories.limits import HistoryBudget
 
         placed = self.workload.history(run.history)
         events = [event for _, event in placed]
         if not (answers := sum(event["type"] == "ok" for event in events)):
             return None
         seconds = deadline.within(_HISTORY_SECONDS).check()
-        judged = check_history(
-            events, self._history_model, time_limit=seconds, max_memory=_HISTORY_BYTES
-        )
+        budget = HistoryBudget(seconds, _HISTORY_BYTES)
+        judged = judge_history(events, model_of(self._history_model), budget)
         if judged.verdict is Verdict.VIOLATED:
             text = "\n".join(judged.why or judged.lines())
             shown_by = None if judged.wrong is None else placed[judged.wrong][0] + 1

@@ -9,7 +9,6 @@ from typing import Annotated, Any, Literal
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.validation import Verdict, read_log, validate
 from quorate.checkers.code.validation.untyped import matches
 from quorate.language import (
@@ -28,6 +27,7 @@ from quorate.language.cpython_fallback import machine_of, under_cpython
 from quorate.language.observable.reported import ReportStyle
 from quorate.language.observable.reported.of_class import ReportedClass
 from quorate.support.results import Status
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.language.spellings.spelled_specs import Access, Ping, Pong, Twisted, Vote
 from quorate.tests.language.spellings.test_routes import events, guesses, imported, of_program
 from quorate.tests.language.spellings.test_wrong_values import Chain, End, Link, nested, variant

@@ -2,7 +2,6 @@
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.validation.untyped import matches
 from quorate.harness import outside
 from quorate.harness.programs.values import JsonValues
@@ -12,6 +11,7 @@ from quorate.language.spellings import table
 from quorate.language.spellings.ambiguities import Ambiguities
 from quorate.language.spellings.matching import Matcher
 from quorate.language.values.core import FrozenBag, FrozenMap
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.language.spellings.spelled_specs import Access, Ping, Pong, Role, Twisted, Vote
 
 NODES = [Node(NodeSort("servers", 2), index) for index in range(2)]

@@ -10,7 +10,6 @@ from typing import Annotated, Literal, NamedTuple
 import pytest
 
 from quorate import api
-from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.nodes.results import ClaimCoverage
 from quorate.checkers.code.validation.untyped import matches
 from quorate.harness.programs.values import JsonValues
@@ -36,6 +35,7 @@ from quorate.language.observable.reported.protocol import WrongReport
 from quorate.language.spellings import table
 from quorate.language.values.core import FrozenMap
 from quorate.support.results import Status
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.language.spellings.spelled_specs import Access, Ping, Small, Twisted
 from quorate.tests.language.spellings.test_routes import events, guesses, imported
 from quorate.traces import TraceError

@@ -6,12 +6,13 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.histories import check_history, explaining, kernel, native, search
+from quorate.checkers.code.histories import explaining, kernel, native, search
 from quorate.checkers.code.histories.history import History
 from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.checkers.code.histories.models import MODELS
 from quorate.checkers.code.histories.search import LinearizationSearch
 from quorate.tests.checkers.code.histories.brute_force import has_order
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.generated import OPERATIONS, history, mutated
 from quorate.tests.depth import by_depth, quick_cases
 

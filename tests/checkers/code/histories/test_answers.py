@@ -2,11 +2,12 @@
 
 import pytest
 
-from quorate.checkers.code.histories import Recorder, check_history
+from quorate.checkers.code.histories import Recorder
 from quorate.checkers.code.histories.models import MODELS
 from quorate.checkers.result import Verdict
 from quorate.language import Spec, action
 from quorate.support.errors import UsageError
+from quorate.tests.checkers.code.histories.engine import check_history
 
 
 class Shelf(Spec):

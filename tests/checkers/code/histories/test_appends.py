@@ -5,8 +5,8 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
 from quorate.tests.checkers.code.histories.brute_force import has_order, taken
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.test_specs import run
 from quorate.tests.depth import by_depth
 

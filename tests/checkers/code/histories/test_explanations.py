@@ -8,9 +8,10 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.histories import SpecModel, check_history, explaining
+from quorate.checkers.code.histories import SpecModel, explaining
 from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.tests.checkers.code.histories.brute_force import NO, calls_of, has_order, taken
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.generated import OPERATIONS, history, mutated
 from quorate.tests.checkers.code.histories.test_appends import transactions
 from quorate.tests.checkers.code.histories.test_specs import Fifo, run

@@ -5,11 +5,11 @@ import re
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
 from quorate.language import Spec, request, require
 from quorate.reports.histories import drawing
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Variant
+from quorate.tests.checkers.code.histories.engine import check_history
 
 
 def events(*calls, names=("process", "type", "f", "key", "value", "time"), **more):

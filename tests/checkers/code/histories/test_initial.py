@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.isolation.test_anomalies import history
 
 

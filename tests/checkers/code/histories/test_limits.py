@@ -4,7 +4,8 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.histories import check_history, native
+from quorate.checkers.code.histories import native
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.generated import history
 
 

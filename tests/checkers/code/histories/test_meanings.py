@@ -5,8 +5,9 @@ from typing import NamedTuple
 
 import pytest
 
-from quorate.checkers.code.histories import SpecModel, check_history
+from quorate.checkers.code.histories import SpecModel
 from quorate.language import Node, Nodes, Spec, choose, request
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.test_specs import Colour, Spot, run
 
 

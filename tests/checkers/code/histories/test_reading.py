@@ -7,12 +7,13 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.histories import check_history, edn
+from quorate.checkers.code.histories import edn
 from quorate.checkers.code.histories.check import judge_history
 from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.checkers.code.histories.models import MODELS
 from quorate.checkers.code.histories.values import frozen
 from quorate.support.errors import UsageError
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.generated import history, mutated
 from quorate.tests.depth import by_depth
 from quorate.tests.support.compressing import zstd_frame

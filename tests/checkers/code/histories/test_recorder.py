@@ -134,6 +134,7 @@ def test_mistakes_in_wrapping_are_named():
 def test_the_fixtures(history_recorder, check_history, tmp_path):
     store = history_recorder.wrap(Store(), keyed=True)
     store.put("a", 1)
+    store.get("a")
     assert check_history(history_recorder, "key-value")
     with history_recorder.call("get", key="a"):
         pass
@@ -153,7 +154,7 @@ def test_the_node_that_answered_is_kept():
 
 @pytest.mark.parametrize("model", [(), ("list-append",)])
 def test_the_fixture_judges_transactions(history_recorder, check_history, model):
-    for steps in ([["append", "x", 1]], [["r", "x", []]]):
+    for steps in ([["append", "x", 1]], [["r", "x", []]], [["r", "x", [1]]]):
         with history_recorder.call("txn", value=steps) as call:
             call.result = steps
     assert check_history(history_recorder, *model, isolation="serializable")

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import pytest
 
-from quorate.checkers.code.histories import SpecModel, check_history
+from quorate.checkers.code.histories import SpecModel
 from quorate.checkers.specs.explorer import explore
 from quorate.language import (
     Node,
@@ -23,6 +23,7 @@ from quorate.language import (
 )
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.histories.brute_force import has_order
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.generated import history, mutated
 from quorate.tests.depth import by_depth
 

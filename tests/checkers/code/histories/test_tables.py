@@ -2,8 +2,8 @@
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
 from quorate.support.errors import UsageError
+from quorate.tests.checkers.code.histories.engine import check_history
 
 WHOLE = "client,op,value,start,end\n0,write,1.5,0.5,9.25\n1,write,2.0,10,10.5\n0,read,2,11.125,12\n"
 EVENTS = "process,type,f,value,ts\n0,invoke,write,0.10,9.5\n0,ok,write,0.10,10.25\n"

@@ -7,10 +7,11 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.histories import check, check_history
+from quorate.checkers.code.histories import check
 from quorate.checkers.code.histories.times import time_of
 from quorate.support.errors import UsageError
 from quorate.tests.checkers.code.histories.brute_force import NO, step
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.depth import by_depth
 
 

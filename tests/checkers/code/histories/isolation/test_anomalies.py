@@ -5,10 +5,10 @@ import re
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
 from quorate.reports.histories import drawing
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.isolation.brute_force import LEVELS
 
 F = {"a": "append", "w": "w", "r": "r"}

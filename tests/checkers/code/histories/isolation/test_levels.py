@@ -7,11 +7,11 @@ from random import Random
 import pytest
 import z3
 
-from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.histories.isolation import check, cycles, inference
 from quorate.checkers.code.histories.isolation.transactions import Transactions
 from quorate.checkers.code.histories.limits import HistoryBudget
 from quorate.checkers.result import Verdict
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.isolation import brute_force, databases
 from quorate.tests.depth import by_depth
 

@@ -6,11 +6,11 @@ from random import Random
 
 import pytest
 
-from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.histories.isolation import propagation, searches
 from quorate.checkers.code.histories.isolation.levels import LEVELS
 from quorate.checkers.code.histories.isolation.version_orders import OrderOfVersions
 from quorate.support.errors import UsageError
+from quorate.tests.checkers.code.histories.engine import check_history
 from quorate.tests.checkers.code.histories.isolation import brute_force, databases
 from quorate.tests.checkers.code.histories.isolation.test_anomalies import history
 from quorate.tests.checkers.code.histories.isolation.test_levels import (
