@@ -42,7 +42,7 @@ class OverrideSearch:
         return next((methods[key] for key in keys if key in methods), None)
 
     def is_used_by_code(self, name: str) -> bool:
-        """True if a function of the code refers to an attribute of this name, besides its bearer."""
+        """True if the code refers to a method of this name, outside that method."""
         key = name, len(self._functions)
         if key not in self._used:
             others = (one.code for one in self._functions if one.code.co_name != name)

@@ -433,7 +433,7 @@ def test_the_marker_interleave_shows_every_doubt(pytester, monkeypatch):
     pytester.makepyfile(f"import pytest\n{marked}\nasync def test_it(): ...")
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     ran = pytester.runpytest_subprocess("-q", "-W", "error", "-p", "quorate.cli.plugin")
-    ran.assert_outcomes(passed=1)
+    ran.assert_outcomes(failed=1)
     assert unshown(SCENARIOS["interleave"][1], "\n".join(ran.outlines)) == set()
 
 
@@ -447,7 +447,7 @@ def test_explore_shows_every_doubt_on_its_page_and_in_the_terminal(quorate, monk
 
 
 @pytest.mark.slow
-def test_the_first_screen_of_a_report_has_the_doubts_of_figures_and_review(quorate, monkeypatch):
+def test_the_first_screen_of_a_report_has_the_doubts_of_figures_only(quorate, monkeypatch):
     write_project(None)
     rating = ClaimStrengthRating("saved_is_older", "small", ClaimStrength.UNDECIDED, "no time")
     undecided = ReviewResult("shelf", ("small",), ratings=(rating,))
@@ -458,9 +458,8 @@ def test_the_first_screen_of_a_report_has_the_doubts_of_figures_and_review(quora
     quorate("report", "--out", "page")
     page = of_page(Path("page").read_text())
     assert "doubt: shelf, measure soon: objects that Python may share" in page
-    assert "doubt: review of shelf: it is open whether these claims can fail in each" in page
-    assert "in each instance: saved_is_older" in page
-    assert "run <code>quorate review</code> on one --instance" in Path("page").read_text()
+    assert "doubt: review of shelf" not in page
+    assert "in each instance: saved_is_older" in Path("page").read_text()
 
 
 def test_a_doubt_names_its_line_and_what_would_close_it(quorate):

@@ -165,7 +165,7 @@ def test_fixtures_that_have_nothing_to_try(pytester):
         """
     )
     ran = pytester.runpytest_subprocess()
-    ran.assert_outcomes(passed=2)
+    ran.assert_outcomes(failed=2)
     ran.stdout.fnmatch_lines(["*doubt: all runs had the same schedule*", "*no trace was given*"])
 
 
@@ -200,7 +200,9 @@ def test_a_doubt_of_many_tests_is_listed_once(pytester):
             replay_corpus()
         """
     )
+    entry = '[[tool.quorate.accepted_doubts]]\nkind = "nothing_replayed"\nbecause = "None yet."'
+    pytester.makepyprojecttoml(entry)
     brief = pytester.runpytest_subprocess().stdout.str()
     assert brief.count("no trace was given") == 1
-    assert "PASSED 6 tests, which -v lists - doubt: " in brief
+    assert "PASSED 6 tests, which -v lists - accepted doubt: " in brief
     assert pytester.runpytest_subprocess("-v").stdout.str().count("no trace was given") == 6

@@ -424,6 +424,43 @@ def test_every_summary_begins_with_the_old_promise(quorate, monkeypatch):
     assert "door/earlier/1" in Page(page).values("id")
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("edits", "kind"),
+    [([BUG, WEAKER], "broken_promise"), ([("holders", "owners")], "unchecked_promise")],
+)
+def test_an_earlier_claim_stops_every_output_until_it_is_accepted(quorate, edits, kind):
+    def outputs():
+        files = "--junit", "ci.xml", "--sarif", "ci.sarif", "--markdown", "ci.md"
+        ran = quorate("ci", "--since", "HEAD", *files)
+        page = quorate("report", "--since", "HEAD", "--trials", "0")
+        assert page.status == ran.status
+        stops = {
+            'errors="0"' not in Path("ci.xml").read_text(),
+            '"level": "warning"' in Path("ci.sarif").read_text(),
+            "inconclusive" in Path("ci.md").read_text().splitlines()[0],
+            "1 earlier claim" in Path("quorate-report.html").read_text(),
+        }
+        assert stops == {ran.status == 3}
+        return ran, page
+
+    put()
+    commit()
+    put(*edits)
+    entry = f'[[accepted_doubts]]\nkind = "{kind}"\nsubjects = ["exclusive"]\nbecause = ""'
+    for ran in outputs():
+        assert ran.status == 3
+        assert entry in ran.out
+    write("manifest.toml", FILES["manifest.toml"] + entry.replace('""', '"Two fit now."'))
+    for ran in outputs():
+        assert ran.status == 0
+        assert "Two fit now." in ran.out
+        assert "no longer needed" not in ran.out
+    assert "no longer needed" not in quorate("ci").out
+    commit()
+    assert "no longer needed" in quorate("ci", "--since", "HEAD").out
+
+
 def test_the_reason_of_a_failure_may_have_values_of_the_users_classes(quorate):
     typed = [
         ("Node]", "Client]"),

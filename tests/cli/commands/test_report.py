@@ -314,4 +314,4 @@ def test_a_quiet_verdict_has_no_full_stop_before_its_doubts(quorate: Quorate) ->
     module = "---- MODULE M ---- VARIABLE x\nInit == x = 0\nNext == x' = x\nZero == x = 0\n===="
     write(Path(), "M.tla", module)
     write(Path(), "M.cfg", "INIT Init NEXT Next INVARIANT Zero")
-    assert "no code was tested; doubt: " in quorate("report", "M.tla", "-q", *QUICK).out
+    assert "(no_step); doubt: " in quorate("report", "M.tla", "-q", *QUICK).out

@@ -20,6 +20,11 @@ pytestmark = pytest.mark.slow
 __all__ = ["redis_server"]
 
 SUITES = Path(__file__).parent / "suites"
+ACCEPTED = """
+[[tool.quorate.accepted_doubts]]
+kind = "one_schedule"
+because = "Some of these tests are about pytest, and have no race."
+"""
 LATE = """
 import pytest
 
@@ -32,6 +37,7 @@ def pytest_collection_modifyitems(items):
 def run_suite(name, folder, *words):
     """Require the outcomes that the names of the tests end with, and return pytest's output."""
     shutil.copy(SUITES / f"{name}.py", folder / "test_it.py")
+    (folder / "pyproject.toml").write_text(ACCEPTED)
     command = [sys.executable, "-m", "pytest", "-rA", "-p", "quorate.cli.plugin", *words]
     told = {"PYTHONHASHSEED": "", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "COLUMNS": "200"}
     ran = subprocess.run(command, cwd=folder, env=os.environ | told, capture_output=True, text=True)

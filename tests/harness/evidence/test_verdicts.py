@@ -168,6 +168,40 @@ def redeem_of(result):
     return next(one for one in result.evidence.actions if one.action == "redeem")
 
 
+SUBCLASSES = """
+from shop_code import *
+import shop_code
+
+class Replaced(shop_code.Till):
+    def redeem(self):
+        if not self.is_used():
+            self.disk.paid += 1
+
+class Wrapped(shop_code.Till):
+    def redeem(self):
+        self.was_called = True
+        super().redeem()
+
+class FakeDisk(shop_code.Disk):
+    def add(self, amount):
+        self.paid += amount
+"""
+
+
+@pytest.mark.parametrize(
+    ("swap", "replaced"),
+    [
+        ("Till = Replaced", ["Till.redeem"]),
+        pytest.param("Till = Wrapped", [], marks=pytest.mark.slow),
+        ("Disk = FakeDisk", []),
+    ],
+)
+def test_an_override_is_doubted_if_it_takes_a_step_for_the_code(tested, swap, replaced):
+    result = tested(top=SUBCLASSES + swap)
+    doubts = [one for one in result.left_out if one.kind.name == "OVERRIDDEN_CODE"]
+    assert [doubt.subject for doubt in doubts] == replaced
+
+
 @pytest.mark.slow
 @both_controls
 def test_a_pass_names_the_lines_that_never_ran(tested, control):

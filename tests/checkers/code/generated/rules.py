@@ -269,7 +269,9 @@ def _passes_over_violations(case: Case, command: str, outcome: Outcome) -> Itera
         if not outcome.result.as_gate():
             return
         command = "check_code"  # It is `conform`, taken as a gate.
-    yield Breach(4, command, "code that broke a claim has status 0", f"{violations}\n{outcome.said}")
+    yield Breach(
+        4, command, "code that broke a claim has status 0", f"{violations}\n{outcome.said}"
+    )
 
 
 def _log_breaches(case: Case, outcome: Outcome) -> Iterator[Breach]:
