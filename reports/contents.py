@@ -79,10 +79,11 @@ class ReportedInstance:
 
     @property
     def is_unfinished_proof(self) -> bool:
-        """True if a limit has ended a proof. `ci` runs none, so that does not stop a report."""
+        """True for a proof without an answer. `ci` runs none, so it does not stop a report."""
         job = self.judged
         is_open = job.as_expected is CiVerdict.INCONCLUSIVE and not job.interrupted
-        return job.engine in ("prove", "induction") and is_open
+        has_failed = any(part.answer == "failed" for part in job.result.proof.obligations)
+        return job.engine in ("prove", "induction") and is_open and not has_failed
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,7 @@ from quorate.support.omissions.acceptances import (
     spellings,
     with_present_lines,
 )
+from quorate.support.omissions.kinds import BY_NAME
 from quorate.support.stopping import TIME_KINDS
 
 from ..accepted_doubts import acceptances_for
@@ -111,7 +112,7 @@ def _unneeded(manifest: Manifest, jobs: Sequence[JobResult]) -> Iterator[Accepte
     unseen = set(_OF_REPORTS)
     if not any(job.engine == FurtherWork.SINCE for job in jobs):
         unseen |= _OF_EARLIER_CLAIMS
-    unjudged = {kind.name.lower() for kind in unseen}
+    unjudged = {name.lower() for name, one in BY_NAME.items() if one.kind in unseen}
     for entry in (entry for entry in manifest.accepted_doubts if entry.kind not in unjudged):
         own = (job for job in jobs if entry in job.accepted)
         doubts = [

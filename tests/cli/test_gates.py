@@ -181,6 +181,13 @@ def test_an_unfinished_review_or_proof_does_not_stop_a_report(quorate, monkeypat
 
 
 @pytest.mark.slow
+def test_a_claim_that_is_listed_as_inductive_and_is_not_stops_a_report(quorate):
+    spec = SPEC.replace("self.inside <= self.tickets", "self.tickets >= 0")
+    project(spec, MANIFEST.replace("[[instances]]", 'inductive = ["paid"]\n[[instances]]'))
+    assert quorate(*REPORT, "--trials", "0").status == 3
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(("question", "status"), [("has_room", 0), ("misspelt", 3)])
 def test_a_listed_measure_is_work_that_a_report_was_asked_for(quorate, question, status):
     rates = '[rates]\nenter = "1 s"\nleave = "1 s"\n'
@@ -208,7 +215,8 @@ def test_a_manifest_accepts_the_doubts_of_a_command_that_is_no_gate(quorate):
 
 
 @pytest.mark.slow
-def test_a_guard_that_only_the_adapters_subclass_has_stops_ci(quorate):
+def test_a_guard_that_only_the_adapters_subclass_has_stops_ci(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     subclass = """
 class Guarded(Gate):
     def enter(self):

@@ -14,7 +14,7 @@
    does not show, and the guess of a network or a receiver that the project does not declare.
    A program that has no other files may be named for writing our log.
 7. A campaign that does not fail reports a line as run if the code has logged it, and otherwise as
-   not run. If the code is elsewhere, or its adapter says so, it may say instead that it saw no lines.
+   not run. If the code is elsewhere, or its adapter says so, it may say that it saw no lines.
 8. Renaming the project's words keeps the verdict, or the output names the guess: see `../renamed/`.
 """
 
@@ -269,9 +269,8 @@ def _passes_over_violations(case: Case, command: str, outcome: Outcome) -> Itera
         if not outcome.result.as_gate():
             return
         command = "check_code"  # It is `conform`, taken as a gate.
-    yield Breach(
-        4, command, "code that broke a claim has status 0", f"{violations}\n{outcome.said}"
-    )
+    said = f"{violations}\n{outcome.said}"
+    yield Breach(4, command, "code that broke a claim has status 0", said)
 
 
 def _log_breaches(case: Case, outcome: Outcome) -> Iterator[Breach]:
@@ -321,7 +320,7 @@ def _evidence_in(document: object) -> Iterator[dict]:
 def _false_doubts(case: Case, command: str, outcome: Outcome) -> Iterator[Breach]:
     if not case.is_faultless:
         return
-    doubts = [doubt for doubt in outcome.doubts if doubt.kind not in _ABOUT_TIME]
+    doubts = [doubt for doubt in outcome.doubts if doubt.kind is not OmissionKind.UNFINISHED_WORK]
     hidden = {*case.subject.design.variables, RESULTS} - {*case.reported}
     doubts = [doubt for doubt in doubts if not _is_about(doubt, hidden)]
     if case.restart is Restart.IN_PLACE and case.adapter is not AdapterStyle.SOCKET:
