@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from types import FrameType
+from typing import Any
 
 from quorate.language.base.sources import class_file, nested
 
@@ -36,7 +37,7 @@ class OverrideSearch:
         }
         if not methods:
             return None
-        first = frame.f_locals.get(code.co_varnames[0])
+        first: Any = frame.f_locals.get(code.co_varnames[0])
         kind = first if issubclass(type(first), type) else type(first)
         keys = ((class_file(base), f"{base.__qualname__}.{code.co_name}") for base in kind.__mro__)
         return next((methods[key] for key in keys if key in methods), None)
