@@ -131,7 +131,9 @@ def report(
             revision.title, earlier, manifests, configuration, time.perf_counter()
         )
         further = of_earlier_claims(review, manifests)
-    protocols = contents_of(manifests, configuration, effort=effort, cache=cache, source=source, further=further)
+    protocols = contents_of(
+        manifests, configuration, effort=effort, cache=cache, source=source, further=further
+    )
     protocols = tuple(map(with_commit, protocols, manifests, at_start))
     made = time.strftime("%Y-%m-%d %H:%M")
     contents = ReportContents(made, VERSION, "quorate.api.report", protocols, review.since)

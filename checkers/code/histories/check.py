@@ -70,7 +70,7 @@ def check_history(
     Transactions need no model. `isolation` names their level, such as `"serializable"`, and the
     result then also has `anomalies` and `satisfied`.
     """
-    chosen = model_of(model or TRANSACTIONS[0], initial)
+    chosen = model_of(model, initial)
     source = history.events if isinstance(history, Recorder) else history
     budget = HistoryBudget(time_limit, max_memory)
     found = judge_history(
@@ -89,8 +89,9 @@ def check_history(
     return found
 
 
-def model_of(model: str | type | SequentialModel, initial: Any = None) -> SequentialModel:
-    """The model for a name or a spec class. Raises UsageError, SpecErrors."""
+def model_of(model: str | type | SequentialModel | None, initial: Any = None) -> SequentialModel:
+    """The model for a name or a spec class; without, transactions. Raises UsageError, SpecErrors."""
+    model = model or TRANSACTIONS[0]
     if isinstance(model, type):
         from .specs import SpecModel  # the language takes long to load
 
