@@ -9,10 +9,10 @@ from quorate.checkers.code.histories.specs import SpecModel
 from quorate.support.errors import UsageError
 from quorate.support.suggestions import unknown
 
-from ..accepted_doubts import Acceptances
 from .layers import select_layer
+from .model import Model
 from .registry import find
-from .settings import typed_parameters
+from .settings import CheckSettings, typed_parameters
 
 
 def spec_model(
@@ -21,8 +21,8 @@ def spec_model(
     set_: Sequence[str] | None,
     flaws: Sequence[str] | None,
     unlogged: Sequence[str],
-) -> tuple[SpecModel, Acceptances]:
-    """The spec with its options, and its accepted doubts. Raises UsageError, SpecErrors."""
+) -> tuple[SpecModel, Model, CheckSettings]:
+    """The spec with its options, and what it is made from. Raises UsageError, SpecErrors."""
     try:
         named = find(name)
     except UsageError:
@@ -36,5 +36,4 @@ def spec_model(
     if missing := [key for key in required if key not in given]:
         options = " ".join(f"--set {key}=..." for key in missing)
         raise UsageError(f"{model.spec_name} needs values for its parameters: {options}")
-    found = SpecModel(model.spec, given, settings.flaws, unlogged)
-    return found, Acceptances.of_check(model, settings)
+    return SpecModel(model.spec, given, settings.flaws, unlogged), model, settings

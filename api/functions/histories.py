@@ -168,7 +168,8 @@ def _model(
         if model not in (*MODELS, *TRANSACTIONS):
             from ..catalog.history_models import spec_model  # the language takes long to load
 
-            return spec_model(model, instance, assignments, flaws, unlogged)
+            found, spec, settings = spec_model(model, instance, assignments, flaws, unlogged)
+            return found, Acceptances.of_check(spec, settings)
     if instance or assignments or flaws or unlogged:
         name = model if isinstance(model, str) else "a model object"
         raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")

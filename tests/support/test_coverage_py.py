@@ -91,7 +91,7 @@ def measured(run):
 @pytest.mark.parametrize("core", ["ctrace", *when_deep("pytrace", "")])
 def test_pytest_counts_campaigns_and_preempted_threads(run, core):
     output = run(*PYTEST, "-p", "pytest_cov.plugin", "--cov", COVERAGE_CORE=core)
-    assert "1 failed, 2 passed" in output
+    assert "1 failed, 2 passed" in output, output
     assert "test_code - 8 of 12 lines of the code ran; never ran: server.py:10, 22-24" in output
     assert "FAILED test_it.py::test_race" in output
     files = measured(run)

@@ -90,7 +90,7 @@ def check_history(
 
 
 def model_of(model: str | type | SequentialModel | None, initial: Any = None) -> SequentialModel:
-    """The model for a name or a spec class; without, transactions. Raises UsageError, SpecErrors."""
+    """The model for a name or a class, or that of transactions. Raises UsageError, SpecErrors."""
     model = model or TRANSACTIONS[0]
     if isinstance(model, type):
         from .specs import SpecModel  # the language takes long to load
