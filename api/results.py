@@ -11,8 +11,14 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from quorate.support.escaping import plain
 from quorate.support.omissions import OmissionClass, doubt_lines, omission_keys
-from quorate.support.results import CommandResult, Evidence, Status
-from quorate.support.stopping import status_with, stopping_doubts, stopping_reason
+from quorate.support.results import (
+    CommandResult,
+    Evidence,
+    Status,
+    status_with,
+    stopping_doubts,
+    stopping_reason,
+)
 from quorate.traces.trace import Trace
 
 from .accepted_doubts import Acceptances

@@ -10,7 +10,7 @@ from quorate.checkers.result import Verdict
 from quorate.checkers.specs.growth import explanation_lines
 from quorate.support.omissions import SourceLine, gravest_first
 from quorate.support.plurals import counted
-from quorate.support.stopping import stopping_reason
+from quorate.support.results import stopping_reason
 from quorate.traces.itf.document import ItfDocument, read_document
 from quorate.traces.trace import AT_THE_END, Trace, TraceError
 

@@ -19,8 +19,7 @@ from quorate.support.omissions import (
     omission_keys,
 )
 from quorate.support.omissions.acceptances import AcceptedDoubt, with_reasons
-from quorate.support.results import Status, TestedCode, VerdictEnum
-from quorate.support.stopping import status_with, stopping_doubts
+from quorate.support.results import Status, TestedCode, VerdictEnum, status_with, stopping_doubts
 from quorate.traces.itf.document import ItfDocument
 from quorate.traces.itf.untyped import as_trace
 from quorate.traces.statements import StatementRow

@@ -9,7 +9,7 @@ from quorate.checkers.specs.review.result import FindingKind
 from quorate.harness.judgement import CodeGrade
 from quorate.support.omissions import OmissionKind, SourceLine, gravest_first
 from quorate.support.plurals import counted
-from quorate.support.stopping import stopping_reason
+from quorate.support.results import stopping_reason
 from quorate.traces.differences import FieldDiff
 from quorate.traces.trace import Outcome
 

@@ -18,8 +18,7 @@ from quorate.reports.markdown import headline
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
 from quorate.support.plurals import counted
-from quorate.support.results import CommandResult, Status, gravest
-from quorate.support.stopping import stopping_reason
+from quorate.support.results import CommandResult, Status, gravest, stopping_reason
 from quorate.traces.statements import statements_json
 
 from .. import arguments

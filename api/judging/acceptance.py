@@ -14,7 +14,7 @@ from quorate.support.omissions.acceptances import (
     with_present_lines,
 )
 from quorate.support.omissions.kinds import BY_NAME
-from quorate.support.stopping import TIME_KINDS
+from quorate.support.results import TIME_KINDS
 
 from ..accepted_doubts import acceptances_for
 from ..catalog.built_in import is_built_in

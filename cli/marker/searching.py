@@ -30,8 +30,7 @@ from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
 from quorate.support.omissions import Omission, OmissionClass, OmissionKind, Variant, doubt_lines
 from quorate.support.omissions.lists import has_interrupt
-from quorate.support.results import Status
-from quorate.support.stopping import status_with, stopping_doubts, stopping_reason
+from quorate.support.results import Status, status_with, stopping_doubts, stopping_reason
 
 from ..plugin import doubt_properties, from_root
 from . import kinds

@@ -10,7 +10,7 @@ from quorate.harness import outside
 from quorate.support.omissions import OmissionKind, Variant, omission_keys, sentences
 from quorate.support.omissions.acceptances import entries_for, with_present_lines, with_reasons
 from quorate.support.omissions.kinds import BY_NAME
-from quorate.support.stopping import stopping_doubts
+from quorate.support.results import stopping_doubts
 
 KEPT = Path(__file__).with_name("kept") / "accepted-doubts.toml"
 

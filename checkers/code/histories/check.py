@@ -16,7 +16,7 @@ from typing import Any
 from quorate.support.errors import UsageError
 from quorate.support.limits import INTERRUPTED, Limit, LimitReached, Stop
 from quorate.support.omissions import Omission, OmissionKind, Variant
-from quorate.support.stopping import stopping_doubts, stopping_reason
+from quorate.support.results import stopping_doubts, stopping_reason
 
 from ...result import Verdict
 from .deciding import FailingPrefixSearch, Linearizer, NoLinearization

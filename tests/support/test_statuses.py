@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from quorate.support.omissions import OmissionKind, Variant, as_limits
-from quorate.support.stopping import status_with, stopping_doubts, stopping_reason
+from quorate.support.results import status_with, stopping_doubts, stopping_reason
 
 BUG = OmissionKind.MISSING_GUARD.of("`book`")
 FAILURE = OmissionKind.STORED_EXCEPTION.of("KeyError")
