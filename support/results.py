@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum, IntEnum
 from typing import Generic, Self, TypeVar
 
-from .omissions import Omission, OmissionClass, OmissionKind, Variant
+from .omissions import BaseKind, Omission, OmissionClass, OmissionKind, Variant
 
 Evidence = TypeVar("Evidence", covariant=True)
 
