@@ -160,6 +160,10 @@ class LogEntry:
     """An instance as large as real runs are."""
     model: str = ""
     """Another model that judges these logs, if this one covers only some real runs."""
+    skip: tuple[str, ...] = ()
+    """The claims that real runs need not keep, as they rest on more than a log can promise."""
+    skip: tuple[str, ...] = ()
+    """The claims that real runs need not keep, as they rest on more than a log can promise."""
 
 
 @dataclass(frozen=True)

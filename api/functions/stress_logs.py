@@ -101,6 +101,8 @@ def _validated(log: Path, seconds: float, options: dict[str, Any]) -> EventLogVe
     detail = f"{found.passed:,} of {found.events:,} events fit {report.model.name}"
     if found.stuck:
         detail += f"; next is {found.stuck.name} in line {found.stuck.line:,}"
+    if found.broken:
+        detail += f", which breaks {found.broken}"
     if outcome is EventLogOutcome.NOT_DECIDED:
         detail += f"; {found.limit}"
     line = found.stuck.line if found.stuck and outcome is EventLogOutcome.NOT_VALID else 0

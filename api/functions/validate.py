@@ -30,6 +30,7 @@ from ..arguments import Parameters, PathLike, SpecLike
 from ..calls import api_function
 from ..catalog.layers import select_layer
 from ..catalog.locations import located
+from ..catalog.manifest import LogEntry
 from ..catalog.model import Model
 from ..catalog.objects import IN_MEMORY
 from ..catalog.registry import find
@@ -80,7 +81,8 @@ class LogCheckReport:
     @property
     def covered(self) -> str:
         """The number of events that fit the spec, in words."""
-        return f"the spec follows {self.found.passed:,} of {counted(self.found.events, 'event')}"
+        how = "the claims hold for" if self.found.broken else "the spec follows"
+        return f"{how} {self.found.passed:,} of {counted(self.found.events, 'event')}"
 
 
 class ValidatedLog(Result[LogCheckReport]):
@@ -108,7 +110,7 @@ def validate(
     cfg: PathLike | None = None,
     progress: ProgressCallback | None = None,
 ) -> Result[LogCheckReport]:
-    """Check that a log corresponds to a run of the spec, as `quorate validate` does.
+    """Check that a log matches a run that keeps the spec's claims, as `quorate validate` does.
 
     The log is a path, or its events as dictionaries or lines of JSON. `log_map` is `--map`.
     """
@@ -122,6 +124,8 @@ def validate(
         arguments.assignments_of(parameters),
         arguments.names_of("flaws", flaws),
     )
+    if instance is None:
+        settings = replace(settings, properties=layer.usual)
     options = LogCheckOptions(
         log_map=None if log_map is None else arguments.code_name(log_map),
         unlogged=arguments.names_of("unlogged", unlogged),
@@ -143,9 +147,16 @@ def judge_log(
     model = named
     log_map = LogMap()
     usual = dict(settings.parameters)
+    claims = settings.properties
     if options.log_map is not None:
         log_map, larger = model.log_map(options.log_map)
-        model = _judge(model, options.log_map)
+        entry = _entry(model, options.log_map)
+        if model.manifest and entry and entry.model:
+            notify(f"note: using {entry.model}, which judges these logs for {model.name}")
+            model = find(entry.model, model.manifest.path.parent)
+            claims = model.usual
+        if entry and entry.skip:
+            claims = _without(entry.skip, claims, model)
         usual = {**usual, **larger} if model is named else dict(larger)
     if options.unlogged:
         log_map = replace(log_map, unlogged=options.unlogged)
@@ -167,7 +178,9 @@ def judge_log(
 
         def judged(judge: Instance, seconds: float | None) -> validation.Validation:
             limits = replace(options.limits, seconds=seconds)
-            return validation.validate(judge, events, log_map, order=options.order, limits=limits)
+            return validation.validate(
+                judge, events, log_map, order=options.order, limits=limits, claims=claims
+            )
 
         def needs_no_unsafe_store() -> bool:
             return judged(instance.watched(), deadline.seconds).verdict is validation.Verdict.VALID
@@ -181,7 +194,7 @@ def judge_log(
         *located(model, found.omissions),
         *(as_limits(omitted) if found.verdict is validation.Verdict.INVALID else omitted),
         *doubts,
-        *_unjudged_claims(instance),
+        *_unjudged_claims(instance, claims),
     )
     report = LogCheckReport(
         log=place, model=model, instance=instance, found=found, seconds=seconds, omissions=omissions
@@ -195,10 +208,13 @@ def judge_log(
     return ValidatedLog.of(_verdict(report), Acceptances(model))
 
 
-def _unjudged_claims(instance: Instance) -> Iterator[Omission]:
-    """A log is compared with the steps only, so a valid one may break any claim."""
-    if names := [claim.name for claim in instance.ir.properties if not claim.kind.of_runs]:
-        yield OmissionKind.OUT_OF_SCOPE.of("claims, which a valid log may break", ", ".join(names))
+def _unjudged_claims(instance: Instance, claims: Sequence[str] | None) -> Iterator[Omission]:
+    """The claims that the instance leaves out, and those that are not about states or steps."""
+    judged = {claim.name for claim in validation.judged_claims(instance, claims)}
+    finite = [claim.name for claim in instance.ir.properties if not claim.kind.of_runs]
+    names = [*finite, *(refinement.name for refinement in instance.ir.refinements)]
+    if left := ", ".join(name for name in names if name not in judged):
+        yield OmissionKind.OUT_OF_SCOPE.of("other claims", left)
     yield from finite_runs_note(instance.ir)
 
 
@@ -219,15 +235,20 @@ def _as_lines(events: Iterable[Mapping[str, Any] | str]) -> Iterator[str]:
             raise UsageError(f"{IN_MEMORY}:{number}: not a JSON object: {error}") from None
 
 
-def _judge(model: Model, log_map: str) -> Model:
-    """The model to which the manifest hands these logs."""
-    if model.manifest is None:
-        return model
-    for entry in model.manifest.logs:
-        if entry.model and (log_map == entry.name or f".{log_map}".endswith(f".{entry.map}")):
-            notify(f"note: using {entry.model}, which judges these logs for {model.name}")
-            return find(entry.model, model.manifest.path.parent)
-    return model
+def _entry(model: Model, log_map: str) -> LogEntry | None:
+    """The manifest's entry for these logs."""
+    for entry in model.manifest.logs if model.manifest else ():
+        if log_map == entry.name or f".{log_map}".endswith(f".{entry.map}"):
+            return entry
+    return None
+
+
+def _without(skip: Sequence[str], claims: Sequence[str] | None, model: Model) -> tuple[str, ...]:
+    """Some claims, or all, without those to skip. Raises UsageError."""
+    for name in skip:
+        if name not in model.properties:
+            raise unknown(f"claim of {model.name} in `skip`", name, model.properties)
+    return tuple(x for x in (model.properties if claims is None else claims) if x not in skip)
 
 
 def order_named(name: str | None) -> validation.EventOrder | None:
@@ -248,6 +269,10 @@ def _verdict(report: LogCheckReport) -> CommandResult[LogCheckReport]:
         validation.Verdict.INVALID: ("not valid", event and f"the spec cannot follow {event}"),
         validation.Verdict.INCONCLUSIVE: ("inconclusive", found.limit),
     }[found.verdict]
+    if found.broken and found.limit:
+        reason = f"{event}: the runs that were found break {found.broken}, but {found.limit}"
+    elif found.broken:
+        reason = f"every run that matches the log breaks {found.broken}, at the latest in {event}"
     omissions = report.omissions
     if found.limit:
         omissions += (OmissionKind.STOPPED.of(found.limit),)
@@ -287,6 +312,7 @@ def document(report: LogCheckReport) -> dict[str, Any]:
         "possible_states": len(found.states),
         "states": _states(report),
         "next": stuck and {"line": stuck.line, "event": stuck.name, "node": stuck.node},
+        "broken_claims": list(found.broken.names) if found.broken else [],
         "why_not": [_reason(reason) for reason in found.reasons],
         **report.advice.document(),
         "not_checked": list(sentences(report.omissions)),
@@ -317,7 +343,11 @@ def explanation(
         yield f"unlogged steps are inferred: {', '.join(found.unlogged)}"
     rate = found.passed / max(report.seconds, 1e-9)
     yield f"{report.covered}, {report.seconds:.2f} s ({rate:,.0f}/s)"
-    if found.stuck is not None:
+    if found.broken:
+        yield from (f"  {line}" for line in report.advice.lines())
+        if with_states and found.states:
+            yield from _possible(_states(report), len(found.states), heading)
+    elif found.stuck is not None:
         is_named = found.verdict is validation.Verdict.INVALID  # by the verdict
         yield heading("the reason" if is_named else f"the next event is {_next_event(report)}")
         yield from (f"  {line}" for reason in found.reasons for line in reason.lines())

@@ -69,7 +69,7 @@ def command(
     json: JsonOption = None,
     cfg: CfgOption = None,
 ) -> CommandResult[LogCheckReport]:
-    """Trace validation: check that an implementation's log corresponds to a run of the spec."""
+    """Trace validation: check that a log matches a run of the spec that keeps its claims."""
     output = JsonOutput(json)
     result = validate(
         log,

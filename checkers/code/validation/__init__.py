@@ -10,7 +10,7 @@ from .log import LogEvent, read_events, read_log, survey
 from .moves import ValidationLimits
 from .order import EventOrder
 from .reasons import EventMismatch, shown_state
-from .validator import Validation, Verdict, validate
+from .validator import Validation, Verdict, judged_claims, validate
 
 __all__ = [
     "LogEvent",
@@ -19,6 +19,7 @@ __all__ = [
     "EventMismatch",
     "Validation",
     "Verdict",
+    "judged_claims",
     "log_lines",
     "read_events",
     "read_log",

@@ -15,7 +15,7 @@ from functools import cache
 
 from quorate.language.ir import nodes
 from quorate.language.ir.types import RecordType
-from quorate.language.ir.walk import children, find, parts_of
+from quorate.language.ir.walk import children, find, parts_of, state_read, state_written
 from quorate.language.values.tuples import field_value
 from quorate.language.values.universe import Universe
 
@@ -80,10 +80,11 @@ class EventIndependence:
         universe: Universe,
         growing: Collection[str],
         unlogged: Iterable[CandidateAction],
+        claims: Collection[nodes.Property],
     ) -> None:
         self._runs = runs
         self._growing = growing
-        self._uses = cache(lambda name: _ActionFootprint(actions[name], universe, growing))
+        self._uses = cache(lambda name: _ActionFootprint(actions[name], universe, growing, claims))
         changes = find(tuple(actions.values()), nodes.Mutate)
         self._kept = set(growing) - {one.place.var for one in changes if one.change not in _PUTS}
         self._unlogged = frozenset(t for one in unlogged for t in self._of_step(one, True))
@@ -157,9 +158,18 @@ def _allows(touches: Touches, others: Touches) -> bool:
 
 
 class _ActionFootprint:
-    """The accesses of an action to the state, for arbitrary parameters."""
+    """The accesses of an action to the state, for arbitrary parameters.
 
-    def __init__(self, action: nodes.Action, universe: Universe, growing: Collection[str]) -> None:
+    A claim that the action may break counts as one of its guards.
+    """
+
+    def __init__(
+        self,
+        action: nodes.Action,
+        universe: Universe,
+        growing: Collection[str],
+        claims: Iterable[nodes.Property],
+    ) -> None:
         parts = list(parts_of(action.body))
         bound = [part for part in parts if isinstance(part, nodes.Bind | nodes.Binder)]
         self._names = [one.name for one in action.parameters]
@@ -174,6 +184,10 @@ class _ActionFootprint:
         self._growing = growing
         self.chooses = any(isinstance(part, nodes.Choose) for part in parts)
         self._found = tuple(dict.fromkeys(self._in(action.body)))
+        for claim in claims:
+            read = state_read(claim.predicate)
+            if claim.kind.of_steps or read & state_written(action.body):
+                self._found += tuple((name, _AccessKind.READS, ()) for name in read)
 
     def touches(self, told: Iterable[Pattern | None]) -> Iterator[_VariableAccess]:
         """The accesses, refined by the logged parameters."""

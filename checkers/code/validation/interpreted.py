@@ -8,6 +8,7 @@ from functools import cached_property, lru_cache
 
 from quorate.language.base.kinds import TrapKind
 from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Property
 from quorate.language.observable import observable
 from quorate.language.outline import semantics_of
 from quorate.language.semantics import ObservableSemantics
@@ -53,6 +54,14 @@ class InterpretedActions(CompiledActions):
     def plain(self, state: State) -> State:
         """The state itself."""
         return state
+
+    def holds(self, claim: Property, state: State, after: State | None) -> bool:
+        """See `CompiledActions`."""
+        return self._semantics.holds(claim.name, state, after)
+
+    def places_read(self, claim: Property) -> frozenset[int]:
+        """The positions of all variables."""
+        return frozenset(range(len(self.ir.variables)))
 
     def taken(self, state: State, action: str, binding: Sequence[Value]) -> Iterator[Transition]:
         """The steps of an action with these parameters."""
@@ -109,7 +118,8 @@ class InterpretedSearch(LogMatchSearch):
             target = step.target
             if isinstance(target, Trap) or not event.admits(target):
                 continue
-            if self._adds_again(event, state, step.label, target):
+            is_match = self._adds_again(event, state, step.label, target)
+            if is_match and self.claims.allow_step(state, target):
                 yield target
 
     def _adds_again(self, event: LogEvent, state: State, label: Label, target: State) -> bool:

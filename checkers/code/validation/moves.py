@@ -8,13 +8,14 @@ from itertools import islice
 
 from quorate.language.evaluation.expressions import EvaluationFrame
 from quorate.language.ir.capacity import is_open
-from quorate.language.ir.nodes import TrapKind
+from quorate.language.ir.nodes import Property, TrapKind
 from quorate.language.ir.types import cardinality
 from quorate.language.values.core import FrozenBag, State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.support.limits import NO_DEADLINE, Deadline, Limit, LimitReached, Stop
 from quorate.support.plurals import counted
 
+from .claims import LogClaims
 from .log import CandidateAction, LogEvent, LoggedValue
 from .order import Cut, PerNodeEvents
 from .patterns import ExactPattern, Pattern, SubsetPattern
@@ -62,16 +63,18 @@ class LogStepper:
 
     `full`: places of variables, and with how many elements they may keep others out where those of
     a run of the spec need not; `crowded`: so many were met. `growing`: the sets that never keep
-    anything from happening otherwise.
+    anything from happening otherwise. `heeded`: the claims that no shortcut may overlook.
     """
 
     steps: CompiledActions
+    claims: LogClaims
     runs: PerNodeEvents
     unlogged: tuple[CandidateAction, ...]
     limits: ValidationLimits
     full: tuple[tuple[int, float], ...] = ()
     growing: Collection[str] = ()
     deadline: Deadline = NO_DEADLINE
+    heeded: tuple[Property, ...] = ()
     crowded: bool = False
     trail: list[LogMatchPoint] = field(default_factory=list)
     possible: States = ()
@@ -125,7 +128,8 @@ class LogStepper:
             if isinstance(target, Trap) or not event.admits(target):
                 continue
             step = candidate.action.name, binding
-            if all(self._adds(one, choices, (state, target), step) for one in event.added):
+            is_match = all(self._adds(one, choices, (state, target), step) for one in event.added)
+            if is_match and self.claims.allow_step(state, target):
                 yield target
 
     def _taken(
@@ -133,9 +137,10 @@ class LogStepper:
     ) -> Iterator[State]:
         self.effort += 1
         for transition in self.steps.taken(state, candidate.action.name, binding):
-            self._note_if_full(transition.target)
-            if not isinstance(transition.target, Trap):
-                yield transition.target
+            target = transition.target
+            self._note_if_full(target)
+            if not isinstance(target, Trap) and self.claims.allow_step(state, target):
+                yield target
 
     def _note_if_full(self, target: State | Trap) -> None:
         """Note whether there may have been no room for something."""

@@ -9,7 +9,7 @@ the two it is follows from its size alone, so equal values are equal and hash al
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from enum import Enum
 from operator import itemgetter
@@ -96,9 +96,15 @@ class LongSeq(Sequence[Value]):
             if last - first <= MANY:
                 return tuple(self._items[first:last])
             return LongSeq(self._items, first, last, self._marks, self._places)
-        if not -len(self) <= index < len(self):
+        place = index + (self._start if index >= 0 else self._stop)
+        if not self._start <= place < self._stop:
             raise IndexError(index)
-        return self._items[index + (self._start if index >= 0 else self._stop)]
+        return self._items[place]
+
+    @property
+    def lineage(self) -> Hashable:
+        """Something that is equal for two sequences only if one begins with the other."""
+        return self._places, self._start
 
     def appended(self, item: Value) -> LongSeq:
         """The sequence with one more element."""

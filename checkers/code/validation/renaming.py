@@ -13,8 +13,8 @@ from functools import cache, lru_cache
 from itertools import compress
 from typing import Any
 
-from quorate.language.ir.nodes import SpecIR
-from quorate.language.symmetry.order_dependence import dependences, symmetric_sorts
+from quorate.language.ir.nodes import Property, SpecIR
+from quorate.language.symmetry.order_dependence import SpecUnit, dependences, symmetric_sorts
 from quorate.language.values.core import FrozenBag, FrozenMap, Node, State, Value
 from quorate.language.values.universe import Universe
 
@@ -79,8 +79,10 @@ def _blocks(parts: Iterable[frozenset[Node]]) -> Blocks:
 class NodeSymmetry:
     """The interchangeable nodes of a spec, and its states up to renaming them."""
 
-    def __init__(self, ir: SpecIR, universe: Universe) -> None:
-        fixed = {sort for one in dependences(ir) if one.of_step for sort in one.sorts}
+    def __init__(self, ir: SpecIR, universe: Universe, claims: Iterable[Property] = ()) -> None:
+        units = {SpecUnit("property", claim.name) for claim in claims}
+        breaks = (one for one in dependences(ir) if one.of_step or one.unit in units)
+        fixed = {sort for one in breaks for sort in one.sorts}
         sorts = [s.name for s in ir.sorts if not s.ordered and s.name not in fixed]
         self.all = _blocks(frozenset(universe.nodes[sort]) for sort in sorts)
         self._nodes = [node for sort in sorts for node in universe.nodes[sort]]

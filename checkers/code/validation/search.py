@@ -64,14 +64,17 @@ class LogMatchSearch(LogStepper):
             self._cut_short = ""
 
     def _start(self) -> LogMatchPoint:
-        return LogMatchPoint(self.runs.start, self.steps.initial_states(), 0)
+        states = tuple(filter(self.claims.allow_start, self.steps.initial_states()))
+        return LogMatchPoint(self.runs.start, states, 0)
 
     @cached_property
     def independence(self) -> EventIndependence:
         """The analysis of events that commute."""
         actions = self.steps.actions
         universe = self.steps.universe
-        return EventIndependence(self.runs, actions, universe, self.growing, self.unlogged)
+        return EventIndependence(
+            self.runs, actions, universe, self.growing, self.unlogged, self.heeded
+        )
 
     def may_be_first(self, event: LogEvent, cut: Cut) -> bool:
         """See `EventIndependence`."""
@@ -79,7 +82,7 @@ class LogMatchSearch(LogStepper):
 
     def symmetry(self) -> NodeSymmetry:
         """The nodes that the spec treats alike."""
-        return NodeSymmetry(self.steps.ir, self.steps.universe)
+        return NodeSymmetry(self.steps.ir, self.steps.universe, self.heeded)
 
     def _in_depth(self) -> LogEvent | None:
         """Search depth-first, from the earliest position whose states are all known."""

@@ -10,30 +10,40 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from dataclasses import replace
 from functools import cache, cached_property
 
+from quorate.language.base.attributes import replaced
 from quorate.language.base.kinds import TrapKind
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.evaluation.traps import is_limit
 from quorate.language.ir.nodes import (
     Action,
+    Apply,
     Assign,
+    Binder,
     Change,
     Choose,
+    Comprehension,
+    Expr,
     Key,
     Mutate,
+    Property,
     Require,
     SpecIR,
     Stmt,
+    Var,
 )
-from quorate.language.ir.walk import rewritten
+from quorate.language.ir.walk import rewritten, state_read
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.language.values.universe import Universe
 
 from .expressions import ExpressionSourceWriter
 from .persistent import plain, shared
+from .prefixes import PassedPrefixes, sequences_tested
 
 Step = Callable[..., State | None]
 """From a state, the choices, and the parameters; None where a guard is false."""
+Predicate = Callable[[State, State | None], bool]
+"""From a state and, for a claim about steps, the next one."""
 
 
 class CompiledActions:
@@ -46,6 +56,7 @@ class CompiledActions:
         self.actions = {action.name: action for action in ir.actions}
         self.limit = ""  # why a step that CPython may complete was given up
         self._function = cache(lambda name: translate(self.actions[name], ir, universe))
+        self._predicates: dict[str, Predicate] = {}
         self._plain: dict[int, tuple[Value, Value]] = {}
 
     @cached_property
@@ -70,6 +81,18 @@ class CompiledActions:
             if id(value) not in self._plain:  # kept with its value, so that the id stays its own
                 self._plain[id(value)] = value, plain(value)
         return tuple(self._plain[id(value)][1] for value in state)
+
+    def holds(self, claim: Property, state: State, after: State | None) -> bool:
+        """The truth of a claim in a state, or on a step. Raises `Trapped`."""
+        if claim.name not in self._predicates:
+            writer = _ClaimSourceWriter(self.universe, _places(self.ir))
+            self._predicates[claim.name] = writer.function(claim)
+        return self._predicates[claim.name](state, after)
+
+    def places_read(self, claim: Property) -> frozenset[int]:
+        """The positions of the variables that a claim may read."""
+        places = _places(self.ir)
+        return frozenset(places[name] for name in state_read(claim.predicate))
 
     def taken(self, state: State, action: str, binding: Sequence[Value]) -> Iterator[Transition]:
         """The steps of an action with these parameters: one for each way through its choices."""
@@ -150,8 +173,46 @@ class _EmptyChoiceError(Exception):
 
 def translate(action: Action, ir: SpecIR, universe: Universe) -> Step:
     """The function of an action."""
-    places = {variable.name: n for n, variable in enumerate(ir.variables)}
-    return _ActionSourceWriter(universe, places).function(action)
+    return _ActionSourceWriter(universe, _places(ir)).function(action)
+
+
+def _places(ir: SpecIR) -> dict[str, int]:
+    return {variable.name: n for n, variable in enumerate(ir.variables)}
+
+
+class _ClaimSourceWriter(ExpressionSourceWriter):
+    """The predicate of a claim as Python source."""
+
+    def __init__(self, universe: Universe, places: Mapping[str, int]) -> None:
+        super().__init__(universe)
+        self._places = places
+        self._test: Comprehension | None = None  # the innermost one that is being written
+
+    def variable(self, expr: Var) -> str:
+        """Read a variable of the state, or of the next one."""
+        return f"{'after' if expr.after else 'state'}[{self._places[expr.name]}]"
+
+    def expr(self, expr: Expr) -> str:
+        """Translate an expression."""
+        with replaced(self, "_test", expr if isinstance(expr, Comprehension) else self._test):
+            return super().expr(expr)
+
+    def iterated(self, binder: Binder, scope: object) -> str:
+        """Iterate over a source, without the positions of sequences that have passed before."""
+        test = self._test
+        if not (test and binder is test.binders[-1] and (sequences := sequences_tested(test))):
+            return super().iterated(binder, scope)
+        assert isinstance(binder.source, Apply)
+        arguments = [self.expr(one) for one in (binder.source.args[1], *sequences)]
+        return f"{self.constant(PassedPrefixes())}.positions({', '.join(arguments)})"
+
+    def function(self, claim: Property) -> Predicate:
+        """The claim, compiled."""
+        result = self.expr(claim.predicate)
+        head = ["def holds(state, after):", *(f"    {name} = None" for name in self.locals)]
+        source = "\n".join([*head, *self.lines, f"    return {result}"])
+        exec(compile(source, f"<{claim.name}>", "exec"), self.constants)
+        return self.constants["holds"]  # type: ignore[no-any-return]
 
 
 class _ActionSourceWriter(ExpressionSourceWriter):

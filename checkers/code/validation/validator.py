@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import product
@@ -12,9 +12,11 @@ from quorate.harness.log_map import LogMap
 from quorate.language.declare.processes import expansion_of
 from quorate.language.instance import Instance
 from quorate.language.ir.capacity import is_open
-from quorate.language.ir.nodes import Action
+from quorate.language.ir.nodes import Action, Property
 from quorate.language.ir.types import cardinality
+from quorate.language.ir.walk import state_read
 from quorate.language.retries import growing as with_more_capacity
+from quorate.language.semantics import SAFETY
 from quorate.language.values.core import State
 from quorate.language.values.domains import values_of
 from quorate.language.values.universe import Universe
@@ -24,6 +26,7 @@ from quorate.support.omissions import Omission, OmissionKind, as_limits
 from quorate.support.results import Status, VerdictEnum
 
 from ...specs.assertions import require_start
+from .claims import BrokenClaims, LogClaims
 from .interpreted import InterpretedActions, InterpretedSearch
 from .log import UNLOGGED, CandidateAction, LogEvent, is_declared
 from .moves import ValidationLimits
@@ -41,7 +44,8 @@ FEW = 64
 class Verdict(VerdictEnum):
     """The verdict on a log.
 
-    VALID: the log of a run of the spec. INVALID: of none. INCONCLUSIVE: a limit ended the search.
+    VALID: the log of a run of the spec that keeps its claims. INVALID: of none. INCONCLUSIVE: a
+    limit ended the search.
     """
 
     VALID = "valid", Status.HOLDS
@@ -76,6 +80,8 @@ class Validation:
     ambiguous: tuple[str, ...] = ()
     """The guesses about values that have two readings."""
     guessed_roles: tuple[Omission, ...] = ()
+    broken: BrokenClaims | None = None
+    """Set if the spec can follow `stuck`, but each run that was found breaks a claim by then."""
 
     @property
     def omissions(self) -> tuple[Omission, ...]:
@@ -102,8 +108,11 @@ def validate(
     *,
     order: EventOrder | None = None,
     limits: ValidationLimits | None = None,
+    claims: Collection[str] | None = None,
 ) -> Validation:
     """Look for a run of the spec that the events (`read_log`) are the log of.
+
+    It has to keep the invariants and the properties of steps among `claims`, by default all.
 
     `order` orders events of different nodes. The default is the first of clocks, times and line
     order that all events have. Raises UsageError.
@@ -119,11 +128,12 @@ def validate(
         parts.setdefault(event.run, []).append(event)
     used = chosen(events, order)
     deadline = Deadline(limits.seconds)
+    kept = judged_claims(instance, claims)
     passed = 0
     unverified: set[str] = set()
     for part in parts.values():
         runs = PerNodeEvents(part, used)
-        found = _RunValidator(instance, part, log_map, runs, limits, deadline).validation()
+        found = _RunValidator(instance, part, log_map, runs, limits, deadline, kept).validation()
         passed += found.passed
         unverified.update(found.unverified)
         if found.verdict is not Verdict.VALID:
@@ -138,6 +148,12 @@ def validate(
     return replace(found, events=len(events), passed=passed, untold=untold)
 
 
+def judged_claims(instance: Instance, names: Collection[str] | None) -> tuple[Property, ...]:
+    """The claims that a log can break, among some or all."""
+    safety = (claim for claim in instance.ir.properties if claim.kind in SAFETY)
+    return tuple(claim for claim in safety if names is None or claim.name in names)
+
+
 @dataclass(frozen=True)
 class _RunValidator:
     """Validates the `events` of one run of the implementation."""
@@ -148,20 +164,50 @@ class _RunValidator:
     runs: PerNodeEvents
     limits: ValidationLimits
     deadline: Deadline
+    claims: tuple[Property, ...]
+    heeded: tuple[Property, ...] = ()
+    """The claims that no shortcut may overlook."""
 
     def validation(self) -> Validation:
         runs = self.runs
-        events = self.events
-        window = self.limits.window
         if (contradiction := runs.contradiction()) is not None:
             never, why = contradiction
             starts = self.instance.evaluator().initial_states()
             states = tuple(state for state in starts if isinstance(state, tuple))
             return Validation(
-                Verdict.INVALID, len(events), 0, states, runs.order, (), (), window, never,
-                (EventMismatch(why),),
+                Verdict.INVALID, len(self.events), 0, states, runs.order, (), (),
+                self.limits.window, never, (EventMismatch(why),),
             )  # fmt: skip
-        search, stuck, limit = self._searched(capacities(self.instance.ir, events))
+        first, claims = self._attempt()
+        if first.verdict is Verdict.VALID or not claims.refusing:
+            return first
+        unclaimed, _ = replace(self, claims=())._attempt()
+        if unclaimed.verdict is Verdict.INVALID:
+            return unclaimed
+        found, blamed = self._heeding(claims.refusing)
+        if found.verdict is Verdict.VALID:
+            return found
+        if found.verdict is Verdict.INVALID:
+            return replace(found, broken=blamed.broken(), reasons=())
+        undecided = replace(first, verdict=Verdict.INCONCLUSIVE, limit=found.limit)
+        if unclaimed.passed <= first.passed:
+            return undecided
+        return replace(undecided, broken=claims.broken(), reasons=())
+
+    def _heeding(self, names: frozenset[str]) -> tuple[Validation, LogClaims]:
+        """An attempt without the shortcuts that may leave out the only run that keeps a claim."""
+        found, claims = replace(self, heeded=judged_claims(self.instance, names))._attempt()
+        if found.verdict is Verdict.VALID or claims.refusing <= names:
+            return found, claims
+        return self._heeding(names | claims.refusing)
+
+    def _attempt(self) -> tuple[Validation, LogClaims]:
+        """The verdict of one search, and the claims as it has judged them."""
+        runs = self.runs
+        events = self.events
+        read = state_read(tuple(claim.predicate for claim in self.heeded))
+        rooms = capacities(self.instance.ir, events)
+        search, stuck, limit = self._searched({x: rooms[x] for x in rooms if x not in read})
         if stuck is not None and search.crowded:  # by what may have been lost
             search, stuck, limit = self._searched({})
         here = search.trail[-1]
@@ -176,7 +222,7 @@ class _RunValidator:
         mismatches: tuple[EventMismatch, ...] = ()
         with suppress(LimitReached):
             mismatches = () if stuck is None else reasons(search, states, stuck)
-        return Validation(
+        found = Validation(
             Verdict.INCONCLUSIVE if limit else Verdict.VALID if stuck is None else Verdict.INVALID,
             len(events),
             here.count,
@@ -184,13 +230,14 @@ class _RunValidator:
             runs.order,
             tuple(dict.fromkeys(one.action.name for one in search.unlogged)),
             (),
-            window,
+            self.limits.window,
             stuck,
             mismatches,
             limit,
             unused(events, runs.order),
             unverified=tuple(sorted(search.unverified)),
         )
+        return found, search.claims
 
     def _searched(
         self, growing: Mapping[str, float]
@@ -211,7 +258,10 @@ class _RunValidator:
         if not instance.compiled:
             hidden = tuple(CandidateAction(x, (None,) * len(x.parameters)) for x in wanted)
             listed = InterpretedActions(instance)
-            return InterpretedSearch(listed, self.runs, hidden, self.limits, deadline=self.deadline)
+            claims = LogClaims(listed, self.claims)
+            return InterpretedSearch(
+                listed, claims, self.runs, hidden, self.limits, deadline=self.deadline
+            )
         ir = keeping(instance.ir, growing)
         tried = tuple(action for action in wanted if not needless(action, growing))
         hidden = tuple(one for action in tried for one in _spelled(action, instance.universe))
@@ -221,7 +271,10 @@ class _RunValidator:
             full = tuple((place, size) for place, size in enumerate(sizes) if size < math.inf)
         unwinding = expansion_of(instance.spec or object).unwinding
         steps = CompiledActions(ir, instance.universe, unwinding)
-        return LogMatchSearch(steps, self.runs, hidden, self.limits, full, growing, self.deadline)
+        claims = LogClaims(steps, self.claims)
+        return LogMatchSearch(
+            steps, claims, self.runs, hidden, self.limits, full, growing, self.deadline, self.heeded
+        )
 
 
 def _is_up_to(event: LogEvent, last: LogEvent, runs: PerNodeEvents) -> bool:

@@ -67,13 +67,14 @@ def test_the_answer_as_json(quorate: Quorate, lease: list[str]) -> None:
     assert found["states"] == [{"owner": "client2", "holders": "{client2}"}]
 
 
-def test_a_valid_log_names_the_claims_as_not_checked(quorate: Quorate, lease: list[str]) -> None:
+def test_a_run_of_the_spec_that_breaks_a_claim_is_not_valid(
+    quorate: Quorate, lease: list[str]
+) -> None:
     words = ["validate", "lock.ndjson", *lease, "--flaw", "impatient", "--unlogged", "give_up"]
     ran = quorate(*words, "--json", "out.json")
     found = json.loads(Path("out.json").read_text())
-    assert (ran.status, found["doubts"]) == (0, [])
-    assert "exclusive" in ran.out.partition("not checked")[2]
-    assert "exclusive" in str(found["limits"])
+    assert (ran.status, found["broken_claims"], found["next"]["line"]) == (1, ["exclusive"], 4)
+    assert "breaks exclusive" in ran.out
 
 
 @pytest.mark.slow

@@ -40,7 +40,9 @@ def test_the_logs_of_a_cluster_are_valid_if_writes_are_fenced(logs, tmp_path):
 
 def test_writes_without_a_token_are_a_run_of_k01_only():
     assert validate(LOGS / "no-fencing.ndjson").exit_code == 1
-    assert validate(LOGS / "no-fencing.ndjson", "--flaw=no_fencing").exit_code == 0
+    flawed = validate(LOGS / "no-fencing.ndjson", "--flaw=no_fencing")
+    assert flawed.exit_code == 1
+    assert "every run that matches the log breaks" in flawed.output
 
 
 def test_etcd_tells_an_expired_waiter_that_it_has_the_lock():

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from random import Random
@@ -12,8 +12,9 @@ from typing import Any
 from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.types import NodeType, RecordType
+from quorate.language.semantics import SAFETY
 from quorate.language.values.core import State, Value
-from quorate.language.values.labels import Label
+from quorate.language.values.labels import Label, Trapped
 from quorate.tests.checkers.code.validation.parts import Part, part_of, whole
 from quorate.traces.itf.values import ValueCodec
 
@@ -40,6 +41,26 @@ class Twin:
 
     instance: Instance
     unlogged: frozenset[str]
+    claims: Collection[str] = ()
+
+    def keeps(self, before: State | None, state: State) -> bool:
+        """True if the claims hold in a state, and on the step to it."""
+        holds = evaluator(self.instance).holds
+        claims = (x for x in self.instance.ir.properties if x.name in self.claims)
+        try:
+            return all(
+                before is None or holds(claim.name, before, state)
+                if claim.kind.of_steps
+                else holds(claim.name, state)
+                for claim in claims
+                if claim.kind in SAFETY
+            )
+        except Trapped:
+            return False
+
+    def start(self) -> set[State]:
+        """The states that are possible before the first event."""
+        return self.closure([one for one in initial(self.instance) if self.keeps(None, one)])
 
     def names(self) -> list[str]:
         """The variables, in order."""
@@ -50,17 +71,19 @@ class Twin:
         found = set(states)
         todo = list(states)
         while todo:
-            for step in evaluator(self.instance).successors(todo.pop()):
+            state = todo.pop()
+            for step in evaluator(self.instance).successors(state):
                 target = step.target
-                unlogged = step.label.action in self.unlogged
-                if unlogged and isinstance(target, tuple) and target not in found:
+                if step.label.action not in self.unlogged or not isinstance(target, tuple):
+                    continue
+                if target not in found and self.keeps(state, target):
                     found.add(target)
                     todo.append(target)
         return found
 
     def passed(self, log: Sequence[Said]) -> tuple[int, set[State]]:
         """The length of the valid prefix of a log, and the states possible after it."""
-        possible = self.closure(evaluator(self.instance).initial_states())  # type: ignore[arg-type]
+        possible = self.start()
         for number, said in enumerate(log):
             after = self.after(possible, said)
             if not after:
@@ -77,11 +100,12 @@ class Twin:
             for step in evaluator(self.instance).successors(state)
             if isinstance(step.target, tuple) and said.means(step.label)
             if all(part.admits(step.target[places[name]]) for name, part in said.state.items())
+            if self.keeps(state, step.target)
         }
 
     def any_order(self, log: Sequence[Said]) -> bool:
         """True if the events match a run in some order that their clocks allow."""
-        todo = [(frozenset(range(len(log))), frozenset(self.closure(initial(self.instance))))]
+        todo = [(frozenset(range(len(log))), frozenset(self.start()))]
         seen = set(todo)
         while todo:
             rest, states = todo.pop()
