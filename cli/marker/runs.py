@@ -88,7 +88,7 @@ class TestProgram:
         self._error: BaseException | None = None
         self._is_cancelled = False
         self._tasks = loop._made
-        loop.unread = []
+        loop.warns_of_open_sockets = True
         loop.server_faults.is_in_fixture = True
         loop.scheduler.outcome = self._outcome
         if self._process != os.getpid():

@@ -233,10 +233,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self._timer_keys: dict[int, str] = {}
         self._logged: dict[DeterministicTask, set[CodeType]] = {}
         """The tasks whose exception was logged, each with the functions that did so."""
-        self.unread: list[AbortReason] | None = None
-        """If it is a list, exceptions that nobody retrieves go there and do not end the run."""
-        self.usual: set[str] | None = None
-        """If it is a set, that holds only for exceptions with these signatures."""
+        self.warns_of_open_sockets = False
+        """True if a socket that is freed while it is open gives a `ResourceWarning`."""
         self.on_error: Callable[[BaseException], None] | None = None
         """If it is set, it gets the exceptions that nobody handles, and the run goes on."""
         self.on_timer: Callable[[float], None] | None = None
@@ -554,12 +552,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
                 self.on_error(error)
                 return
             found = described_error(who, error, handled=handled)
-            found = replace(found, details=(*found.details, *self.missed_calls()))
-            is_usual = self.usual is None or found.signature in self.usual
-            if self.unread is None or handled or isinstance(error, AssertionError) or not is_usual:
-                self.scheduler.end(found)
-            else:
-                self.unread.append(found)
+            self.scheduler.end(replace(found, details=(*found.details, *self.missed_calls())))
 
     def stuck(self, blocked: list[Any] | None = None, who: str = "") -> None:
         """End a run in which everything waits. An exception is the likelier cause."""

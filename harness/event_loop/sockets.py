@@ -171,8 +171,8 @@ class SimulatedSocket(socket.socket):
         scheduler = self._end.network.scheduler
         is_open = self._end.fileno() >= 0
         self._real_close()
-        if is_open and here.scheduler is scheduler and scheduler.loop.unread is not None:
-            warnings.warn(f"unclosed {self!r}", ResourceWarning, stacklevel=2)  # for a test
+        if is_open and here.scheduler is scheduler and scheduler.loop.warns_of_open_sockets:
+            warnings.warn(f"unclosed {self!r}", ResourceWarning, stacklevel=2)
 
     def _escape(self, *_: Any) -> NoReturn:
         self._end.network.scheduler.escape("it needs a socket's real descriptor")

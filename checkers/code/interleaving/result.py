@@ -74,8 +74,6 @@ class SavedSchedule:
     schedule: Schedule
     patience: int
     hash_seed: str = field(default_factory=lambda: os.environ.get("PYTHONHASHSEED", ""))
-    usual: tuple[str, ...] = ()
-    """The exceptions that a test leaves unretrieved even without delays."""
     string_hash: int | None = field(default_factory=_string_hash)
     """The hash of a fixed string. It tells random seeds apart, and a seed that was set too late."""
 
@@ -91,7 +89,6 @@ class SavedSchedule:
     def document(self) -> dict[str, Any]:
         """The JSON object."""
         about: dict[str, Any] = {"format": FORMAT, "version": VERSION, "hash_seed": self.hash_seed}
-        about |= {"usual": list(self.usual)} if self.usual else {}
         if self.string_hash is not None:
             about["string_hash"] = self.string_hash
         return {**about, "patience": self.patience, "schedule": self.schedule.document()}
@@ -107,13 +104,10 @@ class SavedSchedule:
         seed = found.get("hash_seed")
         if type(patience) is not int or patience < 1 or type(seed) is not str:
             raise ValueError("`patience` must be a number of turns, and `hash_seed` a string")
-        if type(usual := found.get("usual", [])) is not list:
-            raise ValueError("`usual` must be a list")
         return cls(
             Schedule.read(found.get("schedule")),
             patience=patience,
             hash_seed=seed,
-            usual=tuple(map(str, usual)),
             string_hash=found.get("string_hash"),
         )
 

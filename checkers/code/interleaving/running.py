@@ -76,8 +76,6 @@ class ScheduledRun:
     """True if a thread's time-out of a second or more ran out, and delays made up half of it."""
     unfollowed: tuple[str, ...] = ()
     """The writes that a crash could not lose."""
-    unread: tuple[AbortReason, ...] = ()
-    """The exceptions that nobody retrieved, if the program has asked to go on after them."""
     outcome: Any = None
     """The value that the program has left in `Scheduler.outcome`."""
     processor_seconds: float = 0.0
@@ -165,14 +163,13 @@ def run(
     traced: bool = False,
     preemptive: bool = True,
     spin: float = math.inf,
-    usual: set[str] | None = None,
     blocking: float = BLOCKING,
     within: Observation = nullcontext,
 ) -> ScheduledRun:
     """Run a program as `asyncio.run` would. The process must be `intercepting`, and its own.
 
-    `patience` is in turns, `limit` in real seconds, `spin` and `blocking` as for `Alarm`, and
-    `usual` as in `SimulatedLoop`. The program runs `within` a context that is made of the loop.
+    `patience` is in turns, `limit` in real seconds, and `spin` and `blocking` as for `Alarm`.
+    The program runs `within` a context that is made of the loop.
     """
     began = time.perf_counter()
     used = time.process_time()
@@ -183,7 +180,6 @@ def run(
     alarm = Alarm(loop, limit, spin, table, blocking)
     if isinstance(chooser, RandomDelayChooser):
         chooser.loop = loop
-    loop.usual = usual
     random.seed(scheduler.seed)
     is_cut_short = False
     chance = random.getstate()
@@ -233,7 +229,6 @@ def run(
         >= loop.threads.expired,
         unfollowed=tuple(loop.files.omissions()),
         untried=tuple(_untried(loop, has_returned=ending is None and not is_cut_short)),
-        unread=tuple(loop.unread or ()),
         outcome=scheduler.outcome,
         processor_seconds=time.process_time() - used,
         is_trivial=scheduler.is_trivial,

@@ -201,8 +201,6 @@ class _ScheduleSearch:
         self.shrinking = max(TIME_LIMIT, self.time_limit) if self.share is None else self.share
         self.is_alone = outside.current_record() is None
         """False within a campaign, which reports by itself where the code has reached outside."""
-        self.usual: set[str] | None = None
-        """The signatures of the exceptions that nobody retrieves even without delays."""
 
     # -- runs --------------------------------------------------------------------------------------
 
@@ -223,7 +221,6 @@ class _ScheduleSearch:
             preemptive=self.preemptive,
             spin=self.spin + _RECORDING if within else self.spin,
             within=within or nullcontext,
-            usual=self.usual,
             blocking=BLOCKING + 2 * self.first.seconds,
         )
         gc.collect(0)
@@ -239,10 +236,7 @@ class _ScheduleSearch:
     def _plain_run(self) -> ScheduledRun:
         """Make the run without delays, by which the others are judged."""
         first = self.first = self._fresh(self.plain, watched=self.is_alone)
-        self.usual = {reason.signature for reason in first.unread}
         self.spin = _SPIN + 4 * first.processor_seconds
-        for distinct in {reason.signature: reason for reason in first.unread}.values():
-            self.tally.omissions[OmissionKind.UNREAD_EXCEPTION.of(distinct.text)] = 0
         return first
 
     def _apart(self, work: Callable[[], T], seconds: float, *, loud: bool = False) -> T:
@@ -628,7 +622,6 @@ class _ScheduleSearch:
         """Run a saved schedule, once with the program's output."""
         self.patience = saved.patience
         self.spin = _SPIN
-        self.usual = set(saved.usual)
         once = self._fresh(saved.schedule, traced=True, loud=True)
         if once.ending is not None and once.ending.kind not in _FAILURES:
             return Interleaving(obstacle=once.ending)
@@ -675,12 +668,9 @@ class _ScheduleSearch:
             omissions = [omission for omission in omissions if omission.kind not in _ONLY_OF_A_PASS]
         if self.shared[1] and failure is None:
             omissions.append(INTERRUPTION)
-        usual = tuple(sorted(self.usual or ()))
         return Interleaving(
             failure=failure,
-            saved=SavedSchedule(failure.schedule, int(self.patience), usual=usual)
-            if failure
-            else None,
+            saved=SavedSchedule(failure.schedule, int(self.patience)) if failure else None,
             obstacle=obstacle,
             schedules=tally.runs,
             different=len(tally.digests),

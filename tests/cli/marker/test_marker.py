@@ -55,7 +55,7 @@ PLAIN = (
     "\nfailed: the teardown of test_race_in_teardown_error raised AssertionError",
     "\nthe failure needs only this\n",
     "\nnot scheduled: it starts a subprocess (test_it.py:",
-    "doubt: even without delays, _fails#1 raised KeyError",
+    "_fails#1 raised KeyError",
     "the marker interleave takes only",
     "unknown library 'no_such_library'",
     "the file was not synced",

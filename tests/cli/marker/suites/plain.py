@@ -110,8 +110,16 @@ class TestCase(unittest.IsolatedAsyncioTestCase):
 
 
 @once
-async def test_unread_exception_passed():
+async def test_unread_exception_failed():
     await programs.unretrieved()
+
+
+@once
+async def test_read_exception_passed():
+    async def fails():
+        raise KeyError
+
+    await asyncio.gather(fails(), return_exceptions=True)
 
 
 @once
