@@ -39,7 +39,7 @@ RATE_TABLES = ("rates", "choices", "counters", "dependencies", "bounds")
 DEADLOCK = "deadlock"
 """The name under which the absence of deadlocks is asked for among the properties."""
 
-_OF_MODULES = ("kinds", "actors", "data", "module_path", "grow", "cfg", "view", "deadlock")
+_OF_MODULES = ("kinds", "actors", "data", "module_path", "grow", "cfg", "view")
 _OF_CLASSES = (
     "flaws",
     "flawed",
@@ -282,7 +282,8 @@ class InstanceEntry:
     view: bool = True
     """If false, the `VIEW` of that configuration is ignored."""
     deadlock: bool | None = None
-    """Turns the check for deadlock of a TLA+ module on or off, in place of `CHECK_DEADLOCK`."""
+    """Turns the check for deadlock on or off. Unless `properties` is given, it is on for a class
+    with a `@process`, and a TLA+ module follows `CHECK_DEADLOCK`."""
     reduce: bool = False
     """Search with `--reduce`; the counts are then those of the reduced search."""
 

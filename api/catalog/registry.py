@@ -88,6 +88,9 @@ class ClassModel(AnyModel):
         is_python=True,
         start="@start",
         no_symmetry="the spec runs under CPython",
+        allowing_deadlock=(
+            "if processes may wait for ever, --no-deadlock, or deadlock = false in the instance",
+        ),
     )
 
     def __init__(
@@ -124,6 +127,11 @@ class ClassModel(AnyModel):
     def processes(self) -> ProcessExpansion:
         """See `Model`."""
         return expansion_of(self.flawed)
+
+    @property
+    def checks_deadlock(self) -> bool:
+        """True for a spec with processes, whose end can be told from a deadlock."""
+        return bool(self.processes.tables)
 
     @property
     def fault_steps(self) -> dict[str, set[str]]:

@@ -71,10 +71,10 @@ def run(
         deadline = Deadline(0)
         result = _unanswered(engine, model, settings, Stop.of(cancelled))
     _require_start(model, result)
+    if engine not in (EXPLORE, PYTHON) and (instance.is_translatable or model.checks_deadlock):
+        is_left = settings.deadlock and DEADLOCK not in result.properties
+        result = with_whole_configuration(result, deadlock=is_left)
     if instance.is_translatable:
-        if engine not in (EXPLORE, PYTHON):
-            is_left = settings.deadlock and DEADLOCK not in result.properties
-            result = with_whole_configuration(result, deadlock=is_left)
         seconds = limits.within(deadline).time_limit
         result = within_specification(result, instance, seconds)
         result = without_excluded_runs(result, instance, seconds)

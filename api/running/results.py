@@ -199,7 +199,7 @@ def _inference(
 
 
 def _deadlock_switches(model: Model, settings: CheckSettings, result: CheckResult) -> list[str]:
-    """The ways to allow a deadlock of a module, unless the command has asked for that check."""
+    """The ways to allow a deadlock, unless the command has asked for that check."""
     is_asked = settings.given.deadlock or DEADLOCK in settings.given.properties
     is_found = any(violation.property == DEADLOCK for violation in result.violations)
     return list(model.language.allowing_deadlock) if is_found and not is_asked else []

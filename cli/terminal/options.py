@@ -189,7 +189,7 @@ SetOption = Annotated[
 FlawOption = Annotated[list[str] | None, text_option("NAME", "Switch on a known flaw.")]
 _PROPERTY = "Claim to check, or `deadlock`. Default: the instance's; without a manifest, all."
 PropertyOption = Annotated[list[str] | None, text_option("NAME", _PROPERTY, "--property")]
-_DEADLOCK = "Look for deadlocks. Default: as the instance or a TLA+ configuration says."
+_DEADLOCK = "Look for deadlocks. Default: on with a @process; else as an instance or a .cfg says."
 DeadlockOption = Annotated[bool | None, typer.Option("--deadlock/--no-deadlock", help=_DEADLOCK)]
 WorkersOption = Annotated[int, int_option("Number of parallel workers.", most=64)]
 JobsOption = Annotated[int | None, int_option("Number of parallel jobs.", most=64)]
