@@ -11,7 +11,8 @@ from quorate.support.suggestions import brief, unknown
 
 from ..guarantees import NetworkGuarantee
 
-ANSWERS = ("register", "counter", "spec")
+UNJUDGED = "none"
+ANSWERS = ("register", "counter", "spec", UNJUDGED)
 _NEEDS = {guarantee.name.lower(): guarantee for guarantee in NetworkGuarantee}
 
 
@@ -37,7 +38,8 @@ class NodeOptions:
     fresh: tuple[str, ...] = ()
     """The node sets that only name payloads, so that each request can have a new member."""
     answers: str | None = None
-    """The model of the answers: `register`, `counter` or `spec`. By default, none is checked."""
+    """The model of the answers: `register`, `counter`, `spec`, or `none` to judge none. The default
+    is `spec` if a request of the spec returns a result."""
     needs: tuple[str, ...] = ()
     """The guarantees of the network: `order`, `no_copies`, `no_loss` and `bounded_delay`."""
     connections: bool = False
@@ -46,8 +48,9 @@ class NodeOptions:
     """True if safety depends on clocks that run at the same rate."""
     restarts: bool | None = None
     """True to crash and restart all hosts, and False for none. By default, as the spec does."""
-    power_loss: bool = False
-    """True if a `SocketNode` or a program loses unsynced writes in a crash, unlike `kill -9`."""
+    power_loss: bool | None = None
+    """False if a crash is only `kill -9`. By default, a `SocketNode` or a program also loses
+    unsynced writes."""
     failing_writes: bool = False
     """True to let a write or a sync fail. The node may stop then, but must not acknowledge."""
     lasting_partitions: bool = False
@@ -110,6 +113,16 @@ class NodeOptions:
         """True if clients also send requests with the action `read`."""
         return self.answers in ("register", "counter")
 
+    @property
+    def judges_answers(self) -> bool:
+        """True if the clients' history is judged."""
+        return self.answers not in (None, UNJUDGED)
+
+    @property
+    def cuts_power(self) -> bool:
+        """True if a crash loses unsynced writes."""
+        return self.power_loss is not False
+
     def updated(self, given: Mapping[str, object]) -> NodeOptions:
         """These options with some of them replaced; `skip` only grows. Raises UsageError."""
         changes = {name: _checked(name, value) for name, value in given.items()}
@@ -134,8 +147,10 @@ def _checked(name: str, value: Any) -> Any:
         case _ if name in _SWITCHES:
             fits = isinstance(value, bool)
             wanted = "true or false"
+        case "answers" if value is None:
+            return UNJUDGED
         case "answers":
-            fits = value is None or value in ANSWERS
+            fits = value in ANSWERS
             wanted = "one of " + ", ".join(ANSWERS)
         case "tick" | "timeout":
             fits = value is None or (type(value) in (int, float) and 0 < value < 1e9)

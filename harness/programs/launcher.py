@@ -118,7 +118,8 @@ class Launcher:
         """True once a node has used its folder."""
         self.file_doubts: dict[Omission, None] = {}
         """The things that the crashes of nodes could not imitate."""
-        self._is_unwatchable = False
+        self.unwatchable: Omission | None = None
+        """The doubt about the nodes' files, if they cannot be watched."""
         self._build = build
         self._greeting = greeting
         self._owner = os.getpid()
@@ -158,15 +159,14 @@ class Launcher:
 
     def take_for_nodes(self, *, watched: bool) -> Channel:
         """The same, but with a doubt in place of Unwatchable."""
-        if watched and not self._is_unwatchable:
+        if watched and self.unwatchable is None:
             from .watching.calls import Unwatchable
 
             try:
                 return self.take(watched=True)
             except Unwatchable as reason:
-                self._is_unwatchable = True
                 doubt = Variant.UNFOLLOWED_WRITE.of(f"none can be watched, as {reason}")
-                self.file_doubts[replace(doubt, own_remedy=ON_LINUX)] = None
+                self.unwatchable = replace(doubt, own_remedy=ON_LINUX)
         return self.take()
 
     def _watched(self) -> Channel:

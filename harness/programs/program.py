@@ -40,6 +40,8 @@ class Program(NodeSystem, ExternalAdapter):
     whose start may take as long as a build.
     """
 
+    has_files = True
+
     def __init__(
         self,
         command: CommandLine,
@@ -114,6 +116,7 @@ class Program(NodeSystem, ExternalAdapter):
         """See `NodeSystem`."""
         found = list(self._launcher.file_doubts)
         if self._launcher.has_files:
+            found += filter(None, [self._launcher.unwatchable])
             order = OmissionKind.OUT_OF_SCOPE.of("the order of syncs and sends within one event")
             found.append(order if power_loss else OmissionKind.NO_POWER_LOSS.of())
         return found

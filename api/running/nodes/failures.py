@@ -12,6 +12,7 @@ from pathlib import Path
 from quorate.checkers.code.nodes.repeating import states_of
 from quorate.checkers.code.nodes.results import FailureKind, NodeFailure
 from quorate.checkers.code.nodes.tester import NodeTester
+from quorate.harness.nodes.events import EventKind
 from quorate.harness.nodes.last_lines import last_lines
 from quorate.reports.summaries import NodeFailureSummary
 from quorate.support.errors import UsageError, abridged
@@ -67,7 +68,7 @@ def summarised(
         meta = replace(meta, property=failure.name, property_kind="step" if read[1:] else "always")
         if culprit := tester.monitor.semantics.culprit(failure.name, read):
             read = [{x: state[x] for x in state if x in culprit.variables} for state in read]
-    saved = SavedFailure(failure.name, failure.schedule, failure.repeats)
+    saved = SavedFailure(failure.name, failure.schedule, failure.repeats, tester.options.cuts_power)
     encoded = encode_failure(drawn(failure, read, meta), saved)
     summary = NodeFailureSummary(
         kind=failure.kind,
@@ -147,8 +148,9 @@ def _details(
     yield from lines[1:] if failure.kind is FailureKind.PANIC else lines
     if failure.kind is FailureKind.ANSWERS and not tester.options.is_timed:
         yield "the nodes' clocks can drift apart: if reads rely on them, set the option `leases`"
-    if tester.options.power_loss:
-        yield "crashes lose unsynced writes, since the option `power_loss` is set"
+    has_crash = any(step.cut or step.kind is EventKind.CRASH for step in failure.schedule.steps)
+    if has_crash and tester.system.has_files and tester.options.cuts_power:
+        yield "a crash loses unsynced writes, unless the nodes' option `power_loss` is false"
     if links := ", ".join(f"{sender} to {to}" for sender, to in failure.schedule.severed):
         yield f"these links stay cut, since the option `lasting_partitions` is set: {links}"
     if any(recorded.event.failing_write for recorded in failure.history):

@@ -2,7 +2,8 @@
 
 The key `nodes` there has the `version`, the name of the `failure`, whether it always `repeats`, the
 `seed` of the nodes, and the `steps`. If `settles` is true, a time without faults follows them.
-Files of earlier releases lack `orders_connections`, which `NodeSchedule` explains.
+Files of earlier releases lack `orders_connections`, which `NodeSchedule` explains, and
+`power_loss`, which is the default of that option when the failure is repeated.
 
 Each step has a `kind`, a `node`, a `serial` and the time `at`. A delivery has its `peer`, the
 `origin` of the message, and `again` if a copy stays. `request` is a request, `cut` a crash inside
@@ -34,6 +35,7 @@ class SavedFailure(NamedTuple):
     name: str
     schedule: NodeSchedule
     repeats: bool
+    power_loss: bool
 
 
 def encode_failure(trace: Trace, saved: SavedFailure) -> dict[str, Json]:
@@ -51,6 +53,7 @@ def encode_failure(trace: Trace, saved: SavedFailure) -> dict[str, Json]:
         "version": _version(saved.schedule),
         "failure": saved.name,
         "repeats": saved.repeats,
+        "power_loss": saved.power_loss,
         "seed": saved.schedule.seed,
         "settles": saved.schedule.settles,
         "orders_connections": saved.schedule.orders_connections,
@@ -97,7 +100,8 @@ def decode_failure(document: ItfDocument) -> SavedFailure:
         orders_connections=_switch(item, "orders_connections", where),
         severed=_links(item.get("severed", []), f"{where}, severed"),
     )
-    return SavedFailure(name, schedule, _switch(item, "repeats", where))
+    repeats = _switch(item, "repeats", where)
+    return SavedFailure(name, schedule, repeats, _switch(item, "power_loss", where))
 
 
 def _step(found: Json, where: str) -> NodeStep:

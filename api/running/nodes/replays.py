@@ -226,6 +226,8 @@ def _outcome(document: ItfDocument, report: NodeReport, *, has_all_nodes: bool) 
 def _repeated(document: ItfDocument, plan: ClusterPlan) -> NodeReplay:
     saved = decode_failure(document)
     steps = saved.schedule.steps
+    if plan.options.power_loss is None:
+        plan = replace(plan, options=replace(plan.options, power_loss=saved.power_loss))
     with plan.tester() as tester:
         for step in steps:
             if step.node not in tester.layout.hosts:
@@ -240,7 +242,7 @@ def _repeated(document: ItfDocument, plan: ClusterPlan) -> NodeReplay:
     elif saved.schedule.settles:
         is_judged = result.coverage.is_progress_judged and result.settled > 0
     else:
-        is_judged = saved.name != LINEARIZABLE or tester.options.answers is not None
+        is_judged = saved.name != LINEARIZABLE or tester.options.judges_answers
     if not is_judged:
         return _undecided(document, report, f"{saved.name} could not be judged this time", led)
     if not (result.is_deterministic and saved.repeats):

@@ -40,7 +40,7 @@ _COMPACTED_UNSEEN = (
 
 _FOR_FAILING_WRITES = (
     "let nodes restart, and have them write with `store` or to their folder; a program needs files "
-    "and the option `power_loss`"
+    "and crashes that cut the power"
 )
 _FOR_LASTING_PARTITIONS = "give the spec a rule of progress, and the campaign more runs"
 
@@ -218,7 +218,7 @@ def _of_runs(result: NodeResult, tester: NodeTester) -> Iterator[Omission]:
         yield INTERRUPTION
     if result.is_late:
         yield Variant.CUT_SHORT.of(f"after {counted(result.runs, 'run')}")
-    if options.answers is None:
+    if not options.judges_answers:
         yield OmissionKind.UNCHECKED_ANSWERS.of()
     elif result.undecided_histories:
         runs = counted(result.undecided_histories, "run")

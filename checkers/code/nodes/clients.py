@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from random import Random
 from typing import Any
 
@@ -26,6 +27,19 @@ _ADMINISTRATIVE_SHARES = (0.15, 0.4, 0.8)  # of the other requests; each run has
 _DRAWS = 12  # for a request that the spec permits
 
 
+def with_answers_of(semantics: ObservableSemantics, options: NodeOptions) -> NodeOptions:
+    """The options with the spec as the model of answers, if it has results and they name none."""
+    if options.answers is None and any(map(semantics.returns, _requests(semantics, options))):
+        return replace(options, answers="spec")
+    return options
+
+
+def _requests(semantics: ObservableSemantics, options: NodeOptions) -> Sequence[str]:
+    if options.requests is not None:
+        return options.requests
+    return [name for name, kind in semantics.actions.items() if kind is Kind.REQUEST]
+
+
 class Workload:
     """Makes the spec's requests. Those that are `impossible` have a parameter without values."""
 
@@ -37,7 +51,6 @@ class Workload:
         permits: Callable[[str, Mapping[str, object]], bool] = lambda *_: True,
     ) -> None:
         """Raises UsageError."""
-        marked = [name for name, kind in semantics.actions.items() if kind is Kind.REQUEST]
         self._node_sets = semantics.node_sets
         self._options = options
         self._permits = permits
@@ -47,7 +60,7 @@ class Workload:
             for action in getattr(options, option) or ():
                 if action not in semantics.actions:
                     raise unknown(f"action in `{option}`", action, list(semantics.actions))
-        requests = marked if options.requests is None else options.requests
+        requests = _requests(semantics, options)
         self._domains = {action: dict(semantics.argument_values(action)) for action in requests}
         self.actions = [name for name, domains in self._domains.items() if all(domains.values())]
         self.impossible = tuple(name for name in self._domains if name not in self.actions)

@@ -349,7 +349,7 @@ class NodeSearch:
         result.coverage = tester.monitor.coverage()
         result.has_changed = bool(tester.monitor.cluster.ever_changed)
         result.unretrieved = tester.system.unretrieved()
-        result.omissions = tuple(tester.system.file_omissions(power_loss=tester.options.power_loss))
+        result.omissions = tuple(tester.system.file_omissions(power_loss=tester.options.cuts_power))
         result.never_permitted = tester.workload.forbidden
         result.limits_crashes = tester.limits_crashes
         result.never_crashed = tuple(x for x in tester.layout.hosts if x not in tester.crashing)

@@ -27,7 +27,7 @@ from quorate.traces.trace import stored
 
 from .claims import ClaimMonitor
 from .claims.half_done import HalfDoneStates
-from .clients import Workload
+from .clients import Workload, with_answers_of
 from .layout import ClusterLayout
 from .partitions import LastingPartitions
 from .results import FailureKind, NodeResult
@@ -72,6 +72,7 @@ class NodeTester:
             self._databases = WriteWatch()
             self.options = options.updated(system.options())
             semantics = for_nodes(instance, self.options.node_sets)
+            self.options = with_answers_of(semantics, self.options)
             self._answering = instance.answering_class() if self.options.answers == "spec" else None
             self.layout = ClusterLayout(semantics, self.options)
             self.crashing = self.layout.fault_targets(Kind.CRASH)
@@ -224,7 +225,7 @@ class NodeTester:
         self, run: NodeRun, result: NodeResult, deadline: Deadline
     ) -> Violation | None:
         """Give the clients' history to the history checker."""
-        if self.options.answers is None:
+        if not self.options.judges_answers:
             return None
         from ...result import Verdict
         from ..histories.check import judge_history, model_of

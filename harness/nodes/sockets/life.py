@@ -177,7 +177,7 @@ class NodeLife:
             if not (crashes or self._is_over):
                 self._report()
         self._raise_mistake()
-        if self._run.files.disk.unsynced and not self._setup.options.power_loss:
+        if self._run.files.disk.unsynced and not self._setup.options.cuts_power:
             self._run.files.disk.settle(lambda _: True)  # Each write looks at all unsynced ones.
         has_stopped = self._has_failed_write and event.kind is EventKind.CRASH
         if (crashes and not self._is_over) or has_stopped:
@@ -343,7 +343,7 @@ class NodeLife:
         with unscheduled():
             self._run.hosts.crash(self._host)
             self._stop()
-            if self._setup.options.power_loss:
+            if self._setup.options.cuts_power:
                 kept = self._event.cut.kept if self._event.cut else 0
                 exposed = files.exposed(lambda _: True)
                 losses = tuple(ScheduleDecision(change.key, FORGET) for change in exposed[kept:])

@@ -1,11 +1,13 @@
 """The faults that the user asks for: writes that fail, and partitions that last."""
 
+import json
 import sys
 from pathlib import Path
 
 import pytest
 
 from quorate.harness.nodes import simulator
+from quorate.tests.api.running.nodes.conftest import extend_manifest
 
 
 @pytest.fixture(autouse=True)
@@ -74,3 +76,32 @@ def test_a_connected_majority_has_to_make_progress(project):
 def test_two_nodes_have_no_majority_to_spare(project):
     ran = conform(project, "faults.py:AsksMajority", 2)
     assert (ran.status, "no node set has three hosts" in ran.err) == (2, True)
+
+
+@pytest.mark.slow
+def test_a_crash_cuts_the_power_except_in_a_run_that_was_saved_without(project):
+    def replayed():
+        return project("replay", file, "--against", "faults.py:NeverSyncs").status
+
+    failure = conform(project, "faults.py:NeverSyncs", 1).json["failures"][0]
+    assert "a crash loses unsynced writes" in " ".join(failure["details"])
+    file = Path(failure["trace"])
+    assert replayed() == 1
+    saved = json.loads(file.read_text())
+    del saved["#meta"]["nodes"]["power_loss"]
+    file.write_text(json.dumps(saved))
+    assert replayed() == 0
+    extend_manifest("power_loss = false")
+    assert conform(project, "faults.py:NeverSyncs", 1, runs=4).status == 0
+
+
+@pytest.mark.slow
+def test_answers_are_judged_if_the_requests_of_the_spec_have_results(project):
+    spec = Path("tally.py").read_text().replace("server: Node) -> None", "server: Node) -> int", 1)
+    Path("tally.py").write_text(spec.replace("+= 1\n", "+= 1\n        return self.count[server]\n"))
+    (failure,) = conform(project, "faults.py:Miscounts", 1, runs=4).json["failures"]
+    assert failure["kind"] == "answers"
+    right = conform(project, "faults.py:CountsAloud", 1, runs=4)
+    assert (right.status, right.json["answers"] > 0) == (0, True), right
+    extend_manifest('answers = "none"')
+    assert conform(project, "faults.py:Miscounts", 1, runs=4).status == 0

@@ -10,7 +10,7 @@ from quorate.harness.nodes import Compacted, NotDurable, SocketNode
 class Server(SocketNode):
     """One life of a node. Quorate controls its sockets, timers and files."""
 
-    options: ClassVar = {"answers": "register", "power_loss": True}
+    options: ClassVar = {"answers": "register"}
 
     async def start(self):
         """1. Start a node, or restart it from its files."""

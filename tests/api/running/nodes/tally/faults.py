@@ -48,7 +48,7 @@ class NeverWrites(Stops):
 
 
 class StopsWithFiles(SocketNode):
-    options: ClassVar = {**ONE_COUNTER, "power_loss": True, "slow_work": False}
+    options: ClassVar = {**ONE_COUNTER, "slow_work": False}
     request = Stops.request
     state = Stops.state
 
@@ -143,3 +143,23 @@ class SharesAFile(Right):
         super().timeout(timer)
         if str(os.getpid()) != os.environ["ONLY_PROCESS"]:
             raise RuntimeError("in use")
+
+
+class NeverSyncs(StopsWithFiles):
+    options: ClassVar = {"answers": "counter", "slow_work": False}
+
+    def sync(self):
+        pass
+
+
+class CountsAloud(Stops):
+    """Answers with its count, and says nothing of `answers`."""
+
+    options: ClassVar = {}
+
+
+class Miscounts(CountsAloud):
+    def request(self, request):
+        self.count += 1
+        self.save(self.count)
+        request.answer(self.count + 1)

@@ -16,7 +16,7 @@ def sync(folder):
 for event in map(json.loads, sys.stdin):
     answer = {}
     if event["type"] == "hello":
-        options = {"answers": "counter", "failing_writes": True, "power_loss": True}
+        options = {"answers": "counter", "failing_writes": True}
         answer = {"version": 1, "mode": "nodes", "options": options}
     elif event["type"] == "start":
         folder = event["folder"]
