@@ -113,6 +113,9 @@ class UnguardedSemantics(ObservableSemantics, Protocol):
     def machine(self) -> Machine:
         """The machine. Many questions are answered faster within its `entered`."""
 
+    def guard_texts(self, action: str) -> list[str]:
+        """The texts that the guards of an action may have, and perhaps more; none if not known."""
+
     def unguarded_steps(
         self, action: str, state: State, known: Collection[Label]
     ) -> list[UnguardedStep]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import inspect
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from enum import Enum
@@ -19,7 +20,7 @@ from ..base.source_maps import original_line
 from ..cpython.arguments import Binding
 from ..cpython.machine import SpecMachine
 from ..declare.late_guards import conjuncts, names_read
-from ..declare.members import DeclarationError
+from ..declare.members import DeclarationError, spec_classes
 from ..guards import DropRule, Guard, UnguardedStep
 from ..machine import MachineStep
 from ..values.core import Node, State, Value
@@ -46,6 +47,18 @@ class UnguardedClass(ObservableClass):
         self._action = ""
         self._bindings = cache(self._bindings_of)
         self._conjuncts: dict[tuple[str, CodeType, int], list[_Conjunct]] = {}
+
+    def guard_texts(self, action: str) -> list[str]:
+        """See `UnguardedSemantics`. These are the guards in the files of the spec's classes."""
+        classes = spec_classes(self.machine.program.spec)
+        members = (member for cls in classes for member in vars(cls).values())
+        texts: list[str] = []
+        for path in sorted({x.__code__.co_filename for x in members if inspect.isfunction(x)}):
+            source, nodes = _parsed(path)
+            calls = (node for node in nodes if isinstance(node, ast.Call) and node.args)
+            calls = (x for x in calls if ast.unparse(x.func).endswith(("require", "choose")))
+            texts += (_text(source, part) for call in calls for part in _conditions(call, nodes))
+        return texts
 
     def unguarded_steps(
         self, action: str, state: State, known: Collection[Label]
@@ -90,12 +103,7 @@ class UnguardedClass(ObservableClass):
     def _read(self, frame: FrameType) -> Iterator[_Conjunct]:
         path = frame.f_code.co_filename
         place = SourceLine(*original_line(path, frame.f_lineno))
-        try:
-            source = read_source(path)
-            nodes = syntax_nodes(syntax_tree(path, source))
-        except (OSError, SyntaxError, ValueError):
-            source = ""
-            nodes = ()
+        source, nodes = _parsed(path)
         call = _call_at(nodes, frame)
         if call is None:
             text = f"the guard in line {place.line}"
@@ -105,12 +113,11 @@ class UnguardedClass(ObservableClass):
             return
         parts = _conditions(call, nodes)
         for part in parts:
-            written = ast.get_source_segment(source, part) or ast.unparse(part)
             named = self._named_in(part)
             reads = named or self._behind(part, _function_around(nodes, call))
             guard = Guard(
                 action=self._action,
-                text=" ".join(written.split()),
+                text=_text(source, part),
                 place=place,
                 reads=reads,
                 is_negation=_is_negation(part),
@@ -144,6 +151,19 @@ class UnguardedClass(ObservableClass):
                 found |= self._named_in(source[1])
                 names |= _names(source[1])
         return frozenset(found)
+
+
+def _parsed(path: str) -> tuple[str, tuple[ast.AST, ...]]:
+    """The text of a file and its nodes; nothing if it cannot be read."""
+    try:
+        source = read_source(path)
+        return source, syntax_nodes(syntax_tree(path, source))
+    except (OSError, SyntaxError, ValueError):
+        return "", ()
+
+
+def _text(source: str, guard: ast.expr) -> str:
+    return " ".join((ast.get_source_segment(source, guard) or ast.unparse(guard)).split())
 
 
 def _options(known: Collection[Label], earlier: Sequence[Value]) -> list[Value]:

@@ -52,6 +52,10 @@ class UnguardedModule(ObservableModule):
         self._function = cache(lambda own: evaluator.steps(copied(own.body), own.names))
 
     @deep_stack()
+    def guard_texts(self, action: str) -> list[str]:
+        """See `UnguardedSemantics`."""
+        return [guard.text for guard in self._rewritten(self._actions[action]).guards]
+
     def unguarded_steps(
         self, action: str, state: State, known: Collection[Label]
     ) -> list[UnguardedStep]:

@@ -16,6 +16,7 @@ from ...stages import CampaignStage
 from ..campaign_work import CampaignWork, Search, Turn
 from ..result import Conformance, DivergenceGroup
 from ..tested_guards import GuardVerdict, combined
+from .misspelt import require_trusted_guards
 from .record import GuardCoverage
 from .tester import GuardTester
 
@@ -67,9 +68,10 @@ class GuardSearch(Search):
         if steps:
             used = {guard.name for guard in guards if guard.verdict is GuardVerdict.ASSUMED}
             entries = Assumptions.of(work.adapter).entries
-            written = (entry.name for entry in entries if isinstance(entry.action, str))
-            unused = (f"`{name}`" for name in written if name not in used)
-            omissions += OmissionKind.UNUSED_ASSUMPTION.each(unused)
+            unused = [x for x in entries if isinstance(x.action, str) and x.name not in used]
+            if all(search.is_done for search in searches):
+                require_trusted_guards(unused, searches[0].start.instance)
+            omissions += OmissionKind.UNUSED_ASSUMPTION.each(f"`{x.name}`" for x in unused)
         doubted = list(result.doubted)
         for search in searches:
             known = [group.guard.names for group in doubted if group.guard]

@@ -31,6 +31,7 @@ from quorate.language import (
     timeout,
 )
 from quorate.models.environment import UnorderedNetwork
+from quorate.support.errors import UsageError
 from quorate.tests.cli.conftest import own_imports, quorate
 
 __all__ = ["own_imports", "quorate"]
@@ -242,11 +243,13 @@ def test_an_adapter_that_fails_on_a_forbidden_step_is_a_doubt():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("entry", ["trin", "trim: segment in self.shiped"])
-def test_a_misspelt_assumption_is_named(entry):
-    result = run(Careless, trusted=[entry])
-    assert verdicts(result) == {SHIPPED: "missing"}
-    assert result.remarks == (f"declarations that match no guard or action: `{entry}`",)
+@pytest.mark.parametrize(
+    ("entry", "meant"),
+    [("trin", "trim"), ("trim: segment in self.shiped", "segment in self.shipped")],
+)
+def test_a_misspelt_assumption_is_refused(entry, meant):
+    with pytest.raises(UsageError, match=f"in `trusted`\n  did you mean '{meant}'"):
+        run(Careless, trusted=[entry])
 
 
 def test_a_guard_for_which_no_time_is_left_is_only_a_doubt_about_time(monkeypatch):
@@ -499,6 +502,21 @@ def test_a_module_has_guards_in_conjuncts_and_domains(guard, domain, may_trim, v
     assert verdicts(result.evidence.result) == {r"trim: s \in shipped": verdict}
     older = [doubt.kind.name for doubt in result.doubts if not doubt.since]
     assert older == ["MISSING_GUARD"] * (verdict == "missing")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("entry", ["trin", r"trim: s \in shiped"])
+def test_a_misspelt_assumption_about_a_module_is_refused(entry, tmp_path):
+    def conformed(trusted):
+        adapter = attached(variant(Counting, may_trim=Careless.may_trim), trusted=[trusted])
+        return api.conform(tmp_path / "Journal.tla", against=adapter, trace_dir=tmp_path / "traces")
+
+    module = MODULE.replace("GUARD", "CanTrim(s)").replace("DOMAIN_", "Segments")
+    (tmp_path / "Journal.tla").write_text(module)
+    (tmp_path / "Journal.cfg").write_text(CONFIGURATION)
+    with pytest.raises(UsageError, match="in `trusted`\n  did you mean"):
+        conformed(entry)
+    assert conformed(entry.replace("trin", "trim").replace("shiped", "shipped"))
 
 
 @pytest.mark.slow
