@@ -89,6 +89,9 @@ class ImplementationEntry:
     """`conforms`, or `diverges` for a known bug."""
     because: str = ""
     """The reason for `diverges`."""
+    divergences: tuple[str, ...] = ()
+    """The known divergences, as `ci` prints them: `"action: variable"` or, for free nodes, the name
+    of a failure. Any other one fails."""
     mistakes: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
     """Known bugs, as `{ instance = "reason" }`: the code follows that instance's counterexample."""
     fast: bool = True
@@ -118,6 +121,8 @@ class ImplementationEntry:
         _require_among("expected", self.expected, CODE_EXPECTED)
         if (self.expected == "diverges") != bool(self.because.strip()):
             raise ManifestError("`because` and expected = 'diverges' must be given together")
+        if self.divergences and self.expected != "diverges":
+            raise ManifestError("`divergences` needs expected = 'diverges'")
         _require_reasons("mistakes", self.mistakes)
 
 

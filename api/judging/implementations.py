@@ -60,6 +60,7 @@ from ..running.saving import in_memory
 from ..spec_errors import entries_of
 from ..tested_code import files_of_implementation
 from .code_lines import lines_in, raced_lines
+from .known_bugs import are_known, divergence_names, how_to_list
 
 REPLAY = "replay"
 _USUAL = conform.ConformRequest("", workers=None, cores=1)
@@ -406,11 +407,12 @@ def _with_divergence(
     group = decisive(report.result)
     assert group is not None
     saved = report.saved[report.result.groups.index(group)]
-    is_known = case.code.expected == "diverges"
+    names = list(divergence_names(report.result))
+    is_known = are_known(case.code, names)
     found = replace(
         found,
         surprises=() if is_known else tuple(differs(report)),
-        details=() if is_known else tuple(further_details(report)),
+        details=() if is_known else (*further_details(report), *how_to_list(case.code, names)),
         statements=report.statements(group),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,

@@ -18,6 +18,7 @@ from ..running.nodes import campaign
 from ..running.nodes.clusters import planned
 from ..running.nodes.replays import replayed
 from ..running.replay_verdict import corrected
+from .known_bugs import are_known, how_to_list
 
 
 @dataclass(frozen=True)
@@ -34,9 +35,8 @@ class NodeJudge:
         code = self.code
         plan = planned(self.model, code.name, self.system)
         report = campaign.run(plan, asked, trace_dir, quiet=True)
-        is_known = code.expected == "diverges"
-        found = self._result(report.summary, is_known=is_known)
-        if is_known and found.verdict is NodeVerdict.PASSED:
+        found = self._result(report.summary)
+        if code.expected == "diverges" and found.verdict is NodeVerdict.PASSED:
             told = f"{code.name} passes, but its manifest says that it diverges ({code.because})"
             found = replace(found, surprises=(told,))
         return replace(found, instance=code.instance or "nodes", unsaved=report.unsaved)
@@ -60,7 +60,7 @@ class NodeJudge:
             command = replay_command(trace, self.model.name, code.name)
             test = replace(test, inputs=replace(test.inputs, command=f"{command} --fixed"))
         mistake = code.mistakes.get(self.blank.instance)
-        found = self._result(test, is_known=bool(mistake) or code.expected == "diverges")
+        found = self._result(test, is_mistake=bool(mistake))
         surprises = list(found.surprises)
         if mistake and test.verdict is NodeVerdict.PASSED:
             surprises.append(f"{code.name} does not fail, but its manifest lists: {mistake}")
@@ -75,16 +75,18 @@ class NodeJudge:
             unsaved=correct.report.unsaved,
         )
 
-    def _result(self, test: NodeSummary, *, is_known: bool) -> JobResult:
+    def _result(self, test: NodeSummary, *, is_mistake: bool = False) -> JobResult:
         found = replace(self.blank, evidence=test, verdict=test.verdict, reason=test.reason)
         if not test.failures:
             return found
         name = self.code.name
-        first = test.failures[0]
+        names = [failure.name for failure in test.failures]
+        is_known = is_mistake or are_known(self.code, names)
+        first = min(test.failures, key=lambda failure: failure.name in self.code.divergences)
         return replace(
             found,
             surprises=() if is_known else (f"{name} fails: {first.headline}",),
-            details=() if is_known else tuple(test.explanation()),
+            details=() if is_known else (*test.explanation(), *how_to_list(self.code, names)),
             traces={name: first.path} if first.path else {},
             in_memory={} if first.path else {name: first.document},
         )

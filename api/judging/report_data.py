@@ -305,7 +305,7 @@ def _switched_off(judged: JobResult) -> Iterator[SwitchedOff]:
         if action.is_declared:
             yield SwitchedOff(f"plays: {action.action}", "no code has to run in it", action.because)
     if judged.expected == "wrong":
-        yield SwitchedOff('expected = "diverges"', "no difference from the design is a failure")
+        yield SwitchedOff('expected = "diverges"', "the listed divergences are no failures")
     for doubt in merged(omission for omission in judged.omissions if omission.accepted):
         yield SwitchedOff(f"accepted_doubts: {doubt.kind.name.lower()}", str(doubt), doubt.accepted)
 

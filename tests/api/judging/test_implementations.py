@@ -21,6 +21,8 @@ WITHOUT_SWITCH = ADAPTER.replace('"steal" in flaws', "False")
 STEALS = ADAPTER.replace('"steal" in flaws', "True")
 REFUSES = ADAPTER.replace("self.lock.holders.remove(client)", "self.lock.take(client)")
 KEEPS = ADAPTER.replace("self.lock.holders.remove(client)", "None")
+KNOWN = 'expected = "diverges"\nbecause = "it never lets go"\n'
+KEPT_HOLDERS = '["release: holders", "release: holds"]'
 
 
 @pytest.fixture(autouse=True)
@@ -64,7 +66,9 @@ DIFFERS = "real differs from the spec at"
         (STEALS, 'mistakes = { stolen = "an old client" }', 0, "has only the bugs", ""),
         (ADAPTER, 'mistakes = { stolen = "an old client" }', 1, "is not as", "no longer has this"),
         (KEEPS, "", 1, "differs from the spec", DIFFERS),
-        (KEEPS, 'expected = "diverges"\nbecause = "it never lets go"', 0, "has only the bugs", ""),
+        (KEEPS, f"{KNOWN}divergences = {KEPT_HOLDERS}", 0, "has only the bugs", ""),
+        (KEEPS, KNOWN, 1, "differs from the spec", f"divergences = {KEPT_HOLDERS}"),
+        (REFUSES, f"{KNOWN}divergences = {KEPT_HOLDERS}", 1, "differs", "divergences = ["),
         (ADAPTER, 'expected = "diverges"\nbecause = "it was new"', 1, "is not as", "real conforms"),
         ("import nowhere\n", "", 2, "cannot be judged", "No module named 'nowhere'"),
         (ADAPTER.replace("def project", "def no_project"), "", 2, "cannot be", "has no project"),

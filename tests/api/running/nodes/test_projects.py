@@ -84,8 +84,8 @@ def test_every_output_has_the_failure_and_the_doubts(project):
 
 @pytest.mark.slow
 def test_known_bugs_and_counterexamples_are_compared_with_the_manifest(project):
-    known = 'expected = "diverges"\nbecause = "it is known"'
-    extend_manifest(FLAWED + entry("Right", known) + entry("Expires", known) + entry("Panics"))
+    known = 'expected = "diverges"\nbecause = "it is known"\ndivergences = ["grows"]'
+    extend_manifest(FLAWED + "".join(entry(x, known) for x in ("Right", "Expires", "Panics")))
     jobs = [job for job in api.ci().evidence if job.implementation]
     assert {(job.implementation, job.engine): job.ci_verdict.value for job in jobs} == {
         ("right", "conform"): "surprising",
