@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from functools import cached_property, partial
 from typing import Any, Self, TypeVar
 
@@ -11,7 +11,7 @@ from ..base.kinds import TrapKind
 from ..values.labels import Trap, Trapped
 from .failures import trap_of
 from .program import SpecProgram
-from .rules import Function, only_asserts
+from .rules import Function, is_always_true, only_asserts
 from .runner import SpecCodeRunner
 from .snapshots import Snapshot, SnapshotReader
 
@@ -40,7 +40,7 @@ class PropertyEvaluator(SpecCodeRunner):
         return self._value(function, [state], (), lambda _, value: value)
 
     def _truth(self, function: Function, value: object) -> bool:
-        if isinstance(value, Iterator | Awaitable) or callable(value):
+        if value is not True and is_always_true(value):
             if isinstance(value, Coroutine):
                 value.close()
             kind = type(value).__name__

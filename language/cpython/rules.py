@@ -7,7 +7,7 @@ import dataclasses
 import dis
 import inspect
 import math
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from itertools import product
 from typing import Any
 
@@ -208,6 +208,13 @@ class SpecRules:
         covered = covered_by(declared, self._signatures())
         per = separate_for(declared, covered)
         return FairnessRule(name, declared.strong, tuple(one.name for one in covered), per)
+
+
+def is_always_true(result: object) -> bool:
+    """True for the result of a claim that has forgotten a call or `all`, or has a stray comma."""
+    if type(result) is tuple:
+        return bool(result) and isinstance(result[0], bool)
+    return isinstance(result, Iterator | Awaitable) or callable(result)
 
 
 def only_asserts(function: Any) -> bool:

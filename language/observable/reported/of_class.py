@@ -17,7 +17,7 @@ from ...base.failures import ActionDisabled
 from ...base.kinds import Durability, PropertyKind
 from ...cpython.declared_types import ANYTHING, DeclaredType
 from ...cpython.machine import SpecMachine
-from ...cpython.rules import only_asserts
+from ...cpython.rules import is_always_true, only_asserts
 from ...declare.code_rules import (
     DerivesMark,
     ForNodesMark,
@@ -582,7 +582,7 @@ def _test_of(function: Function, unless: Function | None) -> Callable[..., bool]
             result = function(*views) or is_asserting
         except AssertionError:
             result = False
-        if result is not True and (callable(result) or hasattr(result, "__next__")):
+        if result is not True and is_always_true(result):
             raise TypeError(f"its result is a {type(result).__name__}, which is always true")
         return bool(result or (unless and unless(*views)))
 
