@@ -90,8 +90,7 @@ class ImplementationEntry:
     because: str = ""
     """The reason for `diverges`."""
     divergences: tuple[str, ...] = ()
-    """The known divergences, as `ci` prints them: `"action: variable"` or, for free nodes, the name
-    of a failure. Any other one fails."""
+    """The known divergences, as `ci` prints them: `"action: variable"`, or a failure of nodes."""
     mistakes: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
     """Known bugs, as `{ instance = "reason" }`: the code follows that instance's counterexample."""
     fast: bool = True
@@ -287,8 +286,7 @@ class InstanceEntry:
     view: bool = True
     """If false, the `VIEW` of that configuration is ignored."""
     deadlock: bool | None = None
-    """Turns the check for deadlock on or off. Unless `properties` is given, it is on for a class
-    with a `@process`, and a TLA+ module follows `CHECK_DEADLOCK`."""
+    """Turns the check for deadlock on or off, in place of what a `@process` or a `.cfg` implies."""
     reduce: bool = False
     """Search with `--reduce`; the counts are then those of the reduced search."""
 
