@@ -9,7 +9,7 @@ from quorate.harness.nodes import ClientRequest, SocketNode
 class SyncObjNode(SocketNode):
     """A replicated list. Every log begins with the same empty entry, which is left out."""
 
-    options: ClassVar = {"reimport": ["pysyncobj"]}
+    options: ClassVar = {"reimport": ["pysyncobj"], "power_loss": False}  # It never calls fsync.
 
     def start(self) -> None:
         """Start a server that keeps its whole log."""

@@ -10,7 +10,7 @@ from .shim import import_raftos
 class RaftosNode(SocketNode):
     """A server of raftos, which keeps its settings and its leader in globals."""
 
-    options: ClassVar = {"reimport": ["raftos"]}
+    options: ClassVar = {"reimport": ["raftos"], "power_loss": False}  # It never calls fsync.
 
     async def start(self) -> None:
         """Register the server."""

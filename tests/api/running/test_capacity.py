@@ -107,6 +107,8 @@ def test_a_long_log_is_validated(quorate, model, events: int, status: int) -> No
     lines = [{"event": "put"} for _ in range(events)]
     lines[5]["global"] = {"jobs": [{"number": number} for number in range(6)]}
     Path("log").write_text("\n".join(map(json.dumps, lines)), encoding="utf-8")
+    spec = Path("jobs.py")
+    spec.write_text(spec.read_text().replace("len(self.jobs) < 7", "len(self.jobs) < 7000"))
     assert quorate("validate", "log", "--model", model, "--set", "most=2000").status == status
 
 

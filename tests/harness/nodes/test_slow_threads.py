@@ -69,7 +69,7 @@ def test_a_thread_is_held_as_it_starts_wakes_and_syncs():
 @pytest.mark.slow
 @pytest.mark.parametrize(("places", "text"), [(3, ""), (4, ""), (5, "x")])
 def test_a_crash_comes_before_or_after_the_effect_of_a_job(places, text):
-    with driven(WithPool) as cluster:
+    with driven(WithPool, power_loss=False) as cluster:
         reactions = reactions_to_a_slow_request(cluster)
         assert all(next(reactions).work for _ in range(places))
         cluster.crash("a")

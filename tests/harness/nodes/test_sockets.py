@@ -355,7 +355,9 @@ class TestCluster:
         (tmp_path / "beside_the_user.py").touch()
         monkeypatch.chdir(tmp_path)
         monkeypatch.syspath_prepend("")
-        with driven(observer_with(start=start), reimport=["beside_the_user"]) as driver:
+        with driven(
+            observer_with(start=start), reimport=["beside_the_user"], power_loss=False
+        ) as driver:
             driver.crash("a")
             assert driver.start("a").state == {"seen": "aa"}
             assert Path.cwd() == tmp_path
@@ -414,7 +416,7 @@ class TestCluster:
             assert driver.start("a").state == {"rows": commits}
 
     def test_no_finally_block_reaches_the_disk(self):
-        with driven(Mapped) as driver:
+        with driven(Mapped, power_loss=False) as driver:
             driver.crash("a")
             assert driver.start("a").state == {"seen": 1}
 
@@ -487,7 +489,9 @@ class TestCluster:
             assert not driver.ask("a").panic
 
     def test_a_failed_restart_is_a_panic(self):
-        with driven(observer_with(start=lambda node: (node.folder / "lock").mkdir())) as driver:
+        with driven(
+            observer_with(start=lambda node: (node.folder / "lock").mkdir()), power_loss=False
+        ) as driver:
             driver.crash("a")
             assert driver.start("a").panic.startswith("FileExistsError")
             assert not driver.last["a"].goes_on
