@@ -165,9 +165,7 @@ class LogEntry:
     model: str = ""
     """Another model that judges these logs, if this one covers only some real runs."""
     skip: tuple[str, ...] = ()
-    """The claims that real runs need not keep, as they rest on more than a log can promise."""
-    skip: tuple[str, ...] = ()
-    """The claims that real runs need not keep, as they rest on more than a log can promise."""
+    """The claims that are not judged on these logs, such as those that real runs need not keep."""
 
 
 @dataclass(frozen=True)

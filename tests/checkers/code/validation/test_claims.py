@@ -11,7 +11,15 @@ from typing import Any
 import pytest
 
 from quorate import api
-from quorate.checkers.code.validation import EventOrder, Validation, Verdict, read_log, validate
+from quorate.checkers.code.validation import (
+    EventOrder,
+    Validation,
+    ValidationLimits,
+    Verdict,
+    read_log,
+    search,
+    validate,
+)
 from quorate.checkers.code.validation.persistent import MANY
 from quorate.harness import LogMap
 from quorate.language import (
@@ -133,10 +141,17 @@ def test_a_log_of_no_run_is_blamed_for_that(judged: Any) -> None:
     assert blame(found) == (Verdict.INVALID, "None", 4)
 
 
-def test_steps_that_commute_are_tried_in_the_order_that_keeps_a_claim() -> None:
+def test_steps_that_commute_are_tried_in_the_order_that_keeps_a_claim(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     instance = instantiate(Valves, {"pumps": 2})
     events = read_log(map(json.dumps, [event("pump", 1), event("open", 2)]), "log", instance)
     assert validate(instance, events, order=EventOrder.NODE).verdict is Verdict.VALID
+    for abreast in 0, 100:
+        monkeypatch.setattr(search, "ABREAST", abreast)
+        near = ValidationLimits(window=0)
+        found = validate(instance, events, order=EventOrder.NODE, limits=near)
+        assert found.verdict is Verdict.INCONCLUSIVE
     assert blame(validate(instance, events)) == (Verdict.INVALID, "never_dry", 1)
 
 
