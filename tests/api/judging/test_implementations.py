@@ -22,7 +22,7 @@ STEALS = ADAPTER.replace('"steal" in flaws', "True")
 REFUSES = ADAPTER.replace("self.lock.holders.remove(client)", "self.lock.take(client)")
 KEEPS = ADAPTER.replace("self.lock.holders.remove(client)", "None")
 KNOWN = 'expected = "diverges"\nbecause = "it never lets go"\n'
-KEPT_HOLDERS = '["release: holders", "release: holds"]'
+KEPT_HOLDERS = '["release: holds"]'
 
 
 @pytest.fixture(autouse=True)
@@ -68,7 +68,7 @@ DIFFERS = "real differs from the spec at"
         (KEEPS, "", 1, "differs from the spec", DIFFERS),
         (KEEPS, f"{KNOWN}divergences = {KEPT_HOLDERS}", 0, "has only the bugs", ""),
         (KEEPS, KNOWN, 1, "differs from the spec", f"divergences = {KEPT_HOLDERS}"),
-        (REFUSES, f"{KNOWN}divergences = {KEPT_HOLDERS}", 1, "differs", "divergences = ["),
+        (REFUSES, f"{KNOWN}divergences = {KEPT_HOLDERS}", 1, "differs", '["release", "release: '),
         (ADAPTER, 'expected = "diverges"\nbecause = "it was new"', 1, "is not as", "real conforms"),
         ("import nowhere\n", "", 2, "cannot be judged", "No module named 'nowhere'"),
         (ADAPTER.replace("def project", "def no_project"), "", 2, "cannot be", "has no project"),
