@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+import json
+from collections.abc import Collection, Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from quorate.support.plurals import counted
 
-from .manifest import InstanceEntry
+from .manifest import ImplementationEntry, InstanceEntry
 
 if TYPE_CHECKING:
     from quorate.checkers.result import CheckResult
@@ -106,3 +107,17 @@ def _loop(entry: InstanceEntry, result: CheckResult) -> int | None:
 def _is_random(result: CheckResult) -> bool:
     """Return True if the result comes from random runs."""
     return result.random_runs.reach is not None or result.random_runs.events is not None
+
+
+def are_known(code: ImplementationEntry, found: Iterable[str]) -> bool:
+    """True if the manifest expects all these divergences."""
+    return bool(code.divergences) and set(found) <= set(code.divergences)
+
+
+def how_to_list(code: ImplementationEntry, found: Iterable[str]) -> tuple[str, ...]:
+    """The lines that add divergences to the entry of code which is expected to have some."""
+    if code.expected != "diverges":
+        return ()
+    listed = json.dumps(sorted({*code.divergences, *found}), ensure_ascii=False)
+    advice = f"if this is the known bug ({code.because}), write in the entry of {code.name}:"
+    return advice, f"divergences = {listed}"

@@ -43,6 +43,7 @@ from quorate.traces.itf.document import ItfDocument
 from quorate.traces.trace import Outcome, Trace
 
 from ..cache.entries import code_key, read_entry, source_digest, write_entry
+from ..catalog.expectations import are_known, how_to_list
 from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import ImplementationEntry, InstanceEntry, Manifest
 from ..catalog.model import Model
@@ -60,7 +61,6 @@ from ..running.saving import in_memory
 from ..spec_errors import entries_of
 from ..tested_code import files_of_implementation
 from .code_lines import lines_in, raced_lines
-from .known_bugs import are_known, divergence_names, how_to_list
 
 REPLAY = "replay"
 _USUAL = conform.ConformRequest("", workers=None, cores=1)
@@ -398,6 +398,17 @@ def _why_undecided(report: conform.ConformanceReport) -> str:
     return f"{result.transitions.covered:,} of {wanted}: {'; '.join(reasons)}"
 
 
+def _divergence_names(report: conform.ConformanceReport) -> Iterator[str]:
+    """Name each divergence of a campaign by its action and variable, or by the missing guard."""
+    for group in report.result.groups:
+        first = group.first
+        action = "the start" if first.label is None else first.label.action
+        if group.guard is not None:
+            yield group.guard.names
+        elif first.outcome not in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR):
+            yield from [f"{action}: {variable}" for variable in first.fields] or [action]
+
+
 def _with_divergence(
     found: JobResult, case: ConformanceJob, report: conform.ConformanceReport, unsaved: str
 ) -> JobResult:
@@ -407,7 +418,7 @@ def _with_divergence(
     group = decisive(report.result)
     assert group is not None
     saved = report.saved[report.result.groups.index(group)]
-    names = list(divergence_names(report.result))
+    names = list(_divergence_names(report))
     is_known = are_known(case.code, names)
     found = replace(
         found,

@@ -10,6 +10,7 @@ from quorate.reports.judged import JobResult
 from quorate.reports.summaries import NodeSummary, NodeVerdict
 from quorate.traces.itf.document import ItfDocument, read_document
 
+from ..catalog.expectations import are_known, how_to_list
 from ..catalog.manifest import ImplementationEntry
 from ..catalog.model import Model
 from ..catalog.named_code import replay_command
@@ -18,7 +19,6 @@ from ..running.nodes import campaign
 from ..running.nodes.clusters import planned
 from ..running.nodes.replays import replayed
 from ..running.replay_verdict import corrected
-from .known_bugs import are_known, how_to_list
 
 
 @dataclass(frozen=True)
