@@ -27,7 +27,7 @@ from .base.diagnostics import Code, Diagnostic, SpecErrors, read_source, syntax_
 from .base.kinds import SourceSpan
 from .base.sources import class_file
 from .collections.collections import Nodes
-from .declare.declarations import mark_of
+from .declare.declarations import mark_of, require, within
 from .declare.flaws import with_flaws
 from .declare.parts import NamedMixin
 from .declare.processes import expansion_of
@@ -137,6 +137,7 @@ def _silent(spec: type) -> tuple[Diagnostic, ...]:
     found = list(_of_processes(spec))
     for written in _written(spec):
         found += [*_replaced_fairness(written), *_hidden_mixins(spec, written)]
+        found += _always_true(spec, written)
         found += [*_nodes_as_value(written), *(_stray_fairness(written) if progress else ())]
     return tuple(dict.fromkeys(found))
 
@@ -199,6 +200,25 @@ def _nodes_as_value(written: _ClassSource) -> Iterator[Diagnostic]:
         if nodes and one.value and name.islower():
             advice = f"write `{name}: {ast.unparse(one.value)}`, with a colon"
             yield written.error(one, f"{name} is the class {ast.unparse(one.value)} itself", advice)
+
+
+def _always_true(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
+    """The conditions of assertions, guards and bounds that are a tuple, or a method not called."""
+    for one in ast.walk(written.node):
+        match one:
+            case ast.Assert(test):
+                pass
+            case ast.Call(called, [test, *_]) if written.value(called) in (require, within):
+                pass
+            case _:
+                continue
+        match test:
+            case ast.Tuple([_, *_]):
+                yield written.error(test, "a tuple is always true", "leave out its parentheses")
+            case ast.Attribute(ast.Name("self"), name) if inspect.isfunction(
+                getattr(spec, name, 0)
+            ):
+                yield written.error(test, "a method is always true", f"call it: `self.{name}()`")
 
 
 # Mistakes that make a later stage fail
