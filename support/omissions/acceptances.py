@@ -18,7 +18,7 @@ ACCEPTED_DOUBTS = "accepted_doubts"
 """The name of the table in a manifest."""
 _ACCEPTABLE = OmissionClass.FAILURE, OmissionClass.UNDONE, OmissionClass.HIDDEN
 ACCEPTABLE_KINDS = tuple(kind.name.lower() for kind in OmissionKind if kind.class_ in _ACCEPTABLE)
-_RETIRED_KINDS = "guessed_network", "library_state", "uncalled_function"
+_RETIRED_KINDS = "guessed_network", "library_state", "uncalled_function", "unread_exception"
 """No result has these, but a stored manifest may accept one."""
 _WIDTH = 90
 _FILE_AND_LINE = re.compile(r"(\.(?:py[iwx]?|tla|cfg|toml|sql|jsonl?)|>)(?::\d+)+")

@@ -233,7 +233,6 @@ class OmissionKind(BaseKind):
     PROMPT_MESSAGES = auto()
     EARLIER_RUN = auto()
     BLOCKED_CALL = auto()
-    UNREAD_EXCEPTION = auto()
     TOO_FEW_SCHEDULES = auto()
     ONE_SCHEDULE = auto()
     UNSEEN_CHANGE = auto()

@@ -13,6 +13,7 @@ from .classes import OmissionClass
 from .kinds import OmissionKind
 from .omission import Omission
 
+_CAUSES_OF_FAILURES = OmissionKind.UNASSUMED_FORMULA, OmissionKind.WRITTEN_OUTSIDE_RUNS
 _collectors: list[list[Omission]] = []
 
 
@@ -43,9 +44,7 @@ def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
 
 def _outlasts_failure(omission: Omission) -> bool:
     """True for a further bug, and for a doubt that may be the cause of the failure."""
-    return (
-        omission.class_ is OmissionClass.BUG or omission.kind is OmissionKind.WRITTEN_OUTSIDE_RUNS
-    )
+    return omission.class_ is OmissionClass.BUG or omission.kind in _CAUSES_OF_FAILURES
 
 
 def stopped(reason: str) -> Omission:
