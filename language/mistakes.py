@@ -204,6 +204,7 @@ def _nodes_as_value(written: _ClassSource) -> Iterator[Diagnostic]:
 
 def _always_true(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
     """The conditions of assertions, guards and bounds that are a tuple, or a method not called."""
+    methods = {name for name in dir(spec) if inspect.isfunction(inspect.getattr_static(spec, name))}
     for one in ast.walk(written.node):
         match one:
             case ast.Assert(test):
