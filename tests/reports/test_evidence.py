@@ -198,8 +198,8 @@ def test_code_that_breaks_a_claim_is_not_said_to_conform(quorate, lamp, monkeypa
     )
     write(Path(), "adapter.py", adapter)
     ran = quorate("conform", "lamp")
-    assert ran.status == 0
-    assert ran.out.startswith("warning: ")
+    assert ran.status == 1
+    assert ran.out.startswith("diverged: bulb lacks the guard `press: self.is_dark`")
 
 
 def test_a_sum_of_replays_says_if_it_leaves_traces_out():

@@ -100,9 +100,9 @@ def test_junit_has_a_test_case_for_each_property(judged: dict[str, JobResult]) -
         ("lock.unexpected", "exclusive (explore)", ["failure"]),
         ("lock.unexpected", "held (explore)", []),
         ("lock.not-found", "exclusive (explore)", ["failure"]),
-        ("lock.three", "instance (explore)", ["skipped"]),
-        ("lock.three", "exclusive (explore)", ["skipped"]),
-        ("lock.three", "held (explore)", ["skipped"]),
+        ("lock.three", "instance (explore)", ["error"]),
+        ("lock.three", "exclusive (explore)", ["error"]),
+        ("lock.three", "held (explore)", ["error"]),
         ("lock.three", "instance (explore)", ["error"]),
     ]
 

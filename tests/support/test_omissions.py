@@ -20,13 +20,6 @@ from quorate.support.omissions.table import RECORDS
 HIDDEN = OmissionKind.HIDDEN_STATE
 
 
-def test_a_doubt_of_all_rules_is_not_repeated_for_newer_ones_with_another_remedy():
-    old = HIDDEN.of("log")
-    newer = replace(old, since="0.4", own_remedy="wait")
-    assert doubt_lines([newer, old]) == doubt_lines([old])
-    assert merged([newer]) == [newer]
-
-
 def test_a_subject_with_several_places_is_named_once():
     found = [HIDDEN.of("log", place=SourceLine("spec.py", line)) for line in (3, 7)]
     assert doubt_lines([*found, HIDDEN.of("term")], advice=False) == [
@@ -70,7 +63,7 @@ def test_the_cause_decides_the_order_and_the_form():
 
 
 def test_the_kinds_of_doubt_do_not_grow():
-    assert sum(kind.is_doubt for kind in OmissionKind) <= 124
+    assert sum(kind.is_doubt for kind in OmissionKind) <= 127
 
 
 def test_each_record_has_its_kind():

@@ -173,7 +173,7 @@ def test_edited_flaws_count_in_every_later_call():
     write("jumps.py", FLAWS)
     import_module("tally")
     check = functools.partial(api.check, "tally.py", flaws="jumpy", engine="python")
-    assert check()
+    assert check().evidence.result.verdict.value == "holds"
     write("jumps.py", FLAWS.replace("FAR = 1", "FAR = 9"))
     assert [check().outcome, check().outcome] == ["violated", "violated"]
     with pytest.raises(api.UsageError, match="has changed since"):

@@ -275,7 +275,8 @@ def test_progress_goes_to_the_callback_and_warnings_stay_in_the_result(capfd):
     assert api.Progress("stage", "translating the spec") in heard
     assert api.Progress("note", result.notes[0]) in heard
     assert "counterexamples are not saved" in str(result)
-    assert api.replay(result, fixed=True)
+    assert api.replay(result)
+    assert "the code is server" in str(api.replay(result, fixed=True))
     assert capfd.readouterr() == ("", "")
 
 

@@ -127,7 +127,7 @@ def test_code_that_cannot_be_imported_twice_is_taken_from_the_caller_with_a_doub
     write("adding.py", f"{RIGHT}import sys\nassert not sys.metrics\nsys.metrics.append(1)\n")
     import_module("adding")
     result = conformed()
-    assert result
+    assert (result.status, result.evidence.result.divergences) == (3, ())
     assert OmissionKind.OTHER_MODULE in kinds(result)
     write("adding.py", "raise KeyError")
     with pytest.raises(api.UsageError, match="KeyError"):
@@ -153,7 +153,7 @@ def test_code_that_ends_its_process_does_not_pass():
 
 
 @pytest.mark.parametrize("is_named", [True, False])
-def test_an_older_thread_of_the_caller_raises_no_alarm(is_named, monkeypatch):
+def test_an_older_thread_of_the_caller_is_at_most_a_doubt(is_named, monkeypatch):
     waiting = """
 import os, time
 def added(count):
@@ -170,7 +170,7 @@ def added(count):
     monkeypatch.setattr(threading, "excepthook", lambda _: os.mkdir("heard"))
     threading.Thread(target=fail, daemon=True).start()
     result = conformed(against="code" if is_named else import_module("driver").Adapter)
-    assert result
+    assert (result.status, result.evidence.result.divergences) == (0 if is_named else 3, ())
     assert (OmissionKind.OLDER_THREAD in kinds(result)) != is_named
 
 

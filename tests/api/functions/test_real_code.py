@@ -182,18 +182,15 @@ def test_a_log_map_is_an_object():
 
 
 @pytest.mark.parametrize(
-    ("read_at", "seen", "holds"), [(2, 1, True), (2, None, False), (1, None, True)]
+    ("read_at", "seen", "status", "doubts"),
+    [(2, 1, 0, []), (2, None, 1, []), (1, None, 3, ["UNOBSERVED_WRITES"])],
 )
-def test_operations_are_ordered_by_their_positions(read_at, seen, holds):
+def test_operations_are_ordered_by_their_positions(read_at, seen, status, doubts):
     write = Operation("a", "write", None, 1, call=0, end=1, outcome="ok")
     read = Operation("b", "read", None, None, call=read_at, end=3, outcome="ok", result=seen)
     unanswered = Operation("c", "write", None, 2, call=4)
     result = api.histories([unanswered, read, write], MODELS["register"])
-    assert bool(result) == holds
-    is_empty = holds and seen is None
-    assert [doubt.kind.name for doubt in result.doubts] == (
-        ["UNOBSERVED_WRITES"] if is_empty else []
-    )
+    assert (result.status, [doubt.kind.name for doubt in result.doubts]) == (status, doubts)
 
 
 @pytest.mark.parametrize(
@@ -289,8 +286,8 @@ def test_each_call_gets_the_release_that_it_names(tmp_path, monkeypatch):
 
 
 def test_the_fixtures_take_limits_that_are_infinite_or_not_whole(check_spec, check_history):
-    for name in ("turns.py", "fresh.jsonl"):
-        Path(name).write_text(FILES[name])
+    Path("turns.py").write_text(FILES["turns.py"])
     assert check_spec("turns.py", time_limit=math.inf).properties
-    history = Path("fresh.jsonl").resolve()
+    history = Path("read.jsonl").resolve()
+    history.write_text(FILES["stale.jsonl"].replace('"read", "value": 1', '"read", "value": 2'))
     assert check_history(history, "register", time_limit=math.inf, max_memory=2e9)

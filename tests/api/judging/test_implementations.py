@@ -150,7 +150,7 @@ def test_a_divergence_is_told_everywhere_with_its_run(quorate: Quorate) -> None:
     assert quorate(*again.split()).status == 1
 
 
-def test_what_time_does_not_suffice_for_is_skipped_and_never_green(quorate: Quorate) -> None:
+def test_what_time_does_not_suffice_for_is_an_error_and_never_green(quorate: Quorate) -> None:
     slow = ADAPTER.replace("def take(self, client):", "def take(self, client):\n        sleep(0.4)")
     put(f"from time import sleep\n{slow}")
     write(Path(), "pyproject.toml", f"{PROJECT}code_time = 1\n")
@@ -158,9 +158,9 @@ def test_what_time_does_not_suffice_for_is_skipped_and_never_green(quorate: Quor
     assert ran.status == 3, ran.out
     assert "real inconclusive" in ran.out
     cases = {one.get("name"): one for one in ElementTree.parse("out.xml").iter("testcase")}
-    skipped = cases["real (conform)"].find("skipped")
-    assert skipped is not None
-    assert "steps were tried" in (skipped.get("message") or "")
+    error = cases["real (conform)"].find("error")
+    assert error is not None
+    assert "steps were tried" in (error.get("message") or "")
     assert "a smaller `instance`" in ran.out
 
 

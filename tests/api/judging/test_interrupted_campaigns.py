@@ -37,7 +37,7 @@ def test_a_pass_is_neither_reported_nor_cached(quorate, monkeypatch):
         with suppress(KeyboardInterrupt):
             interrupt_parent()
 
-    write({}, strict="false")
+    write({})
     monkeypatch.setattr(Turns, "take_final", swallow)
     monkeypatch.setattr(processes, "_GRACE", 60)
     assert [quorate("ci").status, quorate("ci").status] == [3, 3]

@@ -107,12 +107,12 @@ PLAYED = {"redeem": "self.till.used = True; self.disk.update(used=True, paid=1)"
 ECHO = {"guard": "self.paid = after['paid']", "paid": "self.paid"}
 
 
-def write(changes, strict='"0.4"'):
+def write(changes):
     Path("voucher.py").write_text(SPEC)
     Path("till.py").write_text(CODE)
     Path("till_adapter.py").write_text(ADAPTER.format(**RIGHT | changes))
     Path("manifest.toml").write_text(MANIFEST)
-    settings = f'manifests = ["manifest.toml"]\nworkers = 1\nstrict = {strict}'
+    settings = 'manifests = ["manifest.toml"]\nworkers = 1'
     Path("pyproject.toml").write_text(f"[tool.quorate]\n{settings}")
 
 
@@ -159,18 +159,10 @@ def test_a_flaw_in_an_action_that_is_meant_to_be_played_is_not_about_the_code(qu
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("changes", "expected"), [(GUARDED, 0), (PLAYED, 3)])
-def test_older_rules_stop_only_if_no_code_ran(quorate, changes, expected):
-    write(changes, strict="true")
-    status, trace = replayed(quorate, "unchecked")
-    assert (status, trace["evidence"]) == (expected, "not_shown")
-
-
-@pytest.mark.slow
-def test_ci_has_the_doubt_and_stays_green_under_older_rules(quorate):
-    write({"reboot": "pass"}, strict="true")
+def test_a_step_that_the_adapter_plays_stops_ci(quorate):
+    write({"reboot": "pass"})
     ran = quorate("ci", "-v")
-    assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (0, True), ran
+    assert (ran.status, "is not cleared" in " ".join(ran.out.split())) == (3, True), ran
 
 
 def test_code_that_never_ran_is_not_told_to_take_a_smaller_instance(quorate):
@@ -233,7 +225,7 @@ def test_they_are_also_named_if_that_is_only_after_a_crash(quorate, monkeypatch)
     assert "the guard `redeem: self.paid == 0` after a fault" in said
 
 
-def test_an_undecided_one_of_them_stops_no_project_of_older_rules(quorate, monkeypatch):
+def test_an_undecided_one_of_them_is_no_failure(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=100")
     write(GUARDED | {"redeem": "assert self.day < 2; self.till.redeem()"})
     both = "not self.used and self.day < 2"
@@ -241,4 +233,4 @@ def test_an_undecided_one_of_them_stops_no_project_of_older_rules(quorate, monke
     Path("voucher.py").write_text(spec.replace("self.day = 1", "self.day = min(self.day + 1, 2)"))
     found = quorate("conform", "voucher", "--stages", "guards", "--json", "-").json
     assert [guard["verdict"] for guard in found["guards"]] == ["played", "undecided"]
-    assert {doubt["since"] for doubt in found["doubts"]} == {"0.4"}
+    assert {doubt["class"] for doubt in found["doubts"]} == {"hidden"}

@@ -260,26 +260,18 @@ def test_right_code_gets_no_message_that_it_has_not_sent(quorate):
     assert not Path("delivered").exists()
 
 
-@quick_cases("False-False-0-True-module")
+@quick_cases("False-1-module")
 @pytest.mark.parametrize("name", by_depth(["guard", "module"], [*REPAIRS]))
-@pytest.mark.parametrize(
-    ("trim", "strict", "status", "has_doubt"),
-    [(LOSES, False, 0, True), (LOSES, True, 1, False), *when_deep((IGNORES, False, 0, False))],
-)
-def test_ci_runs_the_saved_trace(quorate, name, trim, strict, status, has_doubt):
+@pytest.mark.parametrize(("trim", "status"), [(LOSES, 1), *when_deep((IGNORES, 0))])
+def test_ci_runs_the_saved_trace(quorate, name, trim, status):
     spec, repair = REPAIRS[name]
     trace = saved(quorate, *repair, spec=spec)
     server(trim)
-    with Path("pyproject.toml").open("a") as file:
-        file.write(f"strict = {str(strict).lower()}\n")
-    if name == "effect" and trim == LOSES:  # The campaign sees this step, too.
-        status = 1
-        has_doubt = False
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
-    doubts = [doubt for doubt in ran.json["doubts"] if doubt["kind"] == "repeated_mistake"]
-    assert (ran.status, bool(doubts)) == (status, has_doubt)
-    assert all(trace.name in json.dumps(doubt) for doubt in doubts)
-    assert status == 1 or len(ran.json["implementations"]) == 2
+    assert (ran.status, ran.json["doubts"]) == (status, [])
+    if (name, trim) != ("effect", LOSES):  # The campaign sees this step, too.
+        _, replayed_trace = ran.json["implementations"]
+        assert trace.name in json.dumps(replayed_trace)
 
 
 def test_a_module_may_get_a_variable(quorate):
@@ -310,7 +302,7 @@ def test_a_trace_that_cannot_be_read_is_named_and_fails_nothing(quorate):
 def test_the_report_tells_of_the_saved_trace(quorate):
     trace = saved(quorate, GUARD)
     with Path("pyproject.toml").open("a") as file:
-        file.write('strict = true\nstages = ["transitions"]\n')
+        file.write('stages = ["transitions"]\n')
     quorate("report", "--out", "page.html")
     page = Path("page.html").read_text(encoding="utf-8")
     assert f"fails on the saved counterexample {trace.name.removesuffix('.itf.json')}" in page
@@ -331,15 +323,12 @@ def test_a_run_that_never_ends_is_repaired_by_a_guard(quorate):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("strict", "status"), [(False, 0), (True, 3)])
-def test_code_that_dies_on_a_saved_trace_is_not_cleared(quorate, strict, status):
+def test_code_that_dies_on_a_saved_trace_is_not_cleared(quorate):
     trace = saved(quorate, GUARD)
     server("False if self.shipped else __import__('os')._exit(7)")
-    with Path("pyproject.toml").open("a") as file:
-        file.write(f"strict = {str(strict).lower()}\n")
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
     (doubt,) = ran.json["doubts"]
-    assert (ran.status, doubt["kind"]) == (status, "uncleared_trace")
+    assert (ran.status, doubt["kind"]) == (3, "uncleared_trace")
     assert trace.name in doubt["text"]
     assert "exit status 7" in doubt["text"]
 
@@ -348,7 +337,7 @@ def test_a_saved_trace_for_which_no_time_is_left_stops_no_pass(quorate, monkeypa
     saved(quorate, GUARD)
     server(IGNORES)
     with Path("pyproject.toml").open("a") as file:
-        file.write("strict = true\ntotal_time = 9000\n")
+        file.write("total_time = 9000\n")
     monkeypatch.setattr("quorate.api.judging.project.Deadline", lambda _: Deadline(0))
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
     assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, ["unfinished_work"])
@@ -365,8 +354,7 @@ def test_a_doubt_that_names_a_trace_is_not_cached_without_it(quorate, monkeypatc
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("strict", ["false", "true"])
-def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch, strict):
+def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     claim = "    @invariant\n    def once(self) -> bool:\n        return not self.twice\n\n"
     repair = (
@@ -378,8 +366,6 @@ def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch,
     trim = "setattr(self, 'twice', self.shipped and not self.local) or False"
     server(trim, shown=("written", "local", "shipped", "twice"))
     write(Path(), "server.py", f"{Path('server.py').read_text()}    twice = False\n")
-    with Path("pyproject.toml").open("a") as file:
-        file.write(f"strict = {strict}\n")
     quorate("conform", "journal")
     claims = [read_document(path).required_header().property for path in Path().rglob("*.itf.json")]
     assert sorted(claims) == ["nothing_lost", "once"]

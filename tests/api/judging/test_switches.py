@@ -60,19 +60,13 @@ def runs(monkeypatch):
 
 
 @pytest.mark.slow
-def test_a_failure_with_a_switch_of_any_name_is_a_doubt_of_the_new_rules(quorate):
-    status, (doubt,) = campaign(quorate, POST.replace("SWITCH", "flaky"), "SendsOnce")
-    assert (status, doubt["since"]) == (0, "0.4")
-    assert "`flaky = true`" in doubt["remedy"]
+@pytest.mark.parametrize("name", ["flaky", "lossy"])
+def test_a_failure_with_a_switch_of_any_name_is_one(quorate, name):
+    assert campaign(quorate, POST.replace("SWITCH", name), "SendsOnce") == (1, [])
 
 
 def test_right_code_has_no_doubt_about_a_switch(quorate):
     assert campaign(quorate, POST.replace("SWITCH", "flaky"), "Right") == (0, [])
-
-
-@pytest.mark.slow
-def test_a_failure_of_earlier_releases_stays_one(quorate):
-    assert campaign(quorate, POST.replace("SWITCH", "lossy"), "SendsOnce") == (1, [])
 
 
 def test_a_failure_to_which_only_the_name_has_led_names_the_guess(quorate):

@@ -143,28 +143,27 @@ class Adapter:
 """
 
 
-def shop(quote, control="IN_PROCESS", *, strict=False, shown=("price", "cached"), more=""):
+def shop(quote, control="IN_PROCESS", *, shown=("price", "cached"), more=""):
     prefix = "async " if control == "SCHEDULED" else ""
     text = SHOP.format(quote=quote, control=control, prefix=prefix, shown=shown, more=more)
     write(Path(), "prices.py", PRICES)
     write(Path(), "shop.py", text)
-    write(Path(), "pyproject.toml", f"[tool.quorate]\nstrict = {str(strict).lower()}\n")
+    write(Path(), "pyproject.toml", "[tool.quorate]\n")
 
 
-@quick_cases("1-IN_PROCESS-shown1-False-flawed")
+@quick_cases("1-IN_PROCESS-shown1-flawed")
 @pytest.mark.parametrize(
-    ("quote", "control", "shown", "strict", "evidence"),
+    ("quote", "control", "shown", "evidence"),
     [
-        ("1", "SCHEDULED", ("price", "cached"), False, "flawed"),
-        ("1", "IN_PROCESS", ("price", "cached"), False, "flawed"),
-        ("1", "SCHEDULED", ("price",), False, "flawed"),
-        ("self.price", "SCHEDULED", ("price",), False, "correct"),
-        ("'done'", "IN_PROCESS", ("price", "cached"), False, "correct"),
-        ("'done'", "IN_PROCESS", ("price", "cached"), True, "neither"),
+        ("1", "SCHEDULED", ("price", "cached"), "flawed"),
+        ("1", "IN_PROCESS", ("price", "cached"), "flawed"),
+        ("1", "SCHEDULED", ("price",), "flawed"),
+        ("self.price", "SCHEDULED", ("price",), "correct"),
+        ("'done'", "IN_PROCESS", ("price", "cached"), "neither"),
     ],
 )
-def test_a_result_shows_the_mistake(quorate, quote, control, shown, strict, evidence):
-    shop(quote, control, shown=shown, strict=strict)
+def test_a_result_shows_the_mistake(quorate, quote, control, shown, evidence):
+    shop(quote, control, shown=shown)
     assert quorate("check", "prices.py", "--flaw", "keeps_cache").status == 1
     (trace,) = Path().rglob("*.itf.json")
     ran = quorate("replay", trace, "--fixed", "--against", "shop.py:Adapter", "--json", "-")
@@ -177,9 +176,8 @@ def campaign(stages):
     return result, [(doubt.kind, doubt.subject) for doubt in result.doubts if doubt.kind in kinds]
 
 
-@quick_cases("1-transitions--True")
-@shallow_cases("1-transitions--False", "1-transitions--True", "min(self.price, 2)-larger--True")
-@pytest.mark.parametrize("strict", [False, True])
+@quick_cases("1-transitions-")
+@shallow_cases("1-transitions-", "min(self.price, 2)-larger-")
 @pytest.mark.parametrize(
     ("quote", "stage", "more"),
     [
@@ -189,15 +187,14 @@ def campaign(stages):
         *when_deep(("self.price if self.price == 1 else None", "transitions", "")),
     ],
 )
-def test_a_wrong_result_is_a_doubt_or_a_failure(quorate, monkeypatch, quote, stage, more, strict):
+def test_a_wrong_result_is_a_failure(quorate, monkeypatch, quote, stage, more):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=24,states=100")
-    shop(quote, strict=strict, more=more)
+    shop(quote, more=more)
     result, doubts = campaign(["transitions", stage])
-    assert result.status is (Status.VIOLATED if strict else Status.HOLDS)
-    assert doubts == ([] if strict else [(OmissionKind.WRONG_RESULT, "quote")])
+    assert (result.status, doubts) == (Status.VIOLATED, [])
     (trace,) = Path().rglob("*.itf.json")
     assert quorate("replay", trace, "--against", "shop.py:Adapter").status == 1
-    shop("self.price", strict=strict, more=more)
+    shop("self.price", more=more)
     assert api.replay(trace, against="shop.py:Adapter").status is Status.HOLDS
 
 
@@ -207,7 +204,7 @@ def test_a_wrong_result_is_a_doubt_or_a_failure(quorate, monkeypatch, quote, sta
     [("self.price", []), ("IGNORE", []), ("None", [(OmissionKind.UNCOMPARED_RESULT, "quote")])],
 )
 def test_results_that_never_come_are_named(quorate, quote, doubts):
-    shop(quote, strict=True)
+    shop(quote)
     result, found = campaign(["transitions"])
     assert (result.evidence.result.divergences, found) == ((), doubts)
 

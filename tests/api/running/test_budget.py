@@ -19,6 +19,13 @@ from quorate.tests.api.running.test_campaign import STORE, conform, put
 
 pytestmark = pytest.mark.usefixtures("quorate")
 
+ACCEPTED = """
+[[accepted_doubts]]
+kind = "hidden_state"
+subjects = ["clears"]
+because = "The spec counts them only to bound them."
+"""
+
 
 @pytest.fixture(autouse=True)
 def no_doubts_in_our_summary(monkeypatch):
@@ -46,7 +53,7 @@ def limits(monkeypatch):
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(("setting", "limit"), [("code_time = 777", 777), ("code_time = 0", None)])
 def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limit):
-    put("clearing", settings=setting)
+    put("clearing", entry=ACCEPTED, settings=setting)
     assert quorate("ci").status == 0
     assert quorate("conform", "shelf").status == 0
     assert api.conform("shelf")
@@ -57,21 +64,21 @@ def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limi
 
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_only_a_fixture_gives_code_time_to_a_named_instance(limits):
-    put("clearing", settings="code_time = 777")
+    put("clearing", entry=ACCEPTED, settings="code_time = 777")
     assert api.conform("shelf", instance="clearing")
     assert limits() == ["None"]
 
 
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_a_fixture_has_no_limit_without_code_time(check_code, limits):
-    put("clearing")
+    put("clearing", entry=ACCEPTED)
     check_code("shelf")
     assert limits() == ["None"]
 
 
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_code_time_gives_a_fixture_no_limit_on_states(check_code, limits, monkeypatch):
-    put("clearing", settings="code_time = 777")
+    put("clearing", entry=ACCEPTED, settings="code_time = 777")
     monkeypatch.setattr("quorate.api.running.conform.STATES", 1)
     check_code("shelf")
     assert limits() == ["777"]
@@ -85,7 +92,7 @@ def test_code_time_gives_a_fixture_no_limit_on_states(check_code, limits, monkey
 def test_a_fixture_advises_the_setting_that_has_applied(
     check_code, limits, monkeypatch, given, advice
 ):
-    put("clearing", settings="code_time = 777")
+    put("clearing", entry=ACCEPTED, settings="code_time = 777")
     doubts = []
     monkeypatch.setattr(plugin, "_record", lambda _, omissions: doubts.extend(omissions))
     check_code("shelf", instance="clearing", stages=["transitions", "larger"], time_limit=given)
@@ -116,7 +123,7 @@ def test_a_fixture_does_not_keep_the_class_whose_project_it_looks_up(check_code)
 def test_a_doubt_advises_the_setting_that_has_applied(
     limits, manual_clock, setting, given, limit, advice
 ):
-    put("clearing", settings=setting)
+    put("clearing", entry=ACCEPTED, settings=setting)
     doubts = api.conform("shelf", time_limit=given).document()["doubts"]
     (late,) = (doubt for doubt in doubts if doubt["kind"] == "unfinished_work")
     assert limits() == [limit]
@@ -125,7 +132,7 @@ def test_a_doubt_advises_the_setting_that_has_applied(
 
 @pytest.mark.parametrize("value", ["-1", '"long"'])
 def test_a_wrong_code_time_is_refused(value):
-    put("clearing", settings=f"code_time = {value}")
+    put("clearing", entry=ACCEPTED, settings=f"code_time = {value}")
     with pytest.raises(UsageError, match="code_time"):
         api.conform("shelf.py", against="adapter.py:Adapter")
 

@@ -60,7 +60,8 @@ def test_without_a_limit_there_is_one_of_time(quorate, tmp_path, monkeypatch) ->
 
 
 def test_an_invariant_is_proved(quorate: Quorate, lock: str) -> None:
-    ran = quorate("check", lock, "--engine", "induction", "--json", "-")
+    words = "check", lock, "--engine", "induction", "--json", "-"
+    ran = quorate(*words, "--property", "exclusive")
     found = ran.json
     assert (ran.status, found["verdict"], found["properties"]) == (
         0,
@@ -72,7 +73,9 @@ def test_an_invariant_is_proved(quorate: Quorate, lock: str) -> None:
         ("take", "proved"),
         ("release", "proved"),
     ]
-    assert "claims that this engine cannot judge: held" in found["not_checked"]
+    whole = quorate(*words)
+    (doubt,) = whole.json["doubts"]
+    assert (whole.status, doubt["text"]) == (3, "claims that this engine cannot judge: held")
 
 
 # The lock looks at a flag that says what `holds` says; nothing says that it does.

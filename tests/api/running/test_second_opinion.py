@@ -159,7 +159,7 @@ step go(): require(self.n < {}); self.n += 1
 @refines(Same)
 def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [], ys=[0] if self.n else [])"""
     harmless = check(body.format(1), "--confirm", "none", before=abstract)
-    assert (harmless.status, "another class: Same.ys" in harmless.out) == (0, True)
+    assert (harmless.status, "another class: Same.ys" in harmless.out) == (3, True)
     found = check(body.format(2), "--json", "-", before=abstract).json
     assert "in Same, after go" in found["second_opinion"]["difference"]
     assert [one["length"] for one in found["violations"]] == [3]
@@ -360,6 +360,8 @@ def test_ci_does_not_take_a_store_for_the_copy_that_it_has_judged(check, quorate
 
 def test_a_sequence_from_a_set_keeps_its_hash_when_it_grows(check):
     body = """
+    done: bool = False
+    step finish(): self.done = True
     @invariant
     def orders(self):
         nobody: Annotated[Seq[Node], at_most(2)] = Seq()
@@ -574,14 +576,14 @@ def test_a_log_has_a_doubt_only_if_it_needs_the_store(quorate, more):
     events = *["wait"] * 6, *more
     write(Path(), "log.ndjson", "".join(f'{{"event": "{one}"}}\n' for one in events))
     ran = quorate("validate", "log.ndjson", "--model", "jobs.py", "--set", "nodes=2")
-    assert (ran.status, "unsafe store" in ran.out) == (0, bool(more))
+    assert (ran.status, "unsafe store" in ran.out) == (3 if more else 0, bool(more))
 
 
 def test_a_log_is_validated_on_a_spec_whose_stores_cannot_be_searched_for(confirming, quorate):
     put(LATE.format("self.a") + "step set(n: int): self.left = n")
     write(Path(), "log.ndjson", '{"event": "wait"}\n')
     ran = quorate("validate", "log.ndjson", "--model", "jobs.py", "--set", "nodes=2")
-    assert (ran.status, "Python may share" in ran.out) == (0, True)
+    assert (ran.status, "Python may share" in ran.out) == (3, True)
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.checkers.result import EVERY_STATE, Verdict
-from quorate.cli.testing import checked
+from quorate.cli.testing import UnexpectedResult, checked
 from quorate.reports.markdown import headline
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.reports.pages import job_result
@@ -109,13 +109,12 @@ def test_an_initial_state_outside_the_constraint_is_checked_and_not_expanded(
 
 def test_where_nothing_was_claimed_the_first_line_says_so(quorate: Quorate) -> None:
     status, told = first_line(quorate, "counter.py:Unclaimed")
-    assert (status, told.startswith("nothing was claimed")) == (0, True)
-    assert "holds" not in told
+    assert (status, told) == (3, "inconclusive: not all was checked that was asked for (no_claim)")
     ran = quorate("check", "counter.py:Unclaimed", "--json", "-")
     assert ran.json["covered"].startswith("nothing was claimed")
 
 
-def test_a_test_that_claims_nothing_warns(tmp_path: Path) -> None:
+def test_a_test_that_claims_nothing_fails(tmp_path: Path) -> None:
     def check(name: str) -> None:
         checked(
             f"counter.py:{name}",
@@ -128,9 +127,9 @@ def test_a_test_that_claims_nothing_warns(tmp_path: Path) -> None:
             trace_dir=tmp_path,
         )
 
-    with pytest.warns(UserWarning, match="Unclaimed: nothing was claimed"):
+    with pytest.raises(UnexpectedResult, match="no claim was judged"):
         check("Unclaimed")
-    check("Kept")  # a warning is an error here
+    check("Cut")
 
 
 @pytest.mark.parametrize(

@@ -132,7 +132,10 @@ def test_a_limit_allows_for_classes_that_the_search_has_not_seen(quorate: Quorat
     """
     limit = found(r"`within\((.*)\)`", quorate("check", write(body), "--max-depth", 15))
     limited = write(f"{body}    within({limit})")
-    assert quorate("check", limited, "--set", "late=true", "--engine", "python").status == 0
+    words = "--set", "late=true", "--engine", "python", "--json", "-"
+    again = quorate("check", limited, *words).json
+    assert [doubt["kind"] for doubt in again["doubts"]] == ["no_claim"]
+    assert again["distinct_states"] == 3
 
 
 # --- A shorter search ---

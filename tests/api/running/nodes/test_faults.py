@@ -57,7 +57,7 @@ def test_writes_fail_only_on_request(project):
 
 def test_a_fault_that_never_happens_is_a_doubt(project):
     doubts = conform(project, "faults.py:NeverWrites", 1, runs=4).json["doubts"]
-    assert "failed writes were asked for, but none has happened" in [x["subject"] for x in doubts]
+    assert "faults that were never injected: failed writes" in [x["text"] for x in doubts]
 
 
 def test_a_connected_majority_has_to_make_progress(project):

@@ -93,7 +93,7 @@ def test_a_draw_that_fairness_has_to_repeat_is_a_doubt(quorate):
     body += r"Spec == Init /\ [][Next]_<<round, votes>> /\ WF_round(Next)" + "\n"
     write(body, "SPECIFICATION Spec PROPERTY I CHECK_DEADLOCK FALSE")
     ran = quorate("check", "M.tla", "--json", "-")
-    assert (ran.status, ran.json["properties"]["I"]) == (0, "holds")
+    assert (ran.status, ran.json["properties"]["I"]) == (3, "holds")
     (doubt,) = ran.json["doubts"]
     assert "steps repeat its value" in str(doubt)
 

@@ -145,7 +145,8 @@ def test_a_pass_names_a_missing_table(check):
 def test_a_warning_about_a_module_is_shown_once(check, claim, words):
     ran = check(r"Loose == x = 0 /\ [][Flip]_<<>>", f"Loose INVARIANT {claim}", *words)
     shown = ran.err if "--json" in words else ran.out + ran.err
-    assert shown.count("the subscript lacks x") == 1
+    lines = [line for line in shown.splitlines() if not line.startswith("subjects = ")]
+    assert sum("the subscript lacks x" in line for line in lines) == 1
 
 
 def test_a_warning_does_not_wait_for_a_long_search(quorate, monkeypatch, capsys):

@@ -428,8 +428,10 @@ def test_a_periodic_formula_can_end_a_search(check, monkeypatch, formula, reason
 
 
 def test_the_clock_stands_still_where_it_would_decide(check):
-    ran = check(RING + 'C == TLCGet("duration") < 1', "CONSTRAINT C", "--json", "-")
-    assert (ran.status, ran.json["distinct_states"]) == (0, 4)
+    body = RING + 'C == TLCGet("duration") < 1  I == x < 4'
+    ran = check(body, "CONSTRAINT C INVARIANT I", "--json", "-")
+    assert (ran.status, ran.json["distinct_states"]) == (3, 4)
+    assert [doubt["kind"] for doubt in ran.json["doubts"]] == ["module_warning"]
     assert "always 0" in subjects(ran)
 
 
