@@ -1,4 +1,4 @@
-"""A pass over nothing has a doubt, and a pass over something has none."""
+"""A check of nothing has a doubt and does not pass. A check of something has none."""
 
 import json
 from pathlib import Path
@@ -73,8 +73,9 @@ def doubts(quorate):
 
     def of(*words):
         ran = quorate(*words, "--json", "-")
-        assert ran.status == 0, ran
-        return [doubt["kind"] for doubt in ran.json["doubts"]]
+        found = ran.json["doubts"]
+        assert ran.status == (0 if all(doubt.get("accepted") for doubt in found) else 3), ran
+        return [doubt["kind"] for doubt in found]
 
     return of
 
@@ -137,17 +138,14 @@ def test_a_manifest_without_instances_among_others(doubts, quorate):
     instance = '[[instances]]\nname = "small"\nparameters = {}\n'
     write(Path(), "a.manifest.toml", model.format("Count") + instance)
     write(Path(), "b.manifest.toml", model.format("Idle"))
-    settings = '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n'
-    write(Path(), "pyproject.toml", settings)
+    write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
     assert doubts("ci", "--junit", "u", "--sarif", "s", "--markdown", "m") == ["missing_instance"]
-    write(Path(), "pyproject.toml", f"{settings}strict = true\n")
-    strict = quorate("ci", "--junit", "u", "--sarif", "s", "--markdown", "m")
-    assert strict.status == 3
-    assert "1 model inconclusive" in strict.out
+    assert "1 model inconclusive" in quorate("ci").out
     assert quorate("report", "--trials", 0).status == 3
     accepted = '[[accepted_doubts]]\nkind = "missing_instance"\nbecause = "It is only for logs."\n'
     write(Path(), "b.manifest.toml", model.format("Idle") + accepted)
     assert doubts("ci") == ["missing_instance"]
+    assert quorate("ci").status == 0
 
 
 @pytest.mark.slow

@@ -67,7 +67,7 @@ def test_every_optional_method_of_an_adapter_is_there() -> None:
 
 def test_every_kind_of_omission_is_there_by_its_name_in_json() -> None:
     keys = omission_keys(kind.of() for kind in OmissionKind)
-    for key, shown in (("doubts", "doubt"), ("limits", "not checked")):
-        row = rf"^\| `(\w+)` \| {shown} \| .+\. \| .+\. \|$"
-        listed = re.findall(row, text_of("doubts.md"), re.MULTILINE)
-        assert sorted(listed) == sorted(omission["kind"] for omission in keys[key])
+    row = r"^\| `(\w+)` \| (\w+) \| .+\. \| .+\. \|$"
+    listed = re.findall(row, text_of("doubts.md"), re.MULTILINE)
+    in_json = [(one["kind"], one["class"]) for one in (*keys["doubts"], *keys["limits"])]
+    assert sorted(listed) == sorted(in_json)

@@ -183,7 +183,7 @@ def test_code_without_values_for_its_parameters_has_a_doubt_and_is_not_said_to_p
     unlisted("    lamps: Nodes")
     ran = quorate("ci", "--junit", "out.xml")
     said = " ".join(ran.out.split())
-    assert ran.status == 0
+    assert ran.status == 3
     assert "doubt: stuck against switch: the code was not tested, as no instance gives" in said
     assert "implementation" not in said
     assert "conforms" not in said

@@ -26,7 +26,10 @@ def test_the_gravest_status_counts_and_every_file_is_judged(quorate: Quorate) ->
     good = save("good", 1, 1)
     bad = save("bad", 1, None)
     assert quorate("histories", good, "--model", "register").status == 0
-    assert quorate("histories", bad, "--model", "register", "--sequential").status == 0
+    stale = save("stale", 1, None)
+    Path(stale).write_text(Path(stale).read_text() + Path(good).read_text())
+    assert quorate("histories", stale, "--model", "register").status == 1
+    assert quorate("histories", stale, "--model", "register", "--sequential").status == 0
     ran = quorate("histories", good, bad, "--model", "register")
     assert (ran.status, ran.out.splitlines()[0]) == (1, "1 linearizable, 1 not linearizable")
     ran = quorate("histories", "missing", bad, "--model", "register", "--json", "-")
@@ -42,7 +45,8 @@ def test_the_files_of_one_run(quorate: Quorate) -> None:
     words = "histories", "a", "b", "--model", "register", "--field", "process=who"
     alone = quorate(*words)
     together = quorate(*words, "--one-run")
-    assert (alone.status, together.status) == (0, 1)
+    assert (alone.status, together.status) == (3, 1)
+    assert "unobserved_writes" in alone.out
     assert "add --one-run" in alone.out
     assert "read as CSV: process from who, f from op, value, call from start" in together.out
     assert "b:2" in together.out

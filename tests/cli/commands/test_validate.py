@@ -147,9 +147,8 @@ def test_a_clock_that_goes_back_is_not_valid(quorate, lease) -> None:
 
 def test_times_that_clocks_take_precedence_over_are_said_to_be_unchecked(quorate, lease) -> None:
     words = "validate", lent_and_given_back(1, 2), *lease
-    assert "doubt: orders in the log that were not used: time" in quorate(*words).out
-    chosen = quorate(*words, "--order", "time").out
-    assert ("were not used: clock" in chosen, "doubt: orders" in chosen) == (True, False)
+    assert "[guessed] orders in the log that were not used: time" in quorate(*words).out
+    assert "were not used: clock" in quorate(*words, "--order", "time").out
 
 
 def test_too_many_open_values_are_inconclusive(quorate, lease, monkeypatch) -> None:

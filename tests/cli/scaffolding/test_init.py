@@ -98,7 +98,7 @@ def test_an_existing_project_keeps_what_it_has(quorate, own):
     assert after["pyproject.toml"].startswith(before.pop("pyproject.toml"))
     assert before.items() < after.items()
     table = tomllib.loads(after["pyproject.toml"].decode())
-    assert table["tool"]["quorate"] == {"manifests": ["specs"], "strict": "0.4"}
+    assert table["tool"]["quorate"] == {"manifests": ["specs"]}
 
 
 @pytest.mark.parametrize("own", ["[tool.quorate]\nmanifests = ['a']\n", "tool = { a = 1 }\n"])

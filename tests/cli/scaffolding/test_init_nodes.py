@@ -33,6 +33,11 @@ WORK = {
     "rust": ("src/main.rs", "fn start(", 'context.work(|_| panic!("written"));'),
     "java": ("Glue.java", "void start(", 'work(() -> { throw new Exception("written"); });'),
 }
+FEW_RUNS = """
+[[tool.quorate.accepted_doubts]]
+kind = "unreached_witness"
+because = "A few runs miss some witnesses."
+"""
 REGISTER_WRITTEN = r"(this\.|self\.|r\.)?register = (value|entry)[^;\n]*"
 
 
@@ -79,8 +84,9 @@ def test_the_project_passes(quorate, raft):
 def test_the_full_project_passes_with_each_kind_of_change(quorate, raft):
     for manifest in Path("specs").glob("*manifest.toml"):
         replace(manifest, "runs = 100", by_depth("runs = 4", "runs = 100"))
-    strict = by_depth("strict = false", 'strict = "0.4"')  # A few runs miss some witnesses.
-    replace(Path("pyproject.toml"), 'strict = "0.4"', f"code_time = 86400\n{strict}")
+    with Path("pyproject.toml").open("a") as settings:
+        settings.write("code_time = 86400\n")
+        settings.write(by_depth(FEW_RUNS, ""))
     ran = quorate("ci")
     assert ran.status == 0, ran.out + ran.err
     assert all(name in ran.out for name in ("server", "single", "joint"))

@@ -25,24 +25,23 @@ def initialised(quorate, settings="", action="Step"):
     return ran.out
 
 
-def test_a_project_without_settings_gets_a_strict_table_to_paste(quorate):
+def test_a_project_without_settings_gets_a_table_to_paste(quorate):
     out = initialised(quorate)
-    assert '[tool.quorate]\nmanifests = ["specs/Ping.manifest.toml"]\nstrict = "0.4"' in out
+    assert '[tool.quorate]\nmanifests = ["specs/Ping.manifest.toml"]\n' in out
     assert "quorate-traces/" in out
 
 
 @pytest.mark.parametrize(
     ("settings", "notes"),
     [
-        (f"{LISTED}strict = true", []),
-        (LISTED, ['strict = "0.4"']),
-        ('[tool.quorate]\nmanifests = ["other"]\nstrict = false', ["first add"]),
-        ("tool = {}", ["first set", 'strict = "0.4"']),
+        (LISTED, []),
+        ('[tool.quorate]\nmanifests = ["other"]', ["first add"]),
+        ("tool = {}", ["first set"]),
     ],
 )
 def test_only_the_missing_settings_are_asked_for(quorate, settings, notes):
     out = " ".join(initialised(quorate, settings).split())
-    assert [note for note in ("first add", "first set", 'strict = "0.4"') if note in out] == notes
+    assert [note for note in ("first add", "first set") if note in out] == notes
     assert ("pyproject.toml" in out) == bool(notes)
 
 

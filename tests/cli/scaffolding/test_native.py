@@ -118,7 +118,6 @@ def test_right_code_passes(command, runner):
     runner = command if runner == "its own" else runner
     status, output = shell(runner)
     assert (status, ONLY_SAVED in output) == (0, False), output
-    assert 'strict = "' in Path("pyproject.toml").read_text()
 
 
 @pytest.mark.parametrize("language", EVERY)

@@ -165,7 +165,7 @@ def late_doubts(quorate, wrong, *words):
 def test_a_warning_of_compiled_code_outlasts_the_cache_but_not_a_repair(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     (doubt,) = late_doubts(quorate, 240)
-    assert doubt["since"] == "0.4"
+    assert doubt["class"] == "failure"
     assert late_doubts(quorate, 240) == [doubt]
     assert not late_doubts(quorate, 999)
 
