@@ -482,7 +482,7 @@ def _from_name(text: str, folder: Path) -> AnyModel:
     own = project.manifests.get(text)
     if known is not None:
         # In a trace that name means the built-in model, so the project's goes by its file.
-        return from_manifest(own or known)
+        return from_manifest(known if own is None or is_built_in(own.path) else own)
     if own is not None:
         return dataclasses.replace(from_manifest(own), name=text)
     if os.path.isfile(f"{text}.tla"):
