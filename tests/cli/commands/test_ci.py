@@ -182,9 +182,14 @@ def test_code_is_tested_although_its_manifest_lists_no_instance(quorate, paramet
 def test_code_without_values_for_its_parameters_has_a_doubt_and_is_not_said_to_pass(quorate):
     unlisted("    lamps: Nodes")
     ran = quorate("ci", "--junit", "out.xml")
+    untested = "doubt: stuck against switch: the code was not tested, as no instance gives"
+    assert (ran.status, untested in " ".join(ran.out.split())) == (3, True)
+    assert 'errors="2" skipped="0"' in Path("out.xml").read_text()
+    entry = '[[accepted_doubts]]\nkind = "missing_instance"\nbecause = "It is a draft."\n'
+    unlisted("    lamps: Nodes", entry)
+    ran = quorate("ci", "--junit", "out.xml")
     said = " ".join(ran.out.split())
-    assert ran.status == 3
-    assert "doubt: stuck against switch: the code was not tested, as no instance gives" in said
+    assert (ran.status, untested in said) == (0, True)
     assert "implementation" not in said
     assert "conforms" not in said
     assert '<skipped message="no instance gives a value to lamps"' in Path("out.xml").read_text()
