@@ -110,11 +110,9 @@ def test_a_remembered_verdict_does_not_outlive_its_fairness(quorate):
 
 def test_an_export_says_that_tlc_has_to_run_again(quorate):
     command = ("export", MODEL, "--to", "tla", "--property", "arrives")
-    assert "-config" not in quorate(*command).err
-    assert (
-        "Courier_surely.cfg; run TLC with each as -config"
-        in quorate(*command, "--property", "surely").err
-    )
+    assert "TLC" not in quorate(*command).err
+    said = " ".join(quorate(*command, "--property", "surely").err.split())
+    assert "need further runs of TLC: Courier_surely.cfg" in said
 
 
 @pytest.mark.slow
