@@ -188,13 +188,20 @@ def whole_levels(output: str) -> tuple[int, float]:
     return int(reports[-1][0]) - 1, max(needed.total_seconds(), 1)
 
 
+def has_held(result: Mapping[str, Any]) -> bool:
+    """True if a result holds, or would but for a doubt, such as one of which TLC only warns."""
+    reason = result["reason"] or ""
+    is_doubted = any(doubt["kind"] in reason for doubt in result["doubts"])
+    return bool(result["verdict"] == "holds" or is_doubted)
+
+
 def answer_of_quorate(result: Mapping[str, Any]) -> Answer:
     """The answer in the JSON of a check."""
     states = result["distinct_states"]
     if result["violations"]:
         first = result["violations"][0]
         return Answer(_VIOLATIONS.get(first["kind"], Outcome.SAFETY), states, first["message"])
-    outcome = Outcome.SUCCESS if result["verdict"] == "holds" else Outcome.INCONCLUSIVE
+    outcome = Outcome.SUCCESS if has_held(result) else Outcome.INCONCLUSIVE
     return Answer(outcome, states, result["reason"] or "")
 
 

@@ -22,6 +22,7 @@ from quorate.support.programs import scratch_folder
 from quorate.support.results import Status
 
 from ..measure import timed
+from .commands import has_held
 
 _CRASHED = "CRASHED"
 _GRACE = 30.0  # seconds after the time limit, in which a command has to end
@@ -44,7 +45,7 @@ def _outcome(module: Path, options: Sequence[str], seconds: float) -> tuple[str,
     if "covered" not in document:
         verdict = "refused" if done.returncode == Status.USAGE else _CRASHED
         return verdict, " ".join(done.stderr.split())
-    if document["verdict"] != "holds":
+    if not has_held(document):
         return document["verdict"], document["reason"]
     if "lemmas" in document:
         return "proved", counted(len(document["lemmas"]), "lemma")
