@@ -251,7 +251,7 @@ def test_a_cached_verdict_follows_edits(quorate):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", ["a set", "not compiled"])
-def test_a_strict_ci_and_the_report_name_it_and_pass(quorate, case):
+def test_ci_and_the_report_name_it_and_pass(quorate, case):
     write_project(KEPT[case])
     for _ in ("searched", "from the cache"):
         ran = quorate("ci", "--workers", 1)
