@@ -86,10 +86,12 @@ def configuration_file(given: Path | None) -> Path:
 
 
 def configured(file: Path) -> CiConfiguration | None:
-    """Read Quorate's settings from a file, if it has any. Raises ManifestError."""
+    """Read the settings of `ci` from a file, if it has any. Raises ManifestError."""
     if (own := _settings(file)) is None:
         return None
     accepted = acceptances_in(own.table())
+    if own.value.keys() == {ACCEPTED_DOUBTS}:  # They also serve work that has no manifest.
+        return None
     own.value = {key: value for key, value in own.value.items() if key not in _NO_FIELDS}
     return replace(own.decoded(CiConfiguration), accepted_doubts=accepted)
 
