@@ -10,7 +10,7 @@ from pathlib import Path
 from quorate.checkers.code.stages import stages_named
 from quorate.support import toml
 from quorate.support.errors import UsageError
-from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
+from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt, require_subjects
 
 from ..folders import DEFAULT_TRACE_DIR
 from .built_in import manifests_in
@@ -98,7 +98,11 @@ def configured(file: Path) -> CiConfiguration | None:
 
 def acceptances_in(settings: toml.TomlTable) -> tuple[AcceptedDoubt, ...]:
     """The doubts that a project's settings accept. Raises ManifestError."""
-    return tuple(row.decoded(AcceptedDoubt) for row in settings.entry(ACCEPTED_DOUBTS, []).rows())
+    found = []
+    for row in settings.entry(ACCEPTED_DOUBTS, []).rows():
+        found.append(row.decoded(AcceptedDoubt))
+        require_subjects(row)
+    return tuple(found)
 
 
 def settings_in(file: Path) -> toml.TomlTable | None:

@@ -20,7 +20,7 @@ from quorate.language.declare.flaws import MANIFEST as MANIFEST
 from quorate.language.roles.table import Role, SpecRoles
 from quorate.support import toml
 from quorate.support.errors import FileError
-from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt
+from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt, require_subjects
 from quorate.support.suggestions import unknown
 from quorate.traces.trace import Outcome, Setting
 
@@ -756,8 +756,7 @@ def _require_references(manifest: Manifest, table: toml.TomlTable) -> None:
         require(row, "implementation", "implementation", known)
     for row, doubt in rows(ACCEPTED_DOUBTS):
         require(row, "implementation", "implementation", known)
-        if row.value.get("subjects") == []:
-            raise row.error("`subjects` is empty: name some, or leave it out to accept any")
+        require_subjects(row)
         with row.blamed():
             for name in doubt.instances:
                 manifest.instance(name)

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from ..errors import UsageError
 from ..suggestions import unknown
+from ..toml import TomlEntry
 from .classes import OmissionClass
 from .kinds import BY_NAME, OmissionKind
 from .omission import Omission
@@ -77,6 +78,12 @@ class AcceptedDoubt:
         keys = ("kind", "subjects", "implementation", "instances")
         lines = [_assignment(key, getattr(self, key)) for key in keys if getattr(self, key)]
         return "\n".join([f"[[{table}]]", *lines, _assignment("because", self.because)])
+
+
+def require_subjects(row: TomlEntry) -> None:
+    """Raise FileError for an entry whose list of subjects is empty, since that would accept any."""
+    if row.value.get("subjects") == []:
+        raise row.error("`subjects` is empty: name some, or leave it out to accept any")
 
 
 def entries_for(doubts: Iterable[Omission], implementation: str = "") -> list[AcceptedDoubt]:

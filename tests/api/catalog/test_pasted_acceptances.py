@@ -37,3 +37,11 @@ def test_init_adds_its_settings_after_the_entries(file):
     found = configured(file)
     assert found.manifests == ("specs",)
     assert found.accepted_doubts
+
+
+def test_an_empty_list_of_subjects_does_not_accept_all(file):
+    file.write_text(f'{ENTRY}subjects = ["one"]\n')
+    assert project_acceptances(None)[0].subjects == ("one",)
+    file.write_text(f"{ENTRY}subjects = []\n")
+    with pytest.raises(ManifestError, match="`subjects` is empty"):
+        project_acceptances(None)
