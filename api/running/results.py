@@ -349,7 +349,7 @@ def _limits(
 
 
 def _stands_still(model: Model, settings: CheckSettings, result: CheckResult) -> bool:
-    """True if claims hold in a spec that never moves,."""
+    """True if claims hold in a spec that never moves."""
     if result.verdict is not Verdict.HOLDS or not result.properties:
         return False
     if result.engine not in (EXPLORE, PYTHON):

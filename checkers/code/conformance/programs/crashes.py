@@ -63,7 +63,7 @@ class CrashRecord:
     """Those that a crash has left alone while they changed. One that a step names has True."""
 
     def doubt(self, doubt: Omission, remedy: str = "") -> None:
-        """Note a doubt, which stops only the newest rules."""
+        """Note a doubt, with a `remedy` in place of that of its kind."""
         self.omissions[replace(doubt, own_remedy=remedy)] = None
 
 
