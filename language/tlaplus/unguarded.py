@@ -59,7 +59,13 @@ class UnguardedModule(ObservableModule):
     def unguarded_steps(
         self, action: str, state: State, known: Collection[Label]
     ) -> list[UnguardedStep]:
-        """See `UnguardedSemantics`."""
+        """See `UnguardedSemantics`. Neither the steps nor the state need be the module's."""
+        with self.evaluator.without_warnings():
+            return self._unguarded_steps(action, state, known)
+
+    def _unguarded_steps(
+        self, action: str, state: State, known: Collection[Label]
+    ) -> list[UnguardedStep]:
         allowed, _ = self.steps_of(action, state)
         found = [UnguardedStep(step.label, step.target) for step in allowed]
         own = self._rewritten(self._actions[action])

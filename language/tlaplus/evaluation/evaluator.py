@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from functools import partial
 from itertools import chain, compress
 from operator import is_not, itemgetter
@@ -62,6 +62,15 @@ class Evaluator:
         self.warnings = self._program.warnings
         self._check_sets = (lambda _: None) if has_unknowns else self._program.check_sets
         self._values: dict[Value, Value] = {}
+
+    @contextmanager
+    def without_warnings(self) -> Iterator[None]:
+        """Forget the warnings of a block that evaluates what no run of the module would."""
+        earlier = set(self.warnings)
+        try:
+            yield
+        finally:
+            self.warnings &= earlier
 
     def constant(self, term: Term, limit: int = MAX_BUILT) -> Value:
         """The value of a closed term. A set or a function may have at most `limit` elements."""

@@ -167,6 +167,16 @@ def test_beyond_asks_for_no_vote_that_was_not_cast(shape, is_doubted, tmp_path):
     assert ("UNTESTED_GUARD" in {doubt.kind.name for doubt in result.doubts}) is is_doubted
 
 
+@pytest.mark.parametrize(("key", "warnings"), [("x", 0), ('M("c", TRUE)', 1)])
+def test_only_an_allowed_step_brings_a_warning(key, warnings, tmp_path, monkeypatch):
+    """A forbidden step receives a vote that is not in the bag, and so names a missing key."""
+    name, bag, arguments, body, verdict = SHAPES["bag"]
+    body = body.replace("![x] = 0", f"![x] = 0, ![{key}] = 0")
+    monkeypatch.setitem(SHAPES, "bag", (name, bag, arguments, body, verdict))
+    result = conformed(tmp_path, "bag", 'Receive = "deliver"', stages=["transitions"], beyond=True)
+    assert [doubt.kind.name for doubt in result.doubts].count("MODULE_WARNING") == warnings
+
+
 def test_a_module_without_initial_states_has_no_guards_to_test(tmp_path, monkeypatch):
     monkeypatch.setitem(SHAPES, "none", ("msgs", (r"{} /\ FALSE", SET[1]), *SHAPES["argument"][2:]))
     result = conformed(tmp_path, "none", "")
