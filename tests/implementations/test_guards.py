@@ -1,13 +1,13 @@
 """Every built-in implementation on the steps that its spec forbids.
 
-The other tests of conformance take allowed steps, and a missing guard leaves the status as it is.
+The other tests of conformance take only allowed steps.
 """
 
 import pytest
 
 from quorate import api
 from quorate.api.catalog import registry
-from quorate.support.omissions.lists import BUG_KINDS
+from quorate.support.omissions import OmissionClass
 from quorate.tests.depth import shallow_cases
 
 IMPLEMENTATIONS = [
@@ -25,6 +25,6 @@ def test_no_needed_guard_is_missing(model, code, monkeypatch, tmp_path):
     monkeypatch.setenv("QUORATE_COUNTS", "states=2000,guard_steps=1000")
     result = api.conform(model, against=code, stages=["guards"], workers=1)
     assert not result.evidence.result.divergences, result.reason
-    assert not [str(doubt) for doubt in result.omissions if doubt.kind in BUG_KINDS]
+    assert not [str(doubt) for doubt in result.omissions if doubt.class_ is OmissionClass.BUG]
     if not result.evidence.result.guard_steps:
         pytest.skip(f"the code was asked for no step: {result.reason}")

@@ -1,4 +1,4 @@
-"""The main cores pass the small pass of a strict campaign. The nightly `ci` runs the whole one."""
+"""The main cores pass the small pass of a campaign. The nightly `ci` runs the whole one."""
 
 import pytest
 
@@ -19,7 +19,6 @@ from quorate.tests.depth import by_depth
 def test_a_core_conforms_without_a_doubt(monkeypatch, tmp_path, model, instance):
     monkeypatch.setenv("QUORATE_COUNTS", by_depth("guard_steps=200", ""))
     monkeypatch.chdir(tmp_path)
-    (tmp_path / "pyproject.toml").write_text('[tool.quorate]\nstrict = "0.4"\n')
     result = api.conform(model, instance=by_depth(instance, None), quick=True, time_limit=1800)
     assert (result.outcome, list(result.doubts)) == ("conforms", [])
     assert result.evidence.result.transitions.driven > 100

@@ -157,7 +157,7 @@ def tested(tmp_path, monkeypatch):
 
 
 def doubted(result):
-    return [one.subject for one in result.left_out if one.since == "0.4"]
+    return [one.subject for one in result.left_out if one.is_doubt]
 
 
 def left_open(result):
@@ -234,7 +234,7 @@ def test_a_background_task_counts_if_it_does_the_work(tested, task, redeem, doub
     begin = f"self.task = asyncio.create_task(self.till.{task})"
     result = tested(f"{redeem}; await asyncio.sleep(1)", begin=begin, control="SCHEDULED")
     assert doubted(result) == doubts
-    assert all("did run" in doubt.detail for doubt in result.left_out if doubt.since)
+    assert all("did run" in doubt.detail for doubt in result.left_out if doubt.is_doubt)
 
 
 def test_a_function_in_the_adapters_file_may_be_the_code_beside_unused_classes(tested):

@@ -101,7 +101,7 @@ def test_a_step_that_a_role_takes_is_not_expected_of_the_node_that_it_names(test
     monkeypatch.setattr(roles, lambda _: {"pay"})
     (doubt,) = tested("Right", session="PaysByItself")[0].omissions
     assert "by its docstring" in doubt.subject
-    assert doubt.since == "0.4"
+    assert doubt.is_doubt
     monkeypatch.setattr(roles.replace("steps_of_roles", "declared_actors"), lambda _: {"pay"})
     assert tested("Right", session="PaysByItself")[0].omissions == ()
 

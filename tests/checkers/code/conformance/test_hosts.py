@@ -264,8 +264,11 @@ def test_a_spec_without_a_class_gets_its_crashes(tested, monkeypatch, service, i
 @pytest.mark.parametrize(
     ("wrong", "right"), [("TwoCommits", "OneCommit"), ("WritesInPlace", "SyncedFile")]
 )
-def test_a_crash_that_an_earlier_release_saved_shows_again(quorate, tested, wrong, right):
+def test_a_crash_that_an_earlier_release_saved_shows_again(
+    quorate, tested, monkeypatch, wrong, right
+):
     """Those traces number the points of all resources in one key. Never write them again."""
+    monkeypatch.setenv("PYTHONHASHSEED", "0")  # as the command sets it, and as they were found
     trace = HERE / "earlier_traces" / f"{wrong}.itf.json"
     assert json.loads(trace.read_text())["#meta"]["overlap"]["moment"] > 10_000
     statuses = []

@@ -361,7 +361,7 @@ def test_a_message_that_another_order_never_sends_is_no_doubt(quorate, monkeypat
 def test_steps_that_fail_even_in_turn_are_a_doubt_and_no_race(conform):
     found = conform("TrustsBefore", runs=10).json
     failing = {one["subject"] for one in found["doubts"] if one["kind"] == "sequential_failure"}
-    assert (found["verdict"], failing) == ("conforms", {"book and book"})
+    assert (found["verdict"], failing) == ("inconclusive", {"book and book"})
 
 
 @quick_cases("LateWrite-owner changed after ")
@@ -400,9 +400,15 @@ def test_wrong_code_diverges_and_its_trace_shows_it_again(conform, quorate, name
     ],
 )
 def test_a_trace_of_an_earlier_release_shows_its_overlap_again(conform, quorate, code, name):
-    """These files have no `moment`, `fault`, `then` or `messages`. Never write them again."""
+    """These files have no `moment`, `fault`, `then` or `messages`. Never write them again.
+
+    They were found under a random hash seed, so they cannot clear right code.
+    """
     replay = "replay", EARLIER_TRACES / f"{name}.itf.json", "--against"
-    assert [quorate(*replay, f"{code}:{one}").status for one in (name, "Right")] == [1, 0]
+    wrong, right = (quorate(*replay, f"{code}:{one}") for one in (name, "Right"))
+    assert (wrong.status, right.status) == (1, 3)
+    assert "(stale_schedule)" in right.out
+    assert "now give a result that the spec allows" in right.out
 
 
 @pytest.mark.slow

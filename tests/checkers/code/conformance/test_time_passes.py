@@ -106,15 +106,15 @@ def test_a_heartbeat_may_go_past_a_bound(tested, spec):
     ("code", "spec"),
     [("Janitor", CLASS), ("Janitor", MODULE), ("BeatingJanitor", "relay_spec:Typed")],
 )
-def test_a_change_that_the_spec_lacks_is_a_doubt_of_the_new_rules(tested, code, spec):
+def test_a_change_that_the_spec_lacks_is_a_doubt(tested, code, spec):
     found = tested(code, spec)
     assert (found["verdict"], set(doubts(found))) == (
-        "conforms",
+        "inconclusive",
         {"pending_work", "undecided_step"},
     )
     doubt = doubts(found)["undecided_step"]
     assert doubt["subject"].startswith("the code's timers change stored")
-    assert ("Janitor.tidy" in doubt["text"], doubt["since"]) == (True, "0.4")
+    assert ("Janitor.tidy" in doubt["text"], doubt["class"]) == (True, "failure")
 
 
 @pytest.mark.slow
@@ -123,15 +123,14 @@ def test_a_hidden_change_shows_in_the_next_step(tested):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("strict", "status"), [("true", 0), ('"0.4"', 3)])
-def test_an_accepted_loop_hides_no_janitor_under_the_new_rules(quorate, tested, strict, status):
+def test_an_accepted_loop_hides_no_janitor(quorate, tested):
     tested("Janitor", MODULE)
     with Path("manifest.toml").open("a") as manifest:
         manifest.write('[[accepted_doubts]]\nkind = "pending_work"\nbecause = "It never ends."\n')
-    project = f'[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\nstrict = {strict}\n'
+    project = '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\n'
     Path("pyproject.toml").write_text(project)
     ran = quorate("ci", "--stages", "transitions")
-    assert ran.status == status, ran.out
+    assert ran.status == 3, ran.out
     assert "the code's timers change stored" in " ".join(ran.out.split())
 
 
@@ -169,7 +168,7 @@ def test_a_task_that_dies_fails(quorate, tested):
 )
 def test_without_automatic_the_adapter_may_be_to_blame(tested, code, harm):
     doubt = doubts(tested(code))["undecided_step"]
-    assert (harm in doubt["text"], doubt["since"]) == (True, "0.4")
+    assert (harm in doubt["text"], doubt["class"]) == (True, "failure")
 
 
 @pytest.mark.slow

@@ -51,7 +51,7 @@ from .search import RESULTS, Move, Run
 from .specs import FLAW
 
 _TRACE_DIR = Path("quorate-traces")
-_BREAKS_A_CLAIM = "THE CODE BREAKS A CLAIM"
+_BREAKS_A_CLAIM = "the code breaks a claim"
 _OUTLIVED = "outlived the crash"
 _OF_RESULTS = Mistake.WRONG_RESULT, Mistake.FLAW_IN_RESULT
 

@@ -158,7 +158,8 @@ def test_the_files_of_one_run_are_one_history(tmp_path, check_history):
     files = saved(tmp_path, b=history[2:], a=history[:2])
     with pytest.raises(pytest.fail.Exception, match="not linearizable"):
         check_history(files, "key-value")
-    assert check_history(files, "key-value", order="lines")
+    with pytest.raises(pytest.fail.Exception, match="not decided.*unobserved_writes"):
+        check_history(files, "key-value", order="lines")  # The get comes first.
 
 
 def test_each_file_may_number_its_own_processes(tmp_path):

@@ -47,7 +47,7 @@ def test_a_set_that_may_run_is_named_with_the_lines_that_settle_it(name, taken):
     Path("Design.cfg").write_text("INIT Init NEXT Next INVARIANT Safe CONSTANT Sites = {a, b}")
     Path("idle_nodes.py").write_text(CODE)
     (doubt,) = guesses()
-    assert (doubt.subject, doubt.since) == (f"`{name}` {taken} to be a set of nodes", "0.4")
+    assert (doubt.subject, doubt.is_doubt) == (f"`{name}` {taken} to be a set of nodes", True)
     for line in re.findall("`(.*?)`", doubt.remedy):
         assert "Sites" in line
         assert guesses(f"[roles]\n{line}") == []

@@ -135,7 +135,7 @@ def write(body, code="", constants=""):
         "Design.tla": f"---- MODULE Design ----\nEXTENDS Integers{body}====",
         "Design.cfg": f"INIT Init NEXT Next INVARIANT Safe {constants}",
         "manifest.toml": MANIFEST,
-        "pyproject.toml": '[tool.quorate]\nmanifests = ["manifest.toml"]\nstrict = true',
+        "pyproject.toml": '[tool.quorate]\nmanifests = ["manifest.toml"]',
         "roles_adapter.py": ADAPTER,
         "roles_service.py": code,
     }
@@ -163,7 +163,7 @@ def test_a_guess_that_hides_a_bug_gives_the_lines_that_settle_it(body, code, sta
     status, (doubt,) = campaign(stage)
     assert status != 1
     assert f"`{name}`" in doubt.subject
-    assert doubt.since == "0.4"
+    assert doubt.is_doubt
     confirming, rejecting = re.findall("`(.*?)`", doubt.remedy)
     declare(confirming)
     assert campaign(stage) == (0, [])

@@ -11,6 +11,11 @@ from quorate.reports.measures import text_of
 from quorate.tests.checkers.specs.measure.conftest import QUORUM, RATES
 from quorate.tests.depth import by_depth
 
+CLAIM = """
+    @invariant
+    def one_is_up_if_available(self) -> bool:
+        return not self.available() or len(self.down) < len(self.servers)
+"""
 MANIFEST = f"""
 [model]
 name = "quorum"
@@ -37,7 +42,7 @@ share = "available"
 
 
 def test_a_manifest_has_rates_and_questions_for_the_command_and_the_report(quorate):
-    Path("quorum.py").write_text(QUORUM)
+    Path("quorum.py").write_text(QUORUM + CLAIM)
     Path("quorum.manifest.toml").write_text(MANIFEST)
     asked = quorate("measure", "quorum.py", "--share=available", "--json=-").json
     listed = quorate("measure", "quorum.py", "--json=-").json["measures"]

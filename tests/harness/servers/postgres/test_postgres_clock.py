@@ -274,9 +274,9 @@ def test_nothing_of_ours_stays_in_the_users_database(kept):
         ("own", "SELECT pg_snapshot_xmin(pg_current_snapshot())", "pg_snapshot_xmin"),
     ],
 )
-def test_a_doubt_names_only_what_can_turn_the_verdict(request, place, sql, doubt):
+def test_an_omission_names_only_what_can_turn_the_verdict(request, place, sql, doubt):
     found = named(request.getfixturevalue(place), sql)
-    doubts = " ".join(omission.subject for omission in found if omission.is_doubt)
+    doubts = " ".join(x.subject for x in found if x.kind is OmissionKind.UNCONTROLLED_SERVER)
     assert f"{doubt} (test_postgres_clock.py:" in doubts if doubt else not doubts
 
 

@@ -19,8 +19,9 @@ from quorate.tests.harness.servers.redis_protocol.generated import connect, docu
 redis = pytest.importorskip("redis")
 pytestmark = pytest.mark.parametrize("release", RELEASES)
 
+UNCONTROLLED = OmissionKind.UNCONTROLLED_SERVER
 REVIEWED = 8, 8
-"""The last version whose table was read. The additions of a later one are doubts."""
+"""The last version whose table was read. The additions of a later one are named in a result."""
 LEFT_OUT = re.compile(
     r"""H(P?EXPIRE(AT|TIME)?|P?TTL|PERSIST|GETEX|SETEX) | [HZ]RAND\w+ | V\w+ | XINFO.CONSUMERS
     | OBJECT.(IDLETIME|FREQ|REFCOUNT) | XCFGSET | XIDMPRECORD | PUBSUB.NUMPAT | \w+.HELP
@@ -50,25 +51,25 @@ def is_translated(name):
     return name.split()[0].lower().encode() in scripts.translations()
 
 
-def doubts(info, text):
+def uncontrolled(info, text):
     omissions = info.omissions(command_of(text), is_translated=False)
-    return [omission.subject for omission in omissions if omission.kind.is_doubt]
+    return [omission.subject for omission in omissions if omission.kind is UNCONTROLLED]
 
 
-def test_each_command_and_option_is_known_or_a_doubt(release):
+def test_each_command_and_option_is_known_or_named(release):
     version, commands = table(release)
     unknown = set()
     for name, (info, _) in commands.items():
         if name.startswith("COMMAND") or b"admin" in info.flags:  # The latter are refused.
             continue
         if name not in KNOWN:
-            assert doubts(info, name) == [name]
+            assert uncontrolled(info, name) == [name]
             unknown.add(name)
             continue
-        assert not doubts(info, name)
+        assert not uncontrolled(info, name)
         for option in info.options - KNOWN[name]:
             used = f"{name} {option.decode()}"
-            assert doubts(info, f"{name} key {option.decode().lower()} 1") == [used]
+            assert uncontrolled(info, f"{name} key {option.decode().lower()} 1") == [used]
             unknown.add(used)
     unexplained = {name for name in unknown - LEFT_OUT_OPTIONS if not LEFT_OUT.fullmatch(name)}
     assert "HRANDFIELD" in unknown
@@ -91,7 +92,7 @@ def test_no_known_command_depends_on_real_time_or_chance(release):
 @pytest.mark.slow
 @pytest.mark.usefixtures("intercepted")
 @pytest.mark.parametrize("way", ["plain", "multi", "script"])
-def test_a_doubt_names_what_is_unknown(release, way):
+def test_an_omission_names_what_is_unknown(release, way):
     url = redis_of(release)
 
     def program():
@@ -103,5 +104,5 @@ def test_a_doubt_names_what_is_unknown(release, way):
         log = here.scheduler.loop.servers.log
         return {found for entry in log if entry.trip for found in entry.trip.request.omissions}
 
-    named = {omission for omission in scheduled(program) if omission.kind.is_doubt}
-    assert named == {*map(OmissionKind.UNCONTROLLED_SERVER.of, ["XINFO STREAM FULL", "LOLWUT"])}
+    named = {omission for omission in scheduled(program) if omission.kind is UNCONTROLLED}
+    assert named == {*map(UNCONTROLLED.of, ["XINFO STREAM FULL", "LOLWUT"])}

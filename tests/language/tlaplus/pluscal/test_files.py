@@ -185,7 +185,7 @@ def test_a_module_that_is_used_is_translated_too(tmp_path, use):
 
 @pytest.mark.parametrize("sketch", ["{ variable z; { z := 1 } }", "{ some day }"])
 def test_a_sketch_beside_a_whole_spec_stays_a_comment(tmp_path, sketch):
-    spec = "VARIABLE v\nStart == v = 0\nStep == v' = v"
+    spec = "VARIABLE v\nStart == v = 0\nStep == v' = 1"
     text = f"---- MODULE M ----\n(* --algorithm Sketch {sketch} *)\n{spec}\n===="
     assert check(write(tmp_path, text, "INIT Start NEXT Step"))
 

@@ -106,7 +106,7 @@ def named(spec=Books, *, is_shy=False, **methods):
     assert not result.divergences
     kinds = "UNJUDGED_STATE", "EXCUSED_WRITE", "UNDECIDED_STEP"
     found = (x for x in result.left_out if x.kind.name in kinds)
-    return [(x.subject, x.detail, x.is_doubt and x.since) for x in found]
+    return [(x.subject, x.detail, x.is_doubt) for x in found]
 
 
 def test_atomic_code_has_nothing_named():
@@ -136,7 +136,7 @@ async def in_two_writes(self):
 
 
 def test_a_variable_that_a_crash_in_the_restart_loses_is_a_doubt():
-    assert named(recover=in_two_writes) == [("`filed` in recover", "", "0.4")]
+    assert named(recover=in_two_writes) == [("`filed` in recover", "", True)]
 
 
 def test_it_is_only_named_if_the_spec_has_no_second_crash():

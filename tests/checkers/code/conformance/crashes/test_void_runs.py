@@ -114,7 +114,7 @@ def test_a_crash_is_judged_although_the_second_step_waits_or_is_refused(refuses,
             raise StepRefused("busy")
 
     result = passed(when_busy=when_busy)
-    assert broken(result) == [("balanced", "0.4")] * damage
+    assert broken(result) == ["balanced"] * damage
     assert bool(named(result)) == bool(damage)
 
 
@@ -151,7 +151,7 @@ def test_a_step_is_struck_although_no_crash_can_follow_it(write, doubts):
     result = passed(CrashesOnlyAtFirst, write=write)
     assert named(result, "UNJUDGED_FAULT") == doubts
     assert bool(broken(result)) == bool(named(result)) == bool(doubts)
-    assert all(x.since for x in result.left_out if x.kind.name == "UNJUDGED_FAULT")
+    assert all(x.is_doubt for x in result.left_out if x.kind.name == "UNJUDGED_FAULT")
 
 
 class Register(Spec):
@@ -181,7 +181,7 @@ def test_a_lost_write_that_a_second_request_has_confirmed_is_named(answers_early
                 self.disk["debit"] = 1
 
     doubts = [x for x in passed(Register, book=book).left_out if x.kind.name == "EXCUSED_WRITE"]
-    assert [(x.subject, x.since) for x in doubts] == [("`debit` in book", "0.4")] * answers_early
+    assert [(x.subject, x.is_doubt) for x in doubts] == [("`debit` in book", True)] * answers_early
 
 
 class GrowingBooks(Books):

@@ -51,12 +51,12 @@ class Session:
     def close(self): ...
 
 
-@pytest.mark.parametrize(("spec", "since"), [(Unbounded, ""), (Bounded, "0.4")])
-def test_its_doubt_stops_only_the_newer_rules(monkeypatch, spec, since):
+@pytest.mark.parametrize("spec", [Unbounded, Bounded])
+def test_it_is_undecided_with_or_without_the_bound(monkeypatch, spec):
     monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=100")
     adapter = SimpleNamespace(control=Control.IN_PROCESS, start=lambda *_: Session())
     result = conform(under_cpython(spec, {}, (), None), adapter, stages=["guards"])
-    assert [(guard.verdict.value, guard.since) for guard in result.guards] == [("undecided", since)]
+    assert [guard.verdict.value for guard in result.guards] == ["undecided"]
 
 
 class WithTill(Bounded):
@@ -87,12 +87,10 @@ class Paying(Session):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("most", "since"), [(1000, ""), (2, "0.4")])
-def test_another_guard_stops_all_rules_unless_the_counter_causes_its_doubt(
-    monkeypatch, most, since
-):
+@pytest.mark.parametrize("most", [1000, 2])
+def test_another_guard_that_the_code_lacks_is_undecided_too(monkeypatch, most):
     monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=600")
     adapter = SimpleNamespace(control=Control.IN_PROCESS, start=lambda *_: Paying(most))
     result = conform(under_cpython(WithTill, {}, (), None), adapter, stages=["guards"])
-    found = {guard.action: (guard.verdict.value, guard.since) for guard in result.guards}
-    assert found == {"learn": ("undecided", "0.4"), "pay": ("undecided", since)}
+    found = {guard.action: guard.verdict.value for guard in result.guards}
+    assert found == {"learn": "undecided", "pay": "undecided"}

@@ -77,7 +77,7 @@ def test_the_states_before_a_crash_are_judged(count, project):
     result = conform(instantiate(Meter, {}), adapter, stages=["crashes"])
     assert result.agreement.value == "conforms"
     assert result.faults.crashes
-    assert broken(result) == ([("not_ahead", "0.4")] if count else [])
+    assert broken(result) == (["not_ahead"] if count else [])
 
 
 @pytest.mark.slow
@@ -96,7 +96,7 @@ def test_a_step_that_raises_beyond_a_fixed_size_is_judged(is_harmful):
     adapter = attached(variant(Counter, ack=ack, apply=apply, hidden=("count", "told")))
     result = conform(instantiate(Quorum, {"replicas": 2}), adapter, stages=["larger"])
     assert result.agreement.value == "conforms"
-    assert broken(result) == ([("everywhere", "0.4")] if is_harmful else [])
+    assert broken(result) == (["everywhere"] if is_harmful else [])
 
 
 @pytest.mark.slow
@@ -118,7 +118,7 @@ def test_a_refused_retry_after_a_crash_is_judged(is_harmful):
     session = variant(Gauge, apply=apply, is_ahead_at=None, is_busy=False, hidden=("is_busy",))
     adapter = attached(session, Control.SCHEDULED)
     result = conform(instantiate(Meter, {}), adapter, stages=["crashes"])
-    assert broken(result) == ([("not_ahead", "0.4")] if is_harmful else [])
+    assert broken(result) == (["not_ahead"] if is_harmful else [])
 
 
 class GrowingJournal(Journal):
@@ -145,7 +145,7 @@ def test_a_claim_about_steps_is_judged_in_an_excused_step(stage):
     instance = instantiate(GrowingJournal, {"segments": 1})
     result = conform(instance, adapter, stages=[stage], beyond=stage == "transitions")
     assert result.agreement.value == "conforms"
-    assert broken(result) == [("grows", "0.4")]
+    assert broken(result) == ["grows"]
 
 
 def test_an_action_property_is_named_where_time_may_have_added_a_step():

@@ -80,7 +80,7 @@ def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "shelf.py").write_text(SPEC)
     (tmp_path / "adapter.py").write_text(ADAPTER)
-    (tmp_path / "pyproject.toml").write_text('[tool.quorate]\nmanifests = ["."]\nstrict = true\n')
+    (tmp_path / "pyproject.toml").write_text('[tool.quorate]\nmanifests = ["."]\n')
 
 
 @pytest.mark.usefixtures("project")
@@ -107,8 +107,8 @@ def test_a_refusal_by_the_adapter_tests_no_guard(plays, tmp_path):
     result = api.conform("shelf.py", {"books": 1}, against="adapter.py:Adapter")
     assert [guard.verdict.value for guard in result.evidence.result.guards] == ["played"]
     assert "needed guard" not in result.reason
-    doubts = [doubt.since for doubt in result.doubts if doubt.kind.name == "UNTESTED_GUARD"]
-    assert doubts == ([] if plays else ["0.4"])
+    doubts = [doubt for doubt in result.doubts if doubt.kind.name == "UNTESTED_GUARD"]
+    assert len(doubts) == (0 if plays else 1)
 
 
 DOOR = """
@@ -186,11 +186,11 @@ class Adapter:
 
 
 @pytest.mark.usefixtures("project")
-@pytest.mark.parametrize(("mode", "since"), [("chained", ["0.4"]), ("down", []), ("jammed", [])])
-def test_a_part_of_a_guard_in_the_adapter_is_named_if_it_matters(mode, since, tmp_path):
+@pytest.mark.parametrize(("mode", "doubts"), [("chained", 1), ("down", 0), ("jammed", 0)])
+def test_a_part_of_a_guard_in_the_adapter_is_named_if_it_matters(mode, doubts, tmp_path):
     (tmp_path / "door.py").write_text(DOOR)
     (tmp_path / "latch.py").write_text(LATCH)
     (tmp_path / "adapter.py").write_text(PORTER.format(mode=mode))
     result = api.conform("door.py", against="adapter.py:Adapter")
     assert [guard.verdict.value for guard in result.evidence.result.guards] == ["kept"]
-    assert [x.since for x in result.doubts if x.kind.name == "UNTESTED_GUARD"] == since
+    assert [x.kind.name for x in result.doubts].count("UNTESTED_GUARD") == doubts

@@ -103,7 +103,7 @@ def finding(tester):
 
 def broken(result):
     found = (x for x in result.omissions(beyond=False) if "was false" in x.subject)
-    return [(doubt.subject.split()[0], doubt.since) for doubt in found]
+    return [doubt.subject.split()[0] for doubt in found if doubt.is_doubt]
 
 
 @pytest.mark.slow
@@ -241,7 +241,7 @@ def test_a_claim_that_breaks_in_a_partial_refusal_is_named(options):
 
     instance = instantiate(Journal, {"segments": 1})
     result = conform(instance, attached(variant(trim=trim)), **options)
-    assert broken(result) == [("nothing_lost", "0.4")]
+    assert broken(result) == ["nothing_lost"]
 
 
 class KeptOrders(Orders):
@@ -255,7 +255,7 @@ def test_a_claim_that_breaks_by_a_discarded_message_is_named():
         Shop.pack(self, message)
         self.network.discard(message)
 
-    assert broken(run(variant(Shop, pack=pack), KeptOrders, {"items": 1})) == [("none_lost", "0.4")]
+    assert broken(run(variant(Shop, pack=pack), KeptOrders, {"items": 1})) == ["none_lost"]
 
 
 @pytest.mark.slow
@@ -270,7 +270,7 @@ def test_a_claim_that_breaks_in_a_skipped_overlap_is_named(trusted, monkeypatch)
     session = variant(Careless, apply=apply)
     adapter = attached(session, Control.SCHEDULED, trusted=trusted, concurrent=True)
     result = conform(instantiate(Journal, {"segments": 1}), adapter, stages=["overlaps"])
-    assert broken(result) == ([] if trusted else [("nothing_lost", "0.4")])
+    assert broken(result) == ([] if trusted else ["nothing_lost"])
 
 
 @dataclass(frozen=True)
@@ -344,4 +344,4 @@ def test_a_claim_that_breaks_beyond_a_fixed_size_is_named(monkeypatch):
     adapter = attached(variant(Counter, ack=ack, hidden=("count", "told")))
     result = conform(instantiate(Quorum, {"replicas": 2}), adapter, stages=["larger"])
     assert result.agreement.value == "conforms"
-    assert broken(result) == [("everywhere", "0.4")]
+    assert broken(result) == ["everywhere"]

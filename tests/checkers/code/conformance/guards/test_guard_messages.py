@@ -719,7 +719,7 @@ class Handlers(Coordinator):
 def test_a_class_routes_without_a_guess_and_a_key_like_a_field():
     adapter = attached(Handlers, message_variables=("msgs",))
     instance = under_cpython(Sorting, {"voters": 1})
-    result = conform(instance, adapter, stages=["guards"], strict=True)
+    result = conform(instance, adapter, stages=["guards"])
     assert not verdicts(result)
     guesses = [x.subject for x in result.left_out if x.kind.name == "GUESSED_ROLE"]
     assert guesses == ["`kind` is taken to be the type of a message"]

@@ -113,10 +113,10 @@ def variant(base=Server, **methods):
     return type("Variant", (base,), methods)
 
 
-def run(session, spec=Journal, parameters=None, *, strict=True, **attributes):
+def run(session, spec=Journal, parameters=None, **attributes):
     instance = instantiate(spec, {"segments": 2} if parameters is None else parameters)
     adapter = attached(session, **attributes)
-    return conform(instance, adapter, stages=["transitions", "guards"], strict=strict)
+    return conform(instance, adapter, stages=["transitions", "guards"])
 
 
 def verdicts(result):
@@ -151,19 +151,13 @@ def test_right_code_keeps_the_needed_guard(session, control):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("control", [Control.IN_PROCESS, Control.SCHEDULED])
-def test_a_missing_guard_fails_a_strict_project(control):
+def test_a_missing_guard_fails(control):
     result = run(Careless, control=control)
     assert result.agreement.value == "diverged"
     assert verdicts(result) == {SHIPPED: "missing"}
     (group,) = result.groups
     assert [label.action for label in group.trace.labels] == ["write", "trim"]
     assert group.trace.meta.property == "nothing_lost"
-
-
-def test_a_missing_guard_is_a_doubt_in_other_projects():
-    result = run(Careless, strict=False)
-    assert result.agreement.value == "conforms"
-    assert doubts(result) == {"MISSING_GUARD"}
 
 
 def test_a_guard_that_holds_in_the_shortest_counterexample_is_tried_elsewhere():
@@ -270,7 +264,7 @@ def test_a_refusal_may_leave_a_trace_in_the_adapter():
                 super().apply(label, before, after)
 
     instance = instantiate(Journal, {"segments": 2})
-    result = conform(instance, attached(Numbering), stages=["guards"], strict=True)
+    result = conform(instance, attached(Numbering), stages=["guards"])
     assert verdicts(result) == {SHIPPED: "kept"}
 
 
@@ -494,14 +488,12 @@ class Counting(Server):
     ("may_trim", "verdict"), [(Server.may_trim, "kept"), (Careless.may_trim, "missing")]
 )
 def test_a_module_has_guards_in_conjuncts_and_domains(guard, domain, may_trim, verdict, tmp_path):
-    (tmp_path / "pyproject.toml").write_text("[tool.quorate]\nstrict = false\n")
     (tmp_path / "Journal.tla").write_text(MODULE.replace("GUARD", guard).replace("DOMAIN_", domain))
     (tmp_path / "Journal.cfg").write_text(CONFIGURATION)
     adapter = attached(variant(Counting, may_trim=may_trim))
     result = api.conform(tmp_path / "Journal.tla", against=adapter, trace_dir=tmp_path / "traces")
     assert verdicts(result.evidence.result) == {r"trim: s \in shipped": verdict}
-    older = [doubt.kind.name for doubt in result.doubts if not doubt.since]
-    assert older == ["MISSING_GUARD"] * (verdict == "missing")
+    assert result.status == (1 if verdict == "missing" else 0)
 
 
 @pytest.mark.slow

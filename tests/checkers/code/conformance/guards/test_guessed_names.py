@@ -29,7 +29,7 @@ title = "A module"
 
 @pytest.fixture
 def conform(tmp_path, monkeypatch):
-    """Test a session against a module, in a new strict project."""
+    """Test a session against a module, in a new project."""
 
     def run(module, session, roles="", model="", **options):
         folder = tmp_path / str(len(list(tmp_path.iterdir())))
@@ -39,7 +39,7 @@ def conform(tmp_path, monkeypatch):
         (folder / "M.tla").write_text(f"---- MODULE M ----\nEXTENDS Naturals\n{text}====")
         (folder / "M.cfg").write_text(f"INIT Init NEXT Next {configuration}")
         (folder / "manifest.toml").write_text(MANIFEST.format(roles=roles, model=model))
-        settings = '[tool.quorate]\nmanifests = ["manifest.toml"]\nstrict = true'
+        settings = '[tool.quorate]\nmanifests = ["manifest.toml"]'
         (folder / "pyproject.toml").write_text(settings)
         options.setdefault("stages", ["transitions", "guards"])
         adapter = session() if issubclass(session, System) else attached(session)
@@ -49,9 +49,12 @@ def conform(tmp_path, monkeypatch):
 
 
 def guesses(result):
-    """The lines for a right and for a wrong guess, by its name. No doubt stops older rules."""
-    assert result.status == 0
-    assert all(doubt.since or "never refused" in str(doubt) for doubt in result.doubts)
+    """The lines for a right and for a wrong guess, by its name.
+
+    A guess alone lets the result pass, but not if it has excused a claim that broke.
+    """
+    is_broken = any("was false in the code's own state" in x.subject for x in result.doubts)
+    assert result.status == (3 if is_broken else 0)
     found = (doubt for doubt in result.doubts if doubt.kind.name == "GUESSED_ROLE")
     return {x.subject.split("`")[1]: re.findall("`(.*?)`", x.own_remedy) for x in found}
 
@@ -161,7 +164,7 @@ def test_a_guessed_bound_that_excuses_a_step_beyond_the_spec_is_named(conform):
     options = {"model": 'grow = ["MaxSeats"]', "stages": ["transitions"], "beyond": True}
     right, wrong = guesses(conform(SEATS, Hall, **options))["MaxSeats"]
     right += '\ntype_invariants = ["TypeOK"]'
-    assert not any(doubt.since for doubt in conform(SEATS, Hall, right, **options).doubts)
+    assert not guesses(conform(SEATS, Hall, right, **options))
     assert conform(SEATS, Hall, wrong, **options).status == 1
 
 

@@ -278,8 +278,7 @@ def test_a_failure_of_the_process_is_a_finding_with_its_steps(
     ("words", "said"),
     [("leak locked_state", "in `project`: no answer"), ("leak", "it has just refused")],
 )
-def test_a_lock_that_a_refusal_keeps_fails_a_strict_project(conform, monkeypatch, words, said):
+def test_a_lock_that_a_refusal_keeps_fails(conform, monkeypatch, words, said):
     monkeypatch.setattr(session, "GRACE", 0)
-    Path("pyproject.toml").write_text('[tool.quorate]\nstrict = "0.4"')
     ran = conform(words, "guards")
     assert (ran.status, said in ran.out) == (1, True), ran
