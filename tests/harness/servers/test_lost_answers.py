@@ -108,7 +108,7 @@ def test_an_answer_that_is_not_lost_or_judged_is_named(conform, adapter, method,
 def test_a_retry_that_answers_as_a_second_call_would_is_doubted(conform, method):
     found = conform("Plain", method, "last_item.py")
     is_doubted = "UNTRUE_ANSWER" in {doubt.kind.name for doubt in found.doubts}
-    assert found.outcome == "conforms"
+    assert found.outcome == ("inconclusive" if is_doubted else "conforms")
     assert is_doubted == (method == "denies_its_sale")
 
 

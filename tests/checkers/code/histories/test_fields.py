@@ -158,7 +158,7 @@ def test_the_files_of_one_run_are_one_history(tmp_path, check_history):
     files = saved(tmp_path, b=history[2:], a=history[:2])
     with pytest.raises(pytest.fail.Exception, match="not linearizable"):
         check_history(files, "key-value")
-    with pytest.raises(pytest.fail.Exception, match="not decided.*unobserved_writes"):
+    with pytest.raises(pytest.fail.Exception, match=r"not decided.*unobserved_writes"):
         check_history(files, "key-value", order="lines")  # The get comes first.
 
 
