@@ -216,9 +216,7 @@ def _always_true(spec: type, written: _ClassSource) -> Iterator[Diagnostic]:
         match test:
             case ast.Tuple([_, *_]):
                 yield written.error(test, "a tuple is always true", "leave out its parentheses")
-            case ast.Attribute(ast.Name("self"), name) if inspect.isfunction(
-                getattr(spec, name, 0)
-            ):
+            case ast.Attribute(ast.Name("self"), name) if name in methods:
                 yield written.error(test, "a method is always true", f"call it: `self.{name}()`")
 
 
