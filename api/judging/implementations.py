@@ -399,14 +399,27 @@ def _why_undecided(report: conform.ConformanceReport) -> str:
 
 
 def _divergence_names(report: conform.ConformanceReport) -> Iterator[str]:
-    """Name each divergence of a campaign by its action and variable, or by the missing guard."""
-    for group in report.result.groups:
+    """Name each divergence of a campaign by its action and variable, or by the missing guard.
+
+    The further bugs that it shows as doubts count too.
+    """
+    bugs = (x for x in report.result.doubted if x.doubt and x.doubt.class_ is OmissionClass.BUG)
+    for group in (*report.result.groups, *bugs):
         first = group.first
         action = "the start" if first.label is None else first.label.action
         if group.guard is not None:
             yield group.guard.names
         elif first.outcome not in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR):
             yield from [f"{action}: {variable}" for variable in first.fields] or [action]
+
+
+def _with_bugs_known(test: ConformanceSummary) -> ConformanceSummary:
+    """The test with its further bugs as information, since the manifest lists them."""
+    omissions = tuple(
+        replace(omission, is_doubt=False) if omission.class_ is OmissionClass.BUG else omission
+        for omission in test.omissions
+    )
+    return replace(test, omissions=omissions)
 
 
 def _with_divergence(
@@ -420,6 +433,8 @@ def _with_divergence(
     saved = report.saved[report.result.groups.index(group)]
     names = list(_divergence_names(report))
     is_known = are_known(case.code, names)
+    if is_known:
+        found = replace(found, evidence=_with_bugs_known(report.summary()))
     found = replace(
         found,
         surprises=() if is_known else tuple(differs(report)),
