@@ -225,7 +225,10 @@ class MarkovReport:
     @property
     def omissions(self) -> list[Omission]:
         """The omissions of the figures, with the refusals."""
-        return [*self.refusals, *self._scoped(lambda found: found.omissions)]
+        found = [*self.refusals, *self._scoped(lambda found: found.omissions)]
+        if self.points and all(point.found.transitions == 0 for point in self.points):
+            found.append(OmissionKind.NO_STEP.of())
+        return found
 
     def remarks(self) -> list[str]:
         """The refusals and the other omissions that are no doubts, in words."""

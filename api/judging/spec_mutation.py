@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -128,6 +128,7 @@ def mutate_spec(
             pairs = zip(instances, filter(None, editors), strict=True)
             edited = [_edited(one, editor, deadline) for one, editor in pairs]
             findings.omissions += _left_out(edited)
+            findings.omissions += _without_steps(one.expected for one in edited)
             _judge_edits(edited, options.workers or usable_cores(), deadline, meter, findings)
         elif options.workers:
             raise UsageError(ONLY_FOR_CODE)
@@ -135,6 +136,7 @@ def mutate_spec(
             from quorate.checkers.specs.mutation.judging import judge_mutants
 
             expected = [_compiled(one, deadline, findings) for one in instances]
+            findings.omissions += _without_steps(expected)
             elsewhere = inherited_files(instances[0].model)
             findings.mutants.extend(
                 judge_mutants(expected, elsewhere=elsewhere, progress=meter.say, deadline=deadline)
@@ -223,6 +225,12 @@ def _edited(
         seen = counted(result.distinct_states or 0, "state")
         raise LimitReached(f"the search of {one.name} without a mistake did not end after {seen}")
     return EditedInstance(_baseline(one, instance, one.claims, result), editor, states, result)
+
+
+def _without_steps(baselines: Iterable[MutationBaseline]) -> Iterator[Omission]:
+    """The doubt about a spec that moves in none of its instances."""
+    if all(one.states == 1 and not one.symmetry for one in baselines):
+        yield OmissionKind.NO_STEP.of()
 
 
 def _left_out(edited: Sequence[EditedInstance]) -> Iterator[Omission]:

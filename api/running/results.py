@@ -352,6 +352,8 @@ def _stands_still(model: Model, settings: CheckSettings, result: CheckResult) ->
     """True if claims hold in a spec that never moves."""
     if result.verdict is not Verdict.HOLDS or not result.properties:
         return False
+    if result.engine == "bmc":
+        return result.depth == 1
     if result.engine not in (EXPLORE, PYTHON):
         return False
     kinds = {omission.kind for omission in result.omissions}

@@ -102,6 +102,7 @@ def review(
         interrupted=interrupted,
         nearby=tuple(nearby.checks()),
         random_runs=tuple(runs.checks()),
+        has_no_step=all(one.base.has_no_step for one in claims),
     )
 
 

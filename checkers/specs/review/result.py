@@ -211,6 +211,7 @@ class ReviewResult:
     4. `nearby` has the checks in larger instances, and with faults that no instance switches on.
     5. `random_runs` has the searches at far larger sizes that found nothing.
     6. `undecidable` has the entries of `unfinished` that more time would not settle.
+    7. `has_no_step` is true if no instance can take a step.
     """
 
     model: str
@@ -223,6 +224,7 @@ class ReviewResult:
     nearby: tuple[NearbyCheck, ...] = ()
     random_runs: tuple[RandomRunsCheck, ...] = ()
     undecidable: tuple[str, ...] = ()
+    has_no_step: bool = False
 
     def advice(self, kind: FindingKind) -> str:
         """The thing to do about some findings, in the language of the spec."""
@@ -309,6 +311,7 @@ class ReviewResult:
             *(OmissionKind.STOPPED.of(text, cause=causes.get(text)) for text in self.unfinished),
             *self._unchecked(),
             *[INTERRUPTION] * self.interrupted,
+            *[OmissionKind.NO_STEP.of()] * self.has_no_step,
         )
         if not self.ratings and self.status is Status.HOLDS:
             found += (OmissionKind.NO_CLAIM.of(),)

@@ -85,6 +85,12 @@ class UnmutatedSpecCheck:
     fair_faults: Mapping[str, Mapping[str, nodes.Kind]] = field(default_factory=dict)
     is_mutable: bool = True
 
+    @property
+    def has_no_step(self) -> bool:
+        """True if the whole search has found no step that changes a state."""
+        is_blocked = bool(self.taken) and not any(self.taken.values())
+        return self.complete and (is_blocked or (self.states == 1 and not self.symmetric))
+
 
 @dataclass(frozen=True)
 class NearbyVerdicts:
