@@ -36,7 +36,14 @@ from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
 from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Cause, Omission, OmissionKind, as_limits
+from quorate.support.omissions import (
+    Cause,
+    Omission,
+    OmissionClass,
+    OmissionKind,
+    Variant,
+    as_limits,
+)
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.support.suggestions import unknown
@@ -178,13 +185,10 @@ class ConformRequest:
     def advised(self, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
         """The omissions, of which those about time name the setting that has applied.
 
-        The small pass alone explains what was never reached, so that is no doubt then.
+        Those that the small pass alone explains are no doubts then.
         """
         if self.quick:
-            explained = (
-                replace(x, is_doubt=False) if x.cause is Cause.NEVER_REACHED else x
-                for x in omissions
-            )
+            explained = (replace(x, is_doubt=False) if _needs_runs(x) else x for x in omissions)
             omissions = _SMALL_PASS, *explained
         _, seconds = self.limits
         if self.time_limit is not None:
@@ -433,6 +437,12 @@ def run(
         seconds=clock.elapsed,
     )
     return report, problem
+
+
+def _needs_runs(omission: Omission) -> bool:
+    """True for a part or a fault that a small pass may miss, but not for a check of nothing."""
+    is_unreached = omission.cause is Cause.NEVER_REACHED and omission.class_ is OmissionClass.HIDDEN
+    return is_unreached or omission.variant is Variant.UNSTRUCK_FAULT
 
 
 def _saved_doubt(
