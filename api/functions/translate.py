@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -12,13 +12,14 @@ from quorate.language.tlaplus.modules.finding import bytes_of
 from quorate.language.tlaplus.pluscal.writing import translated_file
 from quorate.support.errors import UsageError
 from quorate.support.files import write_whole
-from quorate.support.outputs import forms, require_replaceable
+from quorate.support.outputs import write_backup
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 
 from .. import arguments
 from ..arguments import PathLike
 from ..calls import api_function
+from ..observer import notify
 from ..progress import ProgressCallback
 from ..results import Result
 
@@ -65,11 +66,24 @@ def translate(
         path = Path(f"{path}.tla")
     if not os.path.isfile(path):
         raise UsageError(f"{path}: no such file")
-    words = " ".join(arguments.names_of("options", options)).replace(",", " ").split()
+    return translate_file(path, arguments.names_of("options", options), _keep)
+
+
+def translate_file(
+    path: Path, options: Iterable[str], keep: Callable[[Path, bytes], object]
+) -> Result[TranslationReport]:
+    """Translate a module. If it changes, `keep` first gets its path and its former bytes."""
+    words = " ".join(options).replace(",", " ").split()
     before = bytes_of(path)
     after, translation = translated_file(before, str(path), words)
     if after != before:
-        _replace(path, before, after)
+        if not os.access(path, os.W_OK):
+            raise UsageError(f"cannot write {path}: it is read-only")
+        try:
+            keep(path, before)
+            write_whole(path, after)
+        except OSError as failure:
+            raise UsageError(f"cannot write {path}: {failure.strerror}") from None
     labels = tuple((label.name, label.span.line) for label in translation.added_labels)
     steps = sum(len(routine.labels) for routine in translation.algorithm.routines)
     verdict = CommandResult(
@@ -89,14 +103,7 @@ def translate(
     return TranslatedModule.of(verdict)
 
 
-def _replace(path: Path, before: bytes, after: bytes) -> None:
-    """Keep the former file as `pcal.trans` does, since its translation may have been edited."""
-    if not os.access(path, os.W_OK):
-        raise UsageError(f"cannot write {path}: it is read-only")
-    backup = path.with_suffix(".old")
-    require_replaceable(backup, forms.BACKUP, f"cannot keep {path} as {backup}")
-    try:
-        write_whole(backup, before)
-        write_whole(path, after)
-    except OSError as failure:
-        raise UsageError(f"cannot write {path}: {failure.strerror}") from None
+def _keep(path: Path, before: bytes) -> None:
+    """Keep the former file, since its translation may have been edited."""
+    if (backup := write_backup(path, before)).stem != path.stem:
+        notify(f"note: the former module is in {backup}, since {path.stem}.old has to stay")

@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from quorate import api
-from quorate.api.functions.translate import TranslationReport
+from quorate.api.calls import library_call
+from quorate.api.functions.translate import TranslationReport, translate_file
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.tlaplus.modules.finding import text_of
 from quorate.language.tlaplus.syntax.tokens import source_text
@@ -47,7 +48,8 @@ def _translate(words: Sequence[str], console: Console) -> None:
     text = text_of(path)
     if "--algorithm" not in text and "--fair" not in text:
         raise UsageError(_NO_ALGORITHM)
-    report = api.translate(path, options=options).evidence
+    with library_call():
+        report = translate_file(path, options, _keep_as_java_does).evidence
     if "-reportLabels" in options and (labels := report.added_labels):
         console.line(f"The following {'labels were' if labels[1:] else 'label was'} added:")
         for label, line in labels:
@@ -55,6 +57,10 @@ def _translate(words: Sequence[str], console: Console) -> None:
     console.line(f"Parsing completed.\nTranslation completed.\nNew file {path} written.")
     if report.wants_configuration:
         _write_configuration(path.with_suffix(".cfg"), report, console)
+
+
+def _keep_as_java_does(path: Path, before: bytes) -> None:
+    write_whole(path.with_suffix(".old"), before)
 
 
 def _write_configuration(cfg: Path, report: TranslationReport, console: Console) -> None:

@@ -16,7 +16,7 @@ from itertools import count
 from pathlib import Path
 
 from ..errors import UsageError
-from ..files import LARGEST, decode, lines_of, write_whole, written_whole
+from ..files import LARGEST, decode, encode_like, lines_of, write_whole, written_whole
 from . import forms
 from .forms import OutputForm
 
@@ -27,6 +27,7 @@ __all__ = [
     "require_replaceable",
     "sealed",
     "standard_stream",
+    "write_backup",
     "write_output",
     "write_outputs",
 ]
@@ -66,6 +67,19 @@ def write_outputs(texts: Mapping[Path, str], form: OutputForm, *, is_durable: bo
                 drafts.enter_context(written_whole(path, data, is_durable=is_durable))
             else:
                 drafts.enter_context(open(stream, "wb", closefd=False)).write(data)
+
+
+def write_backup(path: Path, data: bytes) -> Path:
+    """Keep a module as `.old`, with a number if a file there has to stay. Raises OSError."""
+    form = forms.BACKUP
+    text = decode(data, keep_stray=True)
+    if seal := _seal_in(text, form):  # The module was restored from a backup.
+        text = text.replace(seal[0], "")
+    copies = numbered(path.with_suffix(".old"), ".old")
+    backup = next(copy for copy in copies if not objection(copy, form))
+    ending = "" if text.endswith("\n") else "\n"
+    write_whole(backup, encode_like(sealed(text + ending, form), data))
+    return backup
 
 
 def objection(path: Path, form: OutputForm) -> str | None:

@@ -62,4 +62,5 @@ NATIVE_TEST = OutputForm(
     _beginning(r'.*(package quorate|`quorate init|as it is\.)|\{\s*"version":\s*\d+,\s*"spec":'),
 )
 RECORDING = OutputForm("recorded log", _beginning(r'\{.*"event": '))
-BACKUP = OutputForm("copy of an algorithm", re.compile("--algorithm|--fair").search)
+BACKUP = OutputForm("backup", lambda _: False, "\\*")
+"""Only its checksum tells it from a copy that somebody has made."""

@@ -79,11 +79,15 @@ def test_translate_keeps_what_it_replaces(quorate):
     module.write_text(edited)
     for _ in range(2):
         assert quorate("translate", module).status == 0
-        assert Path("Count.old").read_text() == edited != module.read_text()
-    module.write_text(edited)
-    Path("Count.old").write_text("notes")
-    before = files()
-    assert (quorate("translate", module).status, files()) == (2, before)
+        assert Path("Count.old").read_text().startswith(edited)
+        assert "Mine" not in module.read_text()
+    Path("Count.old").write_text(edited)  # a backup made by hand
+    for name in ("Second", "Third"):
+        module.write_text(edited.replace("Mine", name))
+        assert quorate("translate", module).status == 0
+        assert name in Path("Count.2.old").read_text()
+    assert Path("Count.old").read_text() == edited
+    assert len(list(Path().glob("*.old"))) == 2
 
 
 @pytest.mark.parametrize(("guard", "count"), [("True", 1), ("any(self.holds.values())", 2)])
