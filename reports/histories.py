@@ -15,6 +15,7 @@ from quorate.checkers.code.histories.history import NEVER, Operation
 from quorate.checkers.code.histories.isolation.result import IsolationResult
 from quorate.support.escaping import plain
 from quorate.support.omissions import Omission, doubt_lines, limit_lines
+from quorate.support.results import CommandResult, Status
 
 from .anomalies import anomalies_html
 
@@ -82,6 +83,19 @@ def _lanes(operations: Sequence[Operation]) -> dict[Any, int]:
             lanes[one.process] = heappop(taken)[1] if free else len(taken)
             heappush(taken, (ends[one.process], lanes[one.process]))
     return lanes
+
+
+def under_result(drawn: dict[str, Any], name: str, result: CommandResult[Any]) -> dict[str, Any]:
+    """A drawing with the verdict of a result that doubts have stopped, in place of its own pass."""
+    return drawn | {
+        "headline": plain(f"{name}: {result.outcome}: {result.reason}"),
+        "verdict": style_of(result.status),
+    }
+
+
+def style_of(status: Status) -> str:
+    """The class of a headline in the page's styles."""
+    return {Status.HOLDS: "holds", Status.VIOLATED: "violated"}.get(status, "inconclusive")
 
 
 def render(

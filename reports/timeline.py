@@ -16,7 +16,7 @@ from quorate.checkers.result import Verdict
 from quorate.support.escaping import plain
 from quorate.support.omissions import Omission
 
-from .histories import drawing, render
+from .histories import drawing, render, style_of
 
 
 def timeline(title: str, run: StressRunResult, target: StressTarget) -> dict[str, Any]:
@@ -31,7 +31,7 @@ def timeline(title: str, run: StressRunResult, target: StressTarget) -> dict[str
     right = drawn["right"]
     return drawn | {
         "headline": plain(": ".join(filter(None, (title, run.verdict, run.reason)))),
-        "verdict": "violated" if run.violated else "inconclusive",
+        "verdict": style_of(run.verdict.status),
         "notes": [*map(plain, (*run.complaints[1:], *facts)), *drawn["notes"]],
         "events": times[-1] if times else 1,
         "right": times[right] if right is not None and right < len(times) else None,

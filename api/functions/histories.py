@@ -63,11 +63,11 @@ class JudgedHistories(Result[Sequence[JudgedHistory]]):
         return {"verdict": word, "histories": [history.document for history in self.evidence]}
 
     def _figures(self) -> Iterator[Figure]:
-        from quorate.reports.histories import drawing, render
+        from quorate.reports.histories import drawing
 
         first = self.evidence[0]
         if first.found is not None:
-            page = render([drawing(first.found)], omissions=self.omissions)
+            page = history_page([(first.found.history.name, drawing(first.found))], self)
             yield Figure(first.name, list(first.found.lines()), page)
             return
         lines = [
@@ -155,6 +155,17 @@ def histories(
         return JudgedHistories.of(verdict, acceptances)
 
 
+def history_page(drawings: Iterable[tuple[str, dict[str, Any]]], result: Result[Any]) -> str:
+    """The HTML page of a result, given the name and the drawing of each history."""
+    from quorate.reports.histories import render, under_result
+
+    shown = [
+        under_result(drawn, name, result) if result.is_stopped_by_doubts else drawn
+        for name, drawn in drawings
+    ]
+    return render(shown, omissions=result.omissions)
+
+
 def _model(
     model: SpecLike | SequentialModel,
     *,
@@ -173,6 +184,11 @@ def _model(
     if instance or assignments or flaws or unlogged:
         name = model if isinstance(model, str) else "a model object"
         raise UsageError(f"--instance, --set, --flaw and --unlogged are for specs, not {name}")
+    if not isinstance(model, str):
+        from quorate.checkers.code.histories.specs import SpecModel
+
+        if isinstance(model, SpecModel):
+            return model, Acceptances(arguments.model_of(model.spec))
     return model, Acceptances()
 
 

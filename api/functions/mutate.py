@@ -34,7 +34,7 @@ from ..judging.spec_mutation import (
 from ..observer import ProgressMeter, notify, progress_meter
 from ..progress import ProgressCallback
 from ..results import Result
-from ..running.instances import free_nodes
+from ..running.instances import CORRECT, free_nodes
 from ..tested_code import note_implementation
 
 if TYPE_CHECKING:
@@ -199,7 +199,8 @@ def mutate_model(
     if needless := len(report.score.stale) - len(report.score.dangling):
         reasons = counted(needless, "reason is", "reasons are")
         notify(f"warning: {reasons} no longer needed; remove the stale reasons for survivors")
-    return JudgedMutants.of(_verdict(report, omissions), Acceptances(model, against or ""))
+    acceptances = Acceptances(model, (against or "").removesuffix(CORRECT))
+    return JudgedMutants.of(_verdict(report, omissions), acceptances)
 
 
 def _verdict(report: MutationReport, omissions: list[Omission]) -> CommandResult[MutationReport]:

@@ -17,6 +17,7 @@ from quorate.checkers.code.stress.maelstrom import NodesCountFromOne
 from quorate.checkers.code.stress.run import StressSettings
 from quorate.checkers.code.stress.search import FaultName, StressSearchResult, search
 from quorate.checkers.code.stress.target import StressTarget
+from quorate.reports.histories import under_result
 from quorate.reports.timeline import page, timeline
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
@@ -152,8 +153,8 @@ def stress(
     )
     verdict = _verdict(report, are_faults_named=faults is not None)
     if report.html != Path("-"):
-        write_or_note(report.html, timeline_page(verdict), forms.PAGE, "--html")
-    return StressedSystem.of(verdict)
+        write_or_note(report.html, timeline_page(StressedSystem.of(verdict)), forms.PAGE, "--html")
+    return StressedSystem.of(verdict)  # with the note about a page that was not written
 
 
 def _deadline(seconds: float) -> Deadline:
@@ -245,7 +246,7 @@ def _verdict(report: StressReport, *, are_faults_named: bool) -> CommandResult[S
     )
 
 
-def timeline_page(result: CommandResult[StressReport]) -> str:
+def timeline_page(result: Result[StressReport]) -> str:
     """The HTML page with the timeline of each run."""
     report = result.evidence
     runs = {report.title: report.found.first}
@@ -255,4 +256,6 @@ def timeline_page(result: CommandResult[StressReport]) -> str:
             f"{report.title}, the whole run": report.found.first,
         }
     timelines = [timeline(title, run, report.target) for title, run in runs.items()]
+    if result.is_stopped_by_doubts:
+        timelines = [under_result(drawn, report.title, result) for drawn in timelines]
     return page(timelines, result.omissions)

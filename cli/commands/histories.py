@@ -9,7 +9,7 @@ from typing import Annotated, Any
 
 import typer
 
-from quorate.api.functions.histories import JudgedHistory, histories
+from quorate.api.functions.histories import JudgedHistory, histories, history_page
 from quorate.checkers.code.histories import HistoryResult
 from quorate.checkers.code.histories.fields import USUAL_NAMES
 from quorate.checkers.code.histories.isolation.levels import LEVELS
@@ -87,7 +87,7 @@ def command(
         if page.wanted:
             from quorate.reports.histories import drawing
 
-            drawings.append(drawing(found))
+            drawings.append((found.history.name, drawing(found)))
 
     result = histories(
         files,
@@ -112,9 +112,7 @@ def command(
     if texts and not (data.on_stdout or page.on_stdout):
         present(result, lambda judged: _details(judged, texts))
     if drawings:
-        from quorate.reports.histories import render
-
-        page.write_text(render(drawings, omissions=result.omissions))
+        page.write_text(history_page(drawings, result))
     data.write_result(result)
     return result
 

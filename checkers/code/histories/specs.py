@@ -62,6 +62,7 @@ class SpecModel(SequentialModel):
         """Raises UsageError, SpecErrors."""
         self._machine: SpecMachine = machine_of(spec, parameters or {}, tuple(flaws))
         self._rules = self._machine.rules.actions
+        self.spec = spec
         self.name = spec.__name__
         self.signatures = dict.fromkeys(
             self._rules, Signature(ANY_VALUE, ANY_VALUE)
