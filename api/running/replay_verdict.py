@@ -17,16 +17,18 @@ from quorate.reports.json_objects import Json, evidence_json, nodes_json, replay
 from quorate.reports.summaries import NodeSummary, ReplaySummary
 from quorate.support.omissions import Omission, within
 from quorate.support.plurals import counted
-from quorate.support.results import CommandResult, Status, gravest
+from quorate.support.results import CommandResult, Status, gravest, stopping_doubts
 from quorate.traces.formatting import step_text
 from quorate.traces.trace import Outcome
 
+from ..accepted_doubts import Acceptances
 from ..spec_errors import SpecErrorEntry
 from .code_claims import ClaimsInCode, claims_after
 from .instances import CORRECT
 from .replay import LoadedTrace, read, run, status_of, summarise
 
 _NOT_RUN = "the code was not run"
+_ACCEPTED = "the code passes with an accepted doubt"
 _COUNTED = {
     Status.VIOLATED: "did not",
     Status.INCONCLUSIVE: "inconclusive",
@@ -129,6 +131,8 @@ def judged_replay(loaded: LoadedTrace, against: str | None, *, fixed: bool) -> F
     reading = read(loaded, result, against)
     status = status_of(result)
     if fixed or (result.repair and loaded.trace.meta.engine == "conform"):
+        if result.unfounded and _is_accepted(loaded, result, against):
+            reading = ReplayVerdict(CodeGrade.GOOD, _ACCEPTED, result.unfounded)
         status = _status_if_fixed(result, reading)
     elif result.repair and status is not Status.USAGE:  # It cannot end as it was recorded.
         status = Status.VIOLATED
@@ -138,6 +142,13 @@ def judged_replay(loaded: LoadedTrace, against: str | None, *, fixed: bool) -> F
 def corrected(against: str) -> str:
     """The name of an implementation with its flaws switched off."""
     return f"{against.removesuffix(CORRECT)}{CORRECT}"
+
+
+def _is_accepted(loaded: LoadedTrace, result: ReplayResult, against: str | None) -> bool:
+    """True if a replay has accepted doubts, and no other that would stop `ci`."""
+    acceptances = Acceptances(loaded.model, (against or "").removesuffix(CORRECT))
+    omissions = acceptances.applied(result.omissions)
+    return any(x.accepted for x in omissions) and not stopping_doubts(omissions, is_gate=True)
 
 
 def _status_if_fixed(result: ReplayResult, reading: ReplayVerdict | None) -> Status:

@@ -234,3 +234,14 @@ def test_an_undecided_one_of_them_is_no_failure(quorate, monkeypatch):
     found = quorate("conform", "voucher", "--stages", "guards", "--json", "-").json
     assert [guard["verdict"] for guard in found["guards"]] == ["played", "undecided"]
     assert {doubt["class"] for doubt in found["doubts"]} == {"hidden"}
+
+
+@pytest.mark.slow
+def test_an_accepted_doubt_lets_an_unfounded_replay_pass(quorate):
+    write({"reboot": "pass"})
+    status, trace = replayed(quorate, "forgetful")
+    assert status == 3
+    kinds = {doubt["kind"] for doubt in trace["doubts"]}
+    entries = (f'[[accepted_doubts]]\nkind = "{kind}"\nbecause = "a stub"\n' for kind in kinds)
+    Path("manifest.toml").write_text(MANIFEST + "".join(entries))
+    assert quorate("replay", "kept", "--fixed").status == 0
