@@ -14,7 +14,6 @@ from quorate.checkers.code.interleaving.result import InterleavingVerdict
 from quorate.checkers.code.interleaving.search import TIME_LIMIT
 from quorate.support.annotations import signature_of
 from quorate.support.errors import UsageError
-from quorate.support.limits import Limit, kind_of
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
@@ -142,7 +141,7 @@ def _verdict(found: Interleaving, *, is_search: bool) -> InterleavingVerdict:
     """To find nothing is a pass only after the whole work, and if that could have shown a race."""
     if found.verdict is not InterleavingVerdict.NOTHING_FOUND:
         return found.verdict
-    if Limit.INTERRUPT in map(kind_of, found.hindrances):
+    if found.was_interrupted:
         return InterleavingVerdict.INTERRUPTED
     if is_search and found.different < 2:
         return InterleavingVerdict.SHOWED_NOTHING

@@ -27,7 +27,7 @@ from quorate.support.omissions import (
 from quorate.support.outputs import forms, write_output
 from quorate.support.passwords import without_passwords
 from quorate.support.plurals import counted
-from quorate.support.results import Status, StrVerdictEnum
+from quorate.support.results import Status, StrVerdictEnum, stopping_doubts
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.statements import StatementEvent, StatementRow, statements_json
 
@@ -130,7 +130,7 @@ def _reason(omission: Omission) -> Reason:
 
 @dataclass(frozen=True)
 class Interleaving:
-    """The result of `interleave`. It is true if nothing was found.
+    """The result of `interleave`. It is true if nothing was found, and no doubt stops it.
 
     1. `failure` has run twice alike, in new processes, and `saved` repeats it.
     2. `obstacle` kept the program from being searched, at all or in some runs.
@@ -155,7 +155,13 @@ class Interleaving:
     """The runs among the `schedules` in which the program has found nothing to interleave."""
 
     def __bool__(self) -> bool:
-        return self.verdict is InterleavingVerdict.NOTHING_FOUND
+        is_stopped = self.was_interrupted or stopping_doubts(self.omissions, is_gate=False)
+        return self.verdict is InterleavingVerdict.NOTHING_FOUND and not is_stopped
+
+    @property
+    def was_interrupted(self) -> bool:
+        """True if an interrupt has ended the search."""
+        return Limit.INTERRUPT in map(kind_of, self.hindrances)
 
     @property
     def verdict(self) -> InterleavingVerdict:
@@ -263,12 +269,13 @@ class Interleaving:
         """The result as text, after the verdict, its reason and the doubts."""
         yield from self.details()
         yield from self.course(width, whole=whole)
+        is_clean = self.verdict is InterleavingVerdict.NOTHING_FOUND
         if self.failure is not None and self.schedules:
             yield f"\nfound in run {self.schedules:,}, shrunk and run twice; {self.seconds:.1f} s"
-        elif self and self.max_delay:
+        elif is_clean and self.max_delay:
             faults = ", ".join(f"{kind} {count:,} times" for kind, count in self.faults.items())
             yield f"delays of up to {duration(self.max_delay)} a run; {faults or 'no faults'}"
-        if self and self.coverage is not None:
+        if is_clean and self.coverage is not None:
             yield str(self.coverage)
 
     def save(self, path: Path, program: str) -> str:
