@@ -30,7 +30,7 @@ from quorate.traces.trace import stored
 from ..stages import CampaignStage
 from .campaign_plan import CampaignPlan, Work
 from .campaign_work import SECONDS, CampaignWork, Finding, Search, lack_of_time
-from .guards.misspelt import require_trusted_actions
+from .guards.misspelt import require_named_actions
 from .guards.stage import GuardSearch
 from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explore
 from .larger.driving import CodeUnderTest
@@ -83,7 +83,7 @@ def run_campaign(
 
     If a failure with several workers does not repeat, one worker runs the campaign again.
     """
-    require_trusted_actions(adapter, instances[0].graph.instance)
+    require_named_actions(adapter, instances[0].graph.instance)
     spent = max(options.spent, sum(instance.seconds for instance in instances))
     deadline = Deadline(options.time_limit, min(spent, (options.time_limit or math.inf) / 2))
     campaign = _Campaign(CampaignWork(instances, adapter, options, family, deadline))

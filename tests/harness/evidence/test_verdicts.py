@@ -13,6 +13,7 @@ from quorate.checkers.code.conformance import ConformanceVerdict, conform
 from quorate.harness.evidence.record import StepRecord
 from quorate.harness.evidence.summary import CodeRan
 from quorate.language.cpython_fallback import under_cpython
+from quorate.support.errors import UsageError
 from quorate.tests.depth import quick_cases
 from quorate.tests.imports import forgetting
 
@@ -471,8 +472,8 @@ def test_a_crash_that_wipes_memory_needs_code(tested):
 
 
 def test_a_misspelt_declaration_is_named(tested):
-    result = tested(declared="plays = ('rebot',)")
-    assert any("`rebot` in `plays`: did you mean 'reboot'?" in text for text in result.remarks)
+    with pytest.raises(UsageError, match=r"`plays`\s+did you mean 'reboot'"):
+        tested(declared="plays = ('rebot',)")
 
 
 @pytest.mark.slow

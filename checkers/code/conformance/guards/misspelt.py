@@ -1,10 +1,10 @@
-"""Refuses the entries of an adapter's `trusted` that name nothing in the spec."""
+"""Refuses the entries of `trusted`, `plays` and `automatic` that name nothing in the spec."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from quorate.harness.assumptions import Assumptions, TrustedGuard
+from quorate.harness.assumptions import Assumptions, TrustedGuard, automatic_actions, played_actions
 from quorate.language.base.kinds import Kind
 from quorate.language.declare.flaws import with_flaws
 from quorate.language.instance import Instance
@@ -12,14 +12,18 @@ from quorate.language.observable import unguarded
 from quorate.support.suggestions import suggestion, unknown
 
 
-def require_trusted_actions(adapter: object, instance: Instance) -> None:
+def require_named_actions(adapter: object, instance: Instance) -> None:
     """Raise UsageError for an entry whose action the spec lacks.
 
     A module may have more actions in another configuration, so only a near miss counts there.
     """
     actions = [action.name for action in instance.ir.actions]
-    for entry in Assumptions.of(adapter).entries:
-        name = entry.action
+    entries = [
+        *(("trusted", entry.action) for entry in Assumptions.of(adapter).entries),
+        *(("plays", name) for name in played_actions(adapter)),
+        *(("automatic", name) for name in automatic_actions(adapter, instance.ir)),
+    ]
+    for attribute, name in entries:
         if isinstance(name, Kind) or name in actions:
             continue
         if instance.spec is None:
@@ -27,7 +31,7 @@ def require_trusted_actions(adapter: object, instance: Instance) -> None:
         else:  # The compiler leaves out the actions that these parameters switch off.
             is_wrong = not hasattr(with_flaws(instance.spec), name)
         if is_wrong:
-            raise unknown("action in `trusted`", name, actions)
+            raise unknown(f"action in `{attribute}`", name, actions)
 
 
 def require_trusted_guards(unused: Iterable[TrustedGuard], instance: Instance) -> None:

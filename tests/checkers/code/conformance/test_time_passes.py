@@ -191,6 +191,10 @@ def test_a_timer_that_never_gets_to_fire_is_named(tested):
 
 
 @pytest.mark.slow
-def test_a_misspelt_action_is_named(tested):
-    subjects = [limit["subject"] for limit in tested("Relay", automatic=("sned",))["limits"]]
-    assert "`sned` in `automatic`" in subjects
+def test_a_misspelt_action_is_named(tested, quorate):
+    tested("Relay", automatic=SEND)
+    Path("misspelt.py").write_text(Path("made.py").read_text().replace("send", "sned"))
+    ran = quorate("conform", "outbox", "--against", "misspelt.py:code", "--workers", 1)
+    assert ran.status == 2
+    assert "`automatic`" in ran.err
+    assert "did you mean 'send'?" in ran.err
