@@ -19,9 +19,9 @@ from quorate.support.errors import UsageError, abridged
 from quorate.support.escaping import plain
 from quorate.support.files import from_here
 from quorate.support.version import VERSION
-from quorate.traces.itf.document import document_of, read_document
+from quorate.traces.itf.document import ItfDocument, document_of, read_document
 from quorate.traces.itf.files import render_json, write_atomically
-from quorate.traces.itf.keeping import SUFFIX
+from quorate.traces.itf.keeping import SUFFIX, free_path
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import NODES_ENGINE, TraceMeta, stored
 
@@ -83,16 +83,24 @@ def summarised(
     )
     if folder is None:
         return summary, ""
-    path = _path(plan, folder, replayed, failure.name)
+    text = render_json(encoded)
+    path = free_path(_path(plan, folder, replayed, failure.name), text, _never_repeated)
     try:
         require_writable(folder, f"--trace-dir {folder}", create=True)
-        write_atomically(path, render_json(encoded))
+        write_atomically(path, text)
     except UsageError as error:
         return summary, str(error)
     if IN_MEMORY in plan.against + plan.named.name:  # No command can name it.
         return replace(summary, path=path), ""
     again = replay_command(path, plan.named.name, plan.against.removesuffix(CORRECT))
     return replace(summary, path=path, replay=again), ""
+
+
+def _never_repeated(document: ItfDocument) -> bool:
+    """True for a saved failure that tests nothing. Any other stays, to show that a repair lasts."""
+    with suppress(UsageError):
+        return document.is_of_nodes and not decode_failure(document).repeats
+    return False
 
 
 def _path(plan: ClusterPlan, folder: Path, replayed: str, name: str) -> Path:
@@ -105,7 +113,7 @@ def saved_failures(plan: ClusterPlan, tester: NodeTester, folder: Path) -> Itera
     """Yield the failures that campaigns have saved for this code, in a cluster like this one."""
     start = _path(plan, folder, "", "").name.removesuffix(SUFFIX)
     for path in sorted(folder.glob(f"{escape(start)}.*{SUFFIX}")):
-        with suppress(UsageError):  # A damaged file is written anew if the failure comes again.
+        with suppress(UsageError):  # A damaged file gets a successor if the failure comes again.
             document = read_document(path)
             about = document.required_header()
             is_alike = about.parameters == stored(tester.instance.parameters)

@@ -1,11 +1,13 @@
 """A campaign on free nodes with workers, alone in its small pass, and for all its time."""
 
+import json
 import os
 import shutil
 from pathlib import Path
 
 import pytest
 
+from quorate.api.running.nodes.files import OF_NODES
 from quorate.checkers.code.nodes import batches
 from quorate.checkers.code.nodes.results import ClaimCoverage
 from quorate.checkers.code.nodes.search import NodeSearch
@@ -85,3 +87,19 @@ def test_a_saved_failure_runs_first(project):
     assert conform(project, "glue.py:Races", *words).status == 1
     again = conform(project, "glue.py:Races", *words, "--seed", 5).json
     assert (again["runs"], again["failures"][0]["steered_by"]) == (1, "a saved failure")
+
+
+@pytest.mark.slow
+def test_a_saved_failure_stays_beside_another_run_of_its_name(project):
+    def saved():
+        ran = conform(project, "glue.py:Races", "--runs", 30, "--fail-fast", "--workers", 1)
+        return Path(ran.json["failures"][0]["trace"])
+
+    first = saved()
+    assert saved() == first
+    earlier = json.loads(first.read_text())
+    earlier["#meta"][OF_NODES]["steps"] = []  # It no longer fails.
+    del earlier["states"][1:]
+    first.write_text(json.dumps(earlier))
+    assert first != saved() == saved()
+    assert json.loads(first.read_text()) == earlier
