@@ -510,9 +510,9 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
 
 
 def _with_lone_flaws_settled(result: ReplayResult, lone_flaws: Sequence[str]) -> ReplayResult:
-    """Turn the doubt about a flaw behind another into a limit, if another replay tests it."""
+    """Point from a flaw that is behind another to the replay that tests it, if there is one."""
     omissions = tuple(
-        replace(omission, is_doubt=False, own_remedy="see the replay of its own counterexample")
+        replace(omission, own_remedy="see the replay of its own counterexample")
         if omission.kind is OmissionKind.UNREACHED_FLAW and omission.subject in lone_flaws
         else omission
         for omission in result.omissions

@@ -92,15 +92,15 @@ def test_a_wrong_reaction_is_found_and_repeats(conform, monkeypatch, adapter, me
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("adapter", "method", "kind"),
+    ("adapter", "method", "kind", "outcome"),
     [
-        ("Reliable", "retries", "NO_LOST_ANSWER"),
-        *when_deep(("Sharing", "raises", "UNJUDGED_LOST_ANSWER")),
+        ("Reliable", "retries", "NO_LOST_ANSWER", "conforms"),
+        *when_deep(("Sharing", "raises", "UNJUDGED_LOST_ANSWER", "inconclusive")),
     ],
 )
-def test_an_answer_that_is_not_lost_or_judged_is_named(conform, adapter, method, kind):
+def test_an_answer_that_is_not_lost_or_judged_is_named(conform, adapter, method, kind, outcome):
     found = conform(adapter, method)
-    assert found.outcome == "conforms"
+    assert found.outcome == outcome
     assert kind in {omission.kind.name for omission in found.omissions}
 
 
