@@ -11,6 +11,7 @@ from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness.event_loop.schedule import RULES, Schedule, ScheduleDecision
 from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving import dying_jobs
 from quorate.tests.depth import by_depth
 
@@ -45,7 +46,9 @@ def test_jobs_go_on_in_a_schedule_of_earlier_rules():
     saved = SavedSchedule.read(Path(__file__).with_name("jobs-rules-3.schedule.json"))
     assert interleave(dying_jobs.fenced, saved=saved).verdict == "failed"
     renumbered = replace(saved, schedule=replace(saved.schedule, rules=RULES))
-    assert interleave(dying_jobs.fenced, saved=renumbered)
+    stale = interleave(dying_jobs.fenced, saved=renumbered)
+    assert stale.ending is None
+    assert OmissionKind.STALE_SCHEDULE in [omission.kind for omission in stale.omissions]
 
 
 class KillingWhilePreempted(DelayChooser):

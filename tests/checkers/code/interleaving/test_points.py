@@ -16,6 +16,7 @@ from quorate.checkers.code.interleaving import interleave
 from quorate.checkers.code.interleaving.result import SavedSchedule
 from quorate.harness.event_loop.schedule import RULES, Schedule
 from quorate.support.errors import UsageError
+from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving import native_calls
 from quorate.tests.checkers.code.interleaving.threaded import together
 from quorate.tests.depth import by_depth, when_deep
@@ -85,7 +86,9 @@ def test_a_schedule_of_the_first_rules_repeats_although_points_were_added():
     saved = SavedSchedule.read(Path(__file__).with_name("rules-1.schedule.json"))
     assert interleave(native_calls.statements, saved=saved).verdict == "failed"
     renumbered = replace(saved, schedule=replace(saved.schedule, rules=RULES))
-    assert interleave(native_calls.statements, saved=renumbered)
+    stale = interleave(native_calls.statements, saved=renumbered)
+    assert stale.ending is None
+    assert OmissionKind.STALE_SCHEDULE in [omission.kind for omission in stale.omissions]
 
 
 def test_a_schedule_of_later_rules_is_refused():
