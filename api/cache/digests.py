@@ -203,9 +203,15 @@ class _DigestCollector:
         text = Path(module.__file__ or "").read_bytes()
         if any(function in text for function in _ASKING_FOR_SERVERS):
             raise _UndigestableValue
-        source = hashlib.sha256(text).hexdigest()
         names = {name: value for name, value in vars(module).items() if name not in _OF_MODULES}
         self._trusted = is_ours(module)
+        # Any import adds a module to its package, so the text of all of ours stands for them.
+        for folder in getattr(module, "__path__", ()) if self._trusted else ():
+            for file in sorted(Path(folder).glob("*.py")):
+                text += file.read_bytes()
+                if isinstance(names.get(file.stem), ModuleType):
+                    del names[file.stem]
+        source = hashlib.sha256(text).hexdigest()
         values = [f"{name}={self.told(names[name])}" for name in sorted(names)]
         self.found.append(" ".join((module.__name__, source, *values)))
 

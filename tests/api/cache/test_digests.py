@@ -109,6 +109,17 @@ def test_an_object_counts_by_its_attributes_unless_it_has_slots(
     assert found[0] == found[2] != found[1]
 
 
+def test_a_built_in_package_keeps_its_digest_when_more_of_it_is_imported(monkeypatch) -> None:
+    from quorate.implementations import raft
+    from quorate.implementations.raft import serving
+
+    monkeypatch.delattr(raft, "serving")
+    before = identity((raft,), installed=True)
+    monkeypatch.setattr(raft, "serving", serving, raising=False)
+    assert before is not None
+    assert identity((raft,), installed=True) == before
+
+
 def test_a_class_keeps_its_digest_when_msgspec_decodes_it() -> None:
     before = identity((ClusterIdentity,))
     msgspec.json.Decoder(ClusterIdentity)
