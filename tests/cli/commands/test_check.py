@@ -429,6 +429,10 @@ class Elect(Spec):
     @action
     def elect(self) -> None:
         {}
+
+    @invariant
+    def few(self) -> bool:
+        return len(self.up) <= 3
 """
     spec.write_text(text.format(loop.format("up")), encoding="utf-8")
     monkeypatch.chdir(spec.parent)
