@@ -147,7 +147,7 @@ def command(
     if not writers.on_stdout:
         with tolerating_closed_output(), without_commands(sys.stdout):
             details = partial(_details, result, review)
-            present(result, details)
+            present(result, details, whole=_is_stopped_only_by_doubts(result.evidence))
     _tell_github(result.evidence, review, sys.stderr if writers.on_stdout else sys.stdout)
     writers.write(result)
     return result
@@ -155,6 +155,16 @@ def command(
 
 def _review_of(result: Result[Sequence[JobResult]]) -> ChangeReview | None:
     return result.review if isinstance(result, JudgedProject) else None
+
+
+def _is_stopped_only_by_doubts(judged: Sequence[JobResult]) -> bool:
+    """True if all findings are entries to paste, which a small window must not cut."""
+    found = sorted_findings(judged)
+    return bool(found) and all(map(_is_acceptable, found))
+
+
+def _is_acceptable(finding: ReportedFinding) -> bool:
+    return finding.open and bool(finding.judged.stopping_doubts)
 
 
 def _details(
@@ -175,6 +185,9 @@ def _details(
     yield from _other_models(judged, shown)
     yield from _warnings(judged)
     yield from (Text(f"warning: {line}", style="yellow") for line in unneeded_lines(judged))
+    if window().strict and not is_verbose() and found and not found[0].open:
+        # The doubts stand above already, and their entries would crowd out the counterexample.
+        found = [finding for finding in found if not _is_acceptable(finding)]
     is_drawn = False
     for finding in found:
         yield from _described(finding, verdict=result.reason if finding is found[0] else "")

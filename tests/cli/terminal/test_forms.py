@@ -31,13 +31,16 @@ ELSEWHERE = {"bisect", "resolve", "stress"}
 
 
 def require_fit(words, printed):
-    """A path, the line of `-q` and the source that `infer` prints are never wrapped."""
+    """A path, the line of `-q` and the source that `infer` prints are never wrapped.
+
+    Entries to paste are never cut.
+    """
     lines = printed.partition('\n"""Invariants')[0].splitlines()
     if "-q" in words:
         assert len(lines) == 1
         return
     assert [one for one in lines if len(one) > WIDTH and len(one.strip(" \\").split()) > 2] == []
-    assert "-v" in words or len(lines) < HEIGHT
+    assert "-v" in words or "[[accepted_doubts]]" in lines or len(lines) < HEIGHT
 
 
 @quick_cases("translate")
