@@ -166,7 +166,7 @@ SCENARIOS = {
     "validate": ("log --model shelf.py", {*SHARED, ("unlogged_state", "saved")}, a_log),
     "histories": (
         "history --model register --drop-cut-line",
-        {("cut_line", "3"), ("unobserved_writes", "")},
+        {("unobserved_writes", "")},
         a_cut_history,
     ),
     "interleave": (
@@ -370,8 +370,8 @@ def test_pytest_shows_every_omission(fixture, quorate, pytester, monkeypatch):
     marked = 'import pytest\n@pytest.mark.quorate("manifest.toml")\n'
     pytester.makepyfile(f"{marked}def test_it({fixture}):\n    {call}\n")
     ran = pytester.runpytest_inprocess("-q", "-W", "ignore", "--junitxml=junit.xml")
-    ran.assert_outcomes(passed=1)
-    assert unshown(doubts, "\n".join(one for one in ran.outlines if one[:6] == "PASSED")) == set()
+    ran.assert_outcomes(failed=1)
+    assert unshown(doubts, "\n".join(one for one in ran.outlines if one[:6] == "FAILED")) == set()
     properties = ElementTree.parse("junit.xml").iterfind(".//property")
     assert unshown(doubts, "\n".join(one.get("value") for one in properties)) == set()
     assert unlisted(omissions, "\n".join(ran.outlines)) == []
@@ -390,7 +390,11 @@ def test_ci_has_the_omissions_of_check_and_conform(quorate):
 
 def accept(kind, keys):
     entry = f'[[accepted_doubts]]\nkind = "{kind}"\nbecause = "It is known."\n{keys}\n'
-    Path("manifest.toml").write_text(MANIFEST + entry)
+    others = (
+        f'[[accepted_doubts]]\nkind = "{other}"\nbecause = "It is beside the point."\n'
+        for other in ("aliased_object", "undriven_action")
+    )
+    Path("manifest.toml").write_text("".join([MANIFEST, entry, *others]))
 
 
 @pytest.mark.slow
@@ -546,7 +550,7 @@ def test_a_replay_on_the_spec_doubts_a_run_of_compiled_code(quorate, monkeypatch
     quorate("check", "shelf.py")
     monkeypatch.setenv("QUORATE_CONFIRM", effort)
     found = quorate("replay", "quorate-traces", "--json", "-").json
-    assert (found["status"], kinds_of(found)) == (0, {kind})
+    assert (found["status"], kinds_of(found)) == (3, {kind})
 
 
 @pytest.mark.slow
@@ -566,7 +570,7 @@ def test_conform_doubts_the_strings_that_it_has_not_tried(quorate, body):
     Path("shelf.py").write_text(SPEC.replace("def save(self) -> None:", save))
     found = quorate("conform", "shelf.py", "--json", "-").json
     is_compiled = "not compiled" not in "".join(found["about_the_spec"])
-    assert (found["verdict"], is_compiled) == ("conforms", body == "pass")
+    assert (found["verdict"], is_compiled) == ("inconclusive", body == "pass")
     assert ("untried_value", "save(name)") in {(x["kind"], x["subject"]) for x in found["doubts"]}
 
 
@@ -628,7 +632,7 @@ def test_a_solver_doubts_the_actions_that_the_explorer_has_not_taken(quorate, mo
     inductive = SPEC.replace("self.items = NOTHING", "self.items = self.saved")
     Path("shelf.py").write_text(inductive)
     found = quorate("check", "shelf.py", "--engine", *engine.split(), "--json", "-").json
-    assert found["verdict"] == "holds"
+    assert (found["verdict"], found["properties"]["saved_is_older"]) == ("inconclusive", "holds")
     assert {(one["kind"], one["subject"]) for one in found["doubts"]} == OF_SPEC
 
 
