@@ -238,7 +238,7 @@ provenance = "by hand"
 """
 TWO = """
 from typing import Annotated
-from quorate.language import Spec, action, between
+from quorate.language import Spec, action, between, invariant
 
 class Three(Spec):
     x: Annotated[int, between(0, 5)] = 0
@@ -247,12 +247,20 @@ class Three(Spec):
     def up(self) -> None:
         self.x = min(self.x + 1, 2)
 
+    @invariant
+    def small(self) -> bool:
+        return self.x < 6
+
 class Six(Spec):
     x: Annotated[int, between(0, 5)] = 0
 
     @action
     def up(self) -> None:
         self.x = min(self.x + 1, 5)
+
+    @invariant
+    def small(self) -> bool:
+        return self.x < 6
 """
 
 

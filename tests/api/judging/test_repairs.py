@@ -344,12 +344,12 @@ def test_a_saved_trace_for_which_no_time_is_left_stops_no_pass(quorate, monkeypa
 
 
 @pytest.mark.slow
-def test_a_doubt_that_names_a_trace_is_not_cached_without_it(quorate, monkeypatch):
+def test_a_missing_guard_is_not_cached_without_its_trace(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
     for _ in range(2):
-        assert "missing-guard.itf.json" in quorate("ci").out
-        (trace,) = Path().rglob("*.itf.json")
+        assert quorate("ci").status == 1
+        (trace,) = Path().rglob("*missing-guard.itf.json")
         trace.unlink()
 
 
@@ -372,12 +372,13 @@ def test_two_missing_guards_of_an_action_have_a_trace_each(quorate, monkeypatch)
 
 
 @pytest.mark.slow
-def test_a_missing_guard_is_one_doubt_however_often_ci_runs(quorate, monkeypatch):
+def test_a_missing_guard_is_one_failure_however_often_ci_runs(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
     server("False")
     for command in ("conform", "journal"), ("ci",), ("ci",):
-        assert quorate(*command).out.count("doubt: ") == 1
+        ran = quorate(*command)
+        assert (ran.status, ran.out.count("lacks the guard"), "doubt: " in ran.out) == (1, 1, False)
 
 
 @pytest.mark.slow

@@ -148,7 +148,7 @@ def test_a_fixture_takes_a_limit_that_is_over_at_once(check_code):
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(("silence", "speaks"), [(0, True), (math.inf, False)])
 def test_the_fixture_shows_its_progress(check_code, monkeypatch, request, capfd, silence, speaks):
-    put("clearing")
+    put("clearing", entry=ACCEPTED)
     monkeypatch.setattr(plugin, "_SILENCE", silence)
     with monkeypatch.context() as patch:
         patch.setattr(request.config.pluginmanager, "getplugin", lambda _: None)
