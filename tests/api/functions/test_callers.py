@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from quorate import api
-from quorate.harness import Control
+from quorate.harness import Control, StepRefused
 from quorate.language import Spec, action, invariant, parameter, require
 from quorate.language.base.loggers import redirected, silenced
 from quorate.language.cpython import failures
@@ -72,6 +72,8 @@ class Counting:
         return Counting(self.step)
 
     async def apply(self, label, before, after):
+        if self.count >= 3:
+            raise StepRefused
         self.count += self.step
 
     def project(self):

@@ -51,6 +51,17 @@ OVERFLOWS = "lease.py", "between(0, 2)", "between(0, 1)"
 LENDS_TWICE = "server.py", "return False", "pass"
 STAYS_FREE = "turns.py", "self.free = False", "pass"
 LEASE_RATES = "rates.toml", 'enter = "1 / 2 h"\nleave', 'lend = "1 h"\ngive_up = "never"\ngive_back'
+PLAYS_GIVE_UP = "adapter.py", "class Adapter:", 'class Adapter:\n    plays = ("give_up",)'
+READS_LAST = "stale.jsonl", '"read", "value": 1', '"read", "value": 2'
+ACCEPTS = (
+    "manifest.toml",
+    "[model]",
+    """accepted_doubts = [
+    { kind = "hidden_state", because = "The server has no tokens." },
+    { kind = "uncleared_trace", because = "The server never gives up." },
+]
+[model]""",
+)
 SAVE_TRACE = "check lease --flaw impatient"
 
 
@@ -72,7 +83,7 @@ CASES = [
         1,
     ),
     Case("check mirror.py --confirm all", lambda: api.check("mirror.py", confirm="all"), 1),
-    Case("check mirror.py --confirm none", lambda: api.check("mirror.py", confirm="none"), 0),
+    Case("check mirror.py --confirm none", lambda: api.check("mirror.py", confirm="none"), 3),
     Case("check lease --max-depth 1", lambda: api.check("lease", max_depth=1), 3),
     Case("check turns.py --engine python", lambda: api.check("turns.py", engine="python"), 0),
     Case("check lease", lambda: api.check("lease"), 2, edit=OVERFLOWS),
@@ -89,6 +100,7 @@ CASES = [
         "replay quorate-traces --fixed",
         lambda: api.replay("quorate-traces", fixed=True),
         0,
+        edit=PLAYS_GIVE_UP,
         before=SAVE_TRACE,
     ),
     Case(
@@ -103,7 +115,13 @@ CASES = [
     Case(
         "histories fresh.jsonl --model register",
         lambda: api.histories("fresh.jsonl", "register"),
+        3,
+    ),
+    Case(
+        "histories stale.jsonl --model register",
+        lambda: api.histories("stale.jsonl", "register"),
         0,
+        edit=READS_LAST,
     ),
     Case(
         "histories fresh.jsonl stale.jsonl --model register",
@@ -140,7 +158,8 @@ CASES = [
     Case("conform lease", lambda: api.conform("lease"), 0),
     Case("conform lease", lambda: api.conform("lease"), 1, edit=KEEPS_HOLDERS),
     Case("conform turns.py", lambda: api.conform("turns.py"), 2),
-    Case("ci --no-cache", lambda: api.ci(cache=False), 0),
+    Case("ci --no-cache", lambda: api.ci(cache=False), 3),
+    Case("ci --no-cache", lambda: api.ci(cache=False), 0, edit=ACCEPTS),
     Case("ci --no-cache", lambda: api.ci(".", cache=False), 1, edit=KEEPS_HOLDERS),
     Case("ci --part 3/2", lambda: api.ci(part="3/2"), 2),
     Case("review turns.py", lambda: api.review("turns.py"), 0),
