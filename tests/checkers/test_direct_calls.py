@@ -193,7 +193,7 @@ def test_an_ordinary_spec_needs_no_cpython_and_leaves_no_doubt(engine, monkeypat
     monkeypatch.delattr(direct_calls, "uncompiled")
     result = ENGINES[engine](instantiate(Copy))
     assert not result.violations
-    assert set(doubts(result.omissions)) <= {OmissionKind.POOR_SAMPLE}
+    assert not doubts(result.omissions)
 
 
 @pytest.mark.slow
@@ -357,4 +357,4 @@ def test_ir_without_a_class_has_a_doubt_about_larger_instances():
     instance = instantiate(Copy)
     for given, is_doubted in (instance, False), (Instance.from_ir(instance.ir), True):
         result = conform(given, DirectAdapter(CopyingCode))
-        assert (OmissionKind.OUT_OF_SCOPE in doubts(result.omissions(beyond=False))) is is_doubted
+        assert (OmissionKind.UNRUN_STAGE in doubts(result.omissions(beyond=False))) is is_doubted

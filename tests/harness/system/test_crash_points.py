@@ -58,7 +58,8 @@ def crashed(tested, adapter):
 @pytest.mark.slow
 def test_a_thread_that_runs_many_lines_has_not_too_many_points(tested):
     result = crashed(tested, varied(Till, threaded=True, code=services.WordyCounter))
-    assert (reason(result), OmissionKind.TOO_MANY_POINTS in doubts(result)) == ("", False)
+    kinds = {omission.kind for omission in result.omissions(beyond=False)}
+    assert (reason(result), OmissionKind.TOO_MANY_POINTS in kinds) == ("", False)
 
 
 class Ledger(System):

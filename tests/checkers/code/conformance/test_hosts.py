@@ -193,10 +193,11 @@ def test_the_name_of_a_database_lasts_once_sqlite_has_synced_its_folder(tested, 
     assert (status, kinds(found)) == (0, set()), found["groups"]
 
 
-def test_points_beyond_the_limit_are_a_doubt(tested, monkeypatch):
+def test_points_beyond_the_limit_are_named(tested, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=6")
     _, found, _ = tested("CommitsVeryOften")
-    assert (kinds(found), found["crash_points"]["commit"] >= 40) == ({"too_many_points"}, True)
+    assert (kinds(found), found["crash_points"]["commit"] >= 40) == (set(), True)
+    assert "too_many_points" in {limit["kind"] for limit in found["limits"]}
 
 
 def test_a_saved_loss_shows_again_once_the_adapter_declares_hosts(quorate, tested):

@@ -172,10 +172,14 @@ def test_without_automatic_the_adapter_may_be_to_blame(tested, code, harm):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("code", ["NoRetry", "Once", "TimingOut"])
-def test_progress_is_only_demanded_of_automatic_actions(tested, code):
+@pytest.mark.parametrize(
+    ("code", "dies"), [("NoRetry", False), ("Once", False), ("TimingOut", True)]
+)
+def test_progress_is_only_demanded_of_automatic_actions(tested, code, dies):
     found = tested(code)
-    assert (found["verdict"], found["progress"]) == ("conforms", {"all_sent": []})
+    assert found["verdict"] == ("inconclusive" if dies else "conforms")
+    assert any("TimeoutError" in doubt["text"] for doubt in found["doubts"]) is dies
+    assert found["progress"] == {"all_sent": []}
     assert "all_sent" in found["not_checked"][0]
 
 

@@ -120,6 +120,10 @@ def doubts(found):
     return [str(one) for one in found.omissions if one.is_doubt]
 
 
+def suspicions(found):
+    return [str(one) for one in found.omissions if one.kind.name == "SUSPECT_CLIENT"]
+
+
 def is_violated(found):
     """False also if a stalled machine has left too few calls, which is a doubt of its own."""
     kinds = {one.kind for one in found.omissions}
@@ -263,16 +267,16 @@ def test_transactions_on_a_store_that_is_not_empty_get_no_verdict():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("client", "workload", "doubt"),
+    ("client", "workload", "text"),
     [
         ("Declines", "lin-kv", "one write counted as done, but was answered {'ok': False}"),
         ("Used", "g-counter", "the very first read is wrong"),
         *when_deep(("UsedSet", "broadcast", "the very first read is wrong")),
     ],
 )
-def test_a_violation_that_the_target_may_have_caused_has_a_doubt(client, workload, doubt):
+def test_a_violation_that_the_target_may_have_caused_says_so(client, workload, text):
     found = strike(target(client), [], 0.5, workload=workload, until=is_violated)
-    assert [one[: len(doubt)] for one in doubts(found)] == [doubt]
+    assert [one[: len(text)] for one in suspicions(found)] == [text]
 
 
 @pytest.mark.slow
@@ -285,7 +289,7 @@ def test_an_event_log_that_stays_empty_is_a_doubt():
 @pytest.mark.slow
 def test_a_client_that_never_reads_a_value_is_suspected():
     found = strike(target("Mute"), [], 0.3, until=is_violated)
-    assert doubts(found) == ["no read has returned a value"]
+    assert suspicions(found) == ["no read has returned a value"]
 
 
 @pytest.mark.parametrize(

@@ -138,7 +138,7 @@ def test_a_claim_that_a_lost_message_breaks_is_a_doubt(run, monkeypatch, files, 
     Path("post.py").write_text(POST)
     Path("registry.py").write_text(BANK)
     ran = run(files, "conform", "post.py", "--set", "lossy=false", "--stages", "crashes")
-    assert ran.status == 0, ran
+    assert ran.status == (3 if is_broken else 0), ran
     assert ("is_conserved was false" in ran.out) is is_broken
     assert ("left unsent by a crash" in " ".join(ran.out.split())) is is_broken
 
