@@ -335,12 +335,11 @@ def test_a_saved_race_that_passes_under_another_hash_seed_carries_a_doubt(monkey
 
     def doubts():
         replayed = api.replay(race, against="server")
-        assert replayed
-        return {doubt.kind.name for doubt in replayed.doubts}
+        return replayed.status, "STALE_SCHEDULE" in {doubt.kind.name for doubt in replayed.doubts}
 
-    assert "STALE_SCHEDULE" not in doubts()
+    assert doubts() == (0, False)
     monkeypatch.setenv("PYTHONHASHSEED", "77")
-    assert "STALE_SCHEDULE" in doubts()
+    assert doubts() == (3, True)
 
 
 @pytest.mark.slow

@@ -53,15 +53,12 @@ STAYS_FREE = "turns.py", "self.free = False", "pass"
 LEASE_RATES = "rates.toml", 'enter = "1 / 2 h"\nleave', 'lend = "1 h"\ngive_up = "never"\ngive_back'
 PLAYS_GIVE_UP = "adapter.py", "class Adapter:", 'class Adapter:\n    plays = ("give_up",)'
 READS_LAST = "stale.jsonl", '"read", "value": 1', '"read", "value": 2'
-ACCEPTS = (
-    "manifest.toml",
-    "[model]",
-    """accepted_doubts = [
+ACCEPTED = """accepted_doubts = [
     { kind = "hidden_state", because = "The server has no tokens." },
     { kind = "uncleared_trace", because = "The server never gives up." },
 ]
-[model]""",
-)
+"""
+ACCEPTS = "manifest.toml", "[model]", f"{ACCEPTED}[model]"
 SAVE_TRACE = "check lease --flaw impatient"
 
 

@@ -15,6 +15,7 @@ import pytest
 from quorate import api
 from quorate.language import Spec, action, invariant, require
 from quorate.tests.cli.commands.test_bisect import cache, trace  # noqa: F401
+from quorate.tests.api.functions.test_commands_agree import ACCEPTED
 from quorate.tests.cli.specs import write
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.depth import shallow_cases
@@ -185,6 +186,7 @@ def commit():
 def test_a_class_is_compared_with_a_revision_without_the_command_line(member):
     guard = "import sys\nassert not {'quorate.cli', 'typer', 'rich'} & sys.modules.keys()\n"
     write(Path(), "lease.py", FILES["lease.py"] + guard)
+    write(Path(), "manifest.toml", ACCEPTED + FILES["manifest.toml"])
     commit()
     script = (
         "from quorate import api\nfrom lease import Lease\n"

@@ -70,7 +70,7 @@ def test_an_installed_copy_that_hides_another_text_is_a_doubt(adapter, tmp_path,
     assert not doubted(same, OmissionKind.HIDDEN_FILE)
     write("adding.py", WRONG)
     for result in (conformed(), api.ci()):
-        assert result
+        assert result.status == 3
         assert doubted(result, OmissionKind.HIDDEN_FILE) == [f"{installed} in place of adding.py"]
 
 
@@ -102,4 +102,6 @@ def test_the_terminal_gives_the_files_one_line(quorate, monkeypatch):
 def test_an_edit_during_a_call_does_not_reach_the_code_that_it_has_resolved():
     write("driver.py", f"{ADAPTER}\nwith open(__file__, 'a') as file: file.write('def half(')\n")
     result = conformed()
-    assert (result.outcome, result.tested_files) == ("conforms", ("adding.py", "driver.py"))
+    assert (result.status, result.tested_files) == (3, ("adding.py", "driver.py"))
+    assert result.evidence.result.divergences == ()
+    assert doubted(result, OmissionKind.EDITED_FILE) == ["driver.py"]

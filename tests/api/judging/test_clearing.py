@@ -211,22 +211,26 @@ TUNES = """
     def no_new"""
 
 
+def unreached_flaws(ran):
+    return [one for one in ran.json["limits"] if one["kind"] == "unreached_flaw"]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("acts_alone", "noted", "status", "doubts"),
+    ("acts_alone", "noted", "status", "named"),
     [(False, 1, 0, ["doubles"]), (True, 1, 0, []), (True, 3, 1, [])],
 )
-def test_a_flaw_behind_another_is_tested_alone_or_named(quorate, acts_alone, noted, status, doubts):
+def test_a_flaw_behind_another_is_tested_alone_or_named(quorate, acts_alone, noted, status, named):
     spec = edited(SPEC, BOTH)
     if acts_alone:
         spec = edited(spec, ("\n    @invariant\n    def no_new", TUNES))
     steps = {"tune": {"noted": noted, "paid": 3, "light": 3}}
     trace = counterexample(quorate, steps, spec=spec, flaws=("doubles", "early"))
     ran = quorate("replay", trace, "--fixed", "--json", "-")
-    assert (ran.status, [doubt["subject"] for doubt in ran.json["doubts"]]) == (status, doubts)
+    assert (ran.status, [one["subject"] for one in unreached_flaws(ran)]) == (status, named)
     reading = ran.json["traces"][0]["reading"]
-    assert ("does not have" in reading) == (status == 0 and not doubts)
-    assert ("may still have doubles" in reading) == bool(doubts)
+    assert ("does not have" in reading) == (status == 0 and not named)
+    assert ("may still have doubles" in reading) == bool(named)
 
 
 BOTH_FLAWS = edited(MANIFEST, ('flaws = ["doubles"]', 'flaws = ["doubles", "early"]'))
@@ -247,7 +251,7 @@ LIT = (
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("alone", "is_doubt"),
+    ("alone", "is_open"),
     [
         (("true", VIOLATED), False),
         (("true", f"{VIOLATED}\nfast = false"), True),
@@ -256,7 +260,7 @@ LIT = (
     ],
     ids=["replayed", "slow", "undecided", "holds"],
 )
-def test_ci_settles_a_flaw_behind_another_by_its_own_replay(quorate, alone, is_doubt):
+def test_ci_settles_a_flaw_behind_another_by_its_own_replay(quorate, alone, is_open):
     write(Path(), "till.py", edited(SPEC, BOTH, *LIT))
     lit = "def start(self, parameters, flaws): STEPS['open']['light'] = 1 + parameters['is_lit'];"
     adapter = edited(ADAPTER.format({}, ()), ("def start(self, parameters, flaws):", lit))
@@ -264,8 +268,8 @@ def test_ci_settles_a_flaw_behind_another_by_its_own_replay(quorate, alone, is_d
     write(Path(), "manifest.toml", BOTH_FLAWS + ALONE.format(*alone))
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["manifest.toml"]\n')
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
-    for key, is_listed in (("doubts", is_doubt), ("limits", not is_doubt)):
-        assert ("unreached_flaw" in {omission["kind"] for omission in ran.json[key]}) == is_listed
+    (flaw,) = unreached_flaws(ran)
+    assert (flaw["remedy"] != "see the replay of its own counterexample") == is_open
 
 
 PICK = """
