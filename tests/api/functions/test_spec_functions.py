@@ -14,8 +14,8 @@ import pytest
 
 from quorate import api
 from quorate.language import Spec, action, invariant, require
-from quorate.tests.cli.commands.test_bisect import cache, trace  # noqa: F401
 from quorate.tests.api.functions.test_commands_agree import ACCEPTED
+from quorate.tests.cli.commands.test_bisect import cache, trace  # noqa: F401
 from quorate.tests.cli.specs import write
 from quorate.tests.cli.terminal.project import FILES
 from quorate.tests.depth import shallow_cases

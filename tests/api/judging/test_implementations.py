@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pytest
 
 from quorate.api.catalog.manifest import ManifestError, load
-from quorate.cli.testing import conformed
+from quorate.cli.testing import UnexpectedResult, conformed
 from quorate.tests.cli.conftest import Quorate
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, write
 
@@ -415,5 +415,5 @@ def test_ci_and_the_fixture_name_hidden_variables(quorate, tmp_path):
     put(ADAPTER)
     assert "doubt: real against lock: variables that were not compared: spare" in quorate("ci").out
     options = {"parameters": {}, "flaws": (), "time_limit": None, "trace_dir": tmp_path}
-    with pytest.warns(UserWarning, match="variables that were not compared: spare"):
+    with pytest.raises(UnexpectedResult, match="variables that were not compared: spare"):
         conformed("lock", against="real", instance="three", **options)

@@ -399,7 +399,9 @@ def test_code_may_end_its_process_on_a_forbidden_step(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     saved(quorate, GUARD).unlink()
     server("False if self.shipped else __import__('os')._exit(7)")
-    assert quorate("ci").status == 0
+    ran = quorate("ci", "--json", "-")
+    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (3, ["untested_guard"])
+    assert quorate("conform", "journal").status == 0
 
 
 PUSHES = """

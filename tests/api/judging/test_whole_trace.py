@@ -233,13 +233,13 @@ adapter = "shop:Adapter"
 
 
 @pytest.mark.slow
-def test_a_result_that_may_be_an_accident_keeps_ci_green(quorate):
+def test_a_result_that_shows_the_mistake_fails_ci(quorate):
     shop("1")
     write(Path(), "manifest.toml", MANIFEST)
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
     replays = [job for job in ran.json["implementations"] if job["engine"] == "replay"]
-    assert (ran.status, [job["result"]["verdict"] for job in replays]) == (0, ["doubted"])
+    assert (ran.status, [job["result"]["verdict"] for job in replays]) == (1, ["mistaken"])
 
 
 @pytest.mark.slow

@@ -150,7 +150,8 @@ def as_in_a_file(notebook, text, expression):
 
 def test_a_spec_in_many_cells_is_compiled_like_a_file(notebook):
     found = "(r := api.check(Office, {'most': 2})).outcome, r.evidence.instance.compiled, r.reason"
-    assert as_in_a_file(notebook, IMPORTS + OFFICE, f"({found})")[:2] == ("holds", True)
+    untried = "not all was checked that was asked for (untried_value)"
+    assert as_in_a_file(notebook, IMPORTS + OFFICE, f"({found})") == ("inconclusive", True, untried)
 
 
 @pytest.mark.parametrize(
@@ -187,7 +188,7 @@ def test_a_string_that_an_edit_brings_in_is_tried(notebook):
             return all(len(letter.text) < 9 for letter in office.tray.letters)
     """)
     notebook.run("NOTE = 'short'\ndef note(): return NOTE")
-    assert notebook.value("api.check(Office).outcome") == "holds"
+    assert notebook.value("api.check(Office).evidence.result.verdict.value") == "holds"
     notebook.run("NOTE = 'far too long'")
     assert notebook.value("api.check(Office).outcome") == "violated"
 
