@@ -296,9 +296,9 @@ class AnswersInVain(DataFirst):
 @pytest.mark.parametrize(
     ("name", "stage", "status", "words"),
     [
-        ("DataFirst", "crashes", 0, "doubt: a crash can leave half a step"),
+        ("DataFirst", "crashes", 0, "[guessed] a crash can leave half a step"),
         ("FlagFirst", "crashes", 1, "the step half done"),
-        ("ListensLater", "overlaps", 0, "before its recovery has ended: read during recover"),
+        ("ListensLater", "overlaps", 3, "before its recovery has ended: read during recover"),
         ("UpAtOnce", "overlaps", 1, "recover() and read() overlap"),
         *when_deep(
             ("DataFirst", "overlaps", 0, "conforms"),
@@ -312,7 +312,7 @@ def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, w
     options = "--against", f"slot.py:{name}", "--stages", stage, "--schedules", 40
     ran = quorate("conform", "slot.py", *options, "--workers", 1)
     assert (ran.status, words in ran.out) == (status, True), ran.out
-    if status:
+    if status == 1:
         assert quorate("replay", "quorate-traces", "--against", f"slot.py:{name}").status == 1
         assert quorate("replay", "quorate-traces", "--against", "slot.py:DataFirst").status == 0
 

@@ -235,7 +235,7 @@ class Owned(Counter):
 
 
 @pytest.mark.slow
-def test_a_shared_step_that_some_key_always_forbids_is_a_doubt():
+def test_a_shared_step_that_some_key_always_forbids_is_named():
     class OneOwner(Counters):
         shared_steps = ("add",)
 
@@ -248,7 +248,6 @@ def test_a_shared_step_that_some_key_always_forbids_is_a_doubt():
     found = larger(OneOwner(), under_cpython, spec=Owned)
     assert found.finding is None
     assert found.omissions == (OmissionKind.UNSHARED_STEP.of("reboot"),)
-    assert found.omissions[0].is_doubt
 
 
 class Growing(Counter):
@@ -283,15 +282,11 @@ class Hidden(Counter):
 
 
 @pytest.mark.slow
-def test_a_run_without_a_verdict_is_a_doubt():
+def test_a_run_without_a_verdict_is_named():
     found = larger(Counters(), under_cpython, spec=Hidden)
-    (doubt,) = found.omissions
-    assert (found.finding, doubt.kind, doubt.is_doubt) == (
-        None,
-        OmissionKind.UNDECIDED_RUN,
-        True,
-    )
-    assert "more than 16 states" in str(doubt)
+    (omission,) = found.omissions
+    assert (found.finding, omission.kind) == (None, OmissionKind.UNDECIDED_RUN)
+    assert "more than 16 states" in str(omission)
 
 
 @pytest.mark.slow
@@ -363,6 +358,9 @@ def test_the_commands_name_the_declaration_and_save_and_replay_a_failure(
     (trace,) = folder.glob("quorate-traces/*.json")
     assert run("replay", str(trace), *against)[0] == 1
     shutil.copy(PROJECTS / "metadata" / "service.py", folder)
+    status, text = run("replay", str(trace), *against)
+    assert (status, "the adapter has played tick() without the code" in text) == (3, True)
+    adapter.write_text(whole.replace("shared_steps =", 'plays = ("tick",)\n    shared_steps ='))
     assert run("replay", str(trace), *against)[0] == 0
     document = json.loads(trace.read_text())
     document["#meta"]["keys"]["steps"][0]["key"] = 7

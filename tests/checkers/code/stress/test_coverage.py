@@ -121,7 +121,7 @@ def doubts(found):
 
 
 def suspicions(found):
-    return [str(one) for one in found.omissions if one.kind.name == "SUSPECT_CLIENT"]
+    return [one.subject for one in found.omissions if one.kind.name == "SUSPECT_CLIENT"]
 
 
 def is_violated(found):
