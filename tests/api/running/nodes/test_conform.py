@@ -40,7 +40,7 @@ def test_right_nodes_pass_with_a_doubt_about_what_they_do_not_report(project):
 
 def test_answers_that_never_show_an_effect_are_a_doubt(project):
     ran = conform(project, "NeverRead", "--runs", 4, "--json", "-")
-    assert (ran.status, ran.json["answers"] > 0) == (0, True)
+    assert (ran.status, ran.json["answers"] > 0) == (3, True)
     assert ("unobserved_writes", "") in subjects(ran.json, "doubts")
 
 
