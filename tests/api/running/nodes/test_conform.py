@@ -238,7 +238,8 @@ def test_a_race_is_drawn_saved_and_repeated(project):
     (saved,) = Path("quorate-traces").glob("*grows*")
     assert json.loads(saved.read_text())["#meta"]["nodes"]["version"] == 2
     assert project("replay", saved, "--against", "glue.py:Races").status == 1
-    assert project("replay", saved, "--against", "glue.py:Right").status == 0
+    repaired = project("replay", saved, "--against", "glue.py:Right")
+    assert (repaired.status, "(stale_schedule)" in repaired.out) == (3, True)
 
 
 @pytest.mark.parametrize(

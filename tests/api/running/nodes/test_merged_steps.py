@@ -20,7 +20,7 @@ Count(m) == /\ \A n \in net : n.kind \notin {"seen", "stored"}
 @pytest.fixture(autouse=True)
 def _vote(quorate, monkeypatch):
     shutil.copytree(Path(__file__).parent / "vote", ".", dirs_exist_ok=True)
-    settings = '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\nstrict = true'
+    settings = '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1'
     Path("pyproject.toml").write_text(settings)
     change("manifest.toml", '"python"', repr(sys.executable))
     monkeypatch.setattr("quorate.checkers.code.nodes.campaign.ATTEMPTS", by_depth(4, 30))
@@ -75,6 +75,4 @@ def test_code_that_is_not_led_to_the_flaw_is_not_cleared(quorate):
     status, steered = replayed(quorate)
     assert (status, steered["led"]) == (3, 4)
     ran = quorate("ci")
-    assert (ran.status, "not cleared" in ran.out) == (0, True), ran
-    change("pyproject.toml", "true", '"0.4"')
-    assert quorate("ci").status == 3
+    assert (ran.status, "not cleared" in ran.out) == (3, True), ran

@@ -27,6 +27,11 @@ name = "piped"
 build = ["sh", "-c", "cp source step && echo >> builds"]
 command = [{json.dumps(sys.executable)}, "-S", "program.py"]
 """
+UNREPORTED = """
+[[accepted_doubts]]
+kind = "unreported_variable"
+because = "The nodes report only a part of their state."
+"""
 FLAWED = """
 [[instances]]
 name = "expires"
@@ -99,7 +104,7 @@ def test_known_bugs_and_counterexamples_are_compared_with_the_manifest(project):
 
 @pytest.mark.slow
 def test_a_program_is_never_cached_and_runs_only_if_it_is_named(project):
-    extend_manifest(PROGRAM)
+    extend_manifest(PROGRAM + UNREPORTED)
     Path("source").write_text("1")
     assert project("ci").status == 0
     Path("source").write_text("-1")
@@ -117,7 +122,8 @@ def test_code_is_attached_to_a_built_in_model(project):
     shutil.copy(own / "nodes.py", "glue.py")
     shutil.copy(own / "peer.py", ".")
     runs = by_depth(2, 100)
-    Path("manifest.toml").write_text(f"{ATTACHED}[nodes]\nruns = {runs}\n{entry('plain')}")
+    manifest = f"{ATTACHED}[nodes]\nruns = {runs}\n{entry('plain')}"
+    Path("manifest.toml").write_text(manifest + UNREPORTED)
     result = api.ci()
     assert result, result
     (job,) = result.evidence
@@ -149,6 +155,7 @@ def test_a_wrong_manifest_gets_one_message(project, text, words):
 
 @pytest.mark.slow
 def test_the_fixtures_take_nodes(project, check_code, replay_corpus, tmp_path):
+    extend_manifest(UNREPORTED)
     glue = Path("glue.py").absolute()
     assert check_code("tally", against=f"{glue}:Right", runs=3).runs == 3
     with pytest.raises(pytest.fail.Exception, match=r"(?s)grows is broken.*timeout.*replay: "):

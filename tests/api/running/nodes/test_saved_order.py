@@ -19,13 +19,14 @@ OVERTAKING = [
 def test_connections_overtake_each_other_only_in_a_file_of_an_earlier_release(project):
     def replayed():
         file.write_text(json.dumps(saved))
-        return project("replay", file, "--against", "glue.py:Dials").status
+        return project("replay", file, "--against", "glue.py:Dials")
 
     project("conform", "tally", "--against", "glue.py:Dials", "--fail-fast")
     [file] = Path("quorate-traces").rglob("*.itf.json")
     saved = json.loads(file.read_text())
     schedule = saved["#meta"]["nodes"]
     schedule["steps"] = [step | {"serial": at} for at, step in enumerate(OVERTAKING, start=1)]
-    assert replayed() == 0
+    in_order = replayed()
+    assert (in_order.status, "(stale_schedule)" in in_order.out) == (3, True)
     schedule.pop("orders_connections", None)
-    assert replayed() == 1
+    assert replayed().status == 1
