@@ -243,7 +243,7 @@ def test_an_exception_that_a_node_never_retrieves_is_a_doubt(project):
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["ci", "conform tally"])
 def test_a_pass_names_only_the_claims_that_were_not_judged(project, command):
-    extend_manifest(entry("Right"))
+    extend_manifest(entry("Right") + UNREPORTED)
     brief = project(*command.split()).out
     assert "grows" not in brief
     assert "no_spare" in brief

@@ -142,7 +142,7 @@ def attached(raft_class, **options):
             self.raft = raft_class(self.name, self.addresses, self.folder)
             await self.raft.start()
 
-    Attached.options = options
+    Attached.options = {**options, "power_loss": False}  # These servers never sync.
     return Attached
 
 
