@@ -15,16 +15,9 @@ from quorate.cli import plugin
 from quorate.language import Spec
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Variant
-from quorate.tests.api.running.test_campaign import STORE, conform, put
+from quorate.tests.api.running.test_campaign import ACCEPTED, STORE, conform, put
 
 pytestmark = pytest.mark.usefixtures("quorate")
-
-ACCEPTED = """
-[[accepted_doubts]]
-kind = "hidden_state"
-subjects = ["clears"]
-because = "The spec counts them only to bound them."
-"""
 
 
 @pytest.fixture(autouse=True)

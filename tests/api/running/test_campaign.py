@@ -89,6 +89,12 @@ INSTANCES = {
     "large": "max_items = 40, max_clears = 1",
     "huge": "max_items = 30, max_clears = 3",
 }
+ACCEPTED = """
+[[accepted_doubts]]
+kind = "hidden_state"
+subjects = ["clears"]
+because = "The spec counts them only to bound them."
+"""
 WRONG_CLEAR = STORE.replace("self.items = 0", "self.items = -1")
 KEEPS_ONE = STORE.replace("+= 1", "= 1")
 
@@ -211,8 +217,11 @@ def test_the_fixture_runs_the_campaign_also_without_a_manifest(quorate, monkeypa
     options |= {"against": "adapter.py:Adapter", "trace_dir": tmp_path}
     with pytest.raises(UnexpectedResult, match="in a larger instance with max_items=2"):
         conformed("shelf.py", **options)
-    with pytest.warns(UserWarning, match="were not compared"):
-        assert conformed("shelf.py", **options, stages=["transitions"]).tried == "4 transitions"
+    options["stages"] = ["transitions"]
+    with pytest.raises(UnexpectedResult, match="were not compared"):
+        conformed("shelf.py", **options)
+    write(Path(), "pyproject.toml", ACCEPTED.replace("[[", "[[tool.quorate."))
+    assert conformed("shelf.py", **options).tried == "4 transitions"
 
 
 def test_an_instance_that_cannot_start_is_a_limit_unless_it_is_needed(quorate):
@@ -244,7 +253,7 @@ def test_workers_that_disturb_each_other_cause_no_alarm(quorate, monkeypatch, st
 
 @pytest.mark.slow
 def test_every_form_says_what_was_tried(quorate):
-    put("many", "clearing")
+    put("many", "clearing", entry=ACCEPTED)
     ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
     assert quorate("report", "--out", "out.html", "--trials", 0).status == ran.status == 0
     assert "shelf  2 instances passed, code conforms: 10 transitions\n" in ran.out
@@ -258,9 +267,9 @@ def test_every_form_says_what_was_tried(quorate):
 
 @pytest.mark.slow
 def test_ci_names_the_stages_that_were_not_selected(quorate):
-    put("many")
+    put("clearing", entry=ACCEPTED)
     ran = quorate("ci", "--stages", "transitions,crashes")
-    assert ran.status == 0
+    assert (ran.status, "(unrun_stage)" in ran.out) == (3, True)  # This adapter cannot crash.
     assert "stages that were not selected: larger, overlaps, guards;" in ran.out
 
 
@@ -487,7 +496,7 @@ def test_a_stage_that_has_tested_nothing_tries_one_run_or_says_so(
 def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch):
     lines = []
     monkeypatch.setattr(ProgressDisplay, "say", lambda _, text: lines.append(text))
-    put("clearing", "many")
+    put("clearing", "many", entry=ACCEPTED)
     assert quorate("ci", "--workers", 1).status == 0
     assert [one for one in lines if "shelf" in one][:3] == [
         "checking shelf/clearing, 0 of 2 instances done",
@@ -512,7 +521,7 @@ def test_the_progress_of_ci_has_the_stage_the_share_and_the_time_left(quorate, m
     patience = Deadline(100)
     monkeypatch.setattr(Turns, "tell", tell)
     monkeypatch.setattr(ProgressDisplay, "say", say)
-    put("clearing")
+    put("clearing", entry=ACCEPTED)
     assert quorate("ci", "--workers", 1).status == 0
     line = r"testing code against shelf, transitions: \d+% done, \d+ s to the time limit"
     assert re.fullmatch(line, Path("shown").read_text())
