@@ -545,7 +545,7 @@ def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     ("store", "status"), [(STORE, 0), (WRONG_CLEAR, 1)], ids=["right", "wrong"]
 )
 def test_a_campaign_keeps_its_name_in_junit_wherever_it_ends(quorate, store, status):
-    put("many", "clearing", store=store)
+    put("many", "clearing", entry=ACCEPTED, store=store)
     assert quorate("ci", "--workers", 1, "--junit", "out.xml").status == status
     assert 'classname="shelf.many" name="code (conform)"' in Path("out.xml").read_text()
 

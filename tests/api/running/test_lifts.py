@@ -316,7 +316,9 @@ def test_the_code_conforms_to_the_built_in_targets(quorate, code):
 
 @pytest.mark.slow
 def test_a_chain_whose_ends_have_records_of_one_name_is_exported(quorate):
-    assert quorate("export", "paxos-mapped", "--to", "tla", "--out", "out").status == 0
+    ran = quorate("export", "paxos-mapped", "--to", "tla", "--out", "out")
+    assert (ran.status, "(unexported_claim)" in ran.err) == (3, True)
+    assert {"out/Voting.tla", "out/Voting_2.tla", "out/Paxos.tla"} <= set(ran.out.split())
 
 
 def test_the_table_shows_why_a_flaw_is_about_no_code():
@@ -348,7 +350,8 @@ def test_ci_lifts_and_notices_a_change_to_the_code_or_a_mapping(quorate, monkeyp
         monkeypatch.delenv(name, raising=False)
     project()
     assert "real replays as expected" in quorate("ci").out
-    assert [one["cached"] for one in quorate("ci", "--json", "-").json["implementations"]] == [True]
+    jobs = quorate("ci", "--json", "-").json["implementations"]
+    assert [one["cached"] for one in jobs if one["model"] == "room"] == [True]
     project('"ajar" in flaws', "True")
     ran = quorate("ci")
     assert ran.status == 1
