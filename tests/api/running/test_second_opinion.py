@@ -231,7 +231,8 @@ step put(a: Node): self.x.add(a)
 claim: not self.y"""
     Path("late.py").write_text(source(body))
     ran = quorate("infer", "late.py", "--set", "nodes=2", "--json", "-")
-    assert (ran.status, ran.json["engine"]) == (0, "induction")
+    assert (ran.status, ran.json["engine"]) == (3, "induction")
+    assert "aliased_object" in [doubt["kind"] for doubt in ran.json["doubts"]]
     assert "one object in y" in ran.out
 
 
@@ -493,7 +494,7 @@ def test_a_search_that_is_resumed_still_watches_its_stores(check):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("stored", "status"), [("self.a", 1), ("self.a; require(self.b)", 0)])
+@pytest.mark.parametrize(("stored", "status"), [("self.a", 1), ("self.a; require(self.b)", 3)])
 def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
     check, monkeypatch, stored, status
 ):
@@ -503,7 +504,7 @@ def test_a_search_that_was_saved_without_traps_is_resumed_with_a_doubt(
     assert check(body, "--confirm", "none", *saving).status == 3
     monkeypatch.setattr(comparison.CompilerCrossCheck, "searched", lambda *_: SecondOpinion())
     ran = check(body, "--confirm", 60, "--resume", "saved")
-    assert (ran.status, "Python may share" in ran.out) == (status, status == 0)
+    assert (ran.status, "Python may share" in ran.out) == (status, status == 3)
     changed = check(body.replace("= 6", "= 7"), *BRIEFLY, "--resume", "saved")
     assert (changed.status, "its code has changed" in " ".join(changed.err.split())) == (2, True)
 
@@ -516,7 +517,7 @@ def test_a_watched_search_is_resumed_without_a_second_opinion(check, stored):
     assert check(body, *BRIEFLY, "--max-depth", 3, "--checkpoint", "saved").status == 3
     resumed = check(body, *vouching, "--resume", "saved")
     fresh = check(body, *vouching)
-    assert resumed.status == 0, resumed
+    assert (resumed.status, resumed.json["doubts"][0]["kind"]) == (3, "aliased_object"), resumed
     assert all(resumed.json[key] == fresh.json[key] for key in ("distinct_states", "doubts"))
 
 

@@ -53,7 +53,7 @@ def test_the_name_of_an_undecided_property_is_no_interrupt(quorate, spec):
 def test_long_walks_name_the_branches_that_they_missed(quorate, spec, seeds):
     options = "--engine", "simulate", "--time-limit", "0.2", *seeds
     found = quorate("check", spec, *options, "--json", "-").json
-    assert sum("1 of 2 branches never taken" in one["text"] for one in found["doubts"]) == 1
+    assert sum("1 of 2 branches never taken" in one["text"] for one in found["limits"]) == 1
     assert found["reach"] is None
 
 
