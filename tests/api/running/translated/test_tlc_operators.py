@@ -448,7 +448,9 @@ def test_the_clock_stands_still_where_it_would_decide(check):
     ],
 )
 def test_an_assumption_can_ask_tlc(check, formula):
-    assert check(f"{RING}ASSUME {formula}", "CHECK_DEADLOCK FALSE").status == 0
+    assert (
+        check(f"{RING}ASSUME {formula}\nI == x < 4", "INVARIANT I CHECK_DEADLOCK FALSE").status == 0
+    )
 
 
 @pytest.mark.slow
