@@ -189,7 +189,8 @@ def test_no_stage_meets_a_lock_that_a_forbidden_step_has_kept(quorate, till, mon
     till(KEEPS_ITS_LOCK)
     monkeypatch.setattr(turns, "FIRST_SHARE", 1e-9)
     found = conform(quorate, "--workers", 1, "--time-limit", seconds)
-    assert (found["verdict"], found["groups"]) == ("conforms", [])
+    assert (found["verdict"], found["groups"]) == ("inconclusive", [])
+    assert "undecided_step" in [doubt["kind"] for doubt in found["doubts"]]
     assert "guards" in found["stages"]
 
 
