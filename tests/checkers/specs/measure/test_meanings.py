@@ -211,7 +211,7 @@ def test_a_failover_to_a_cold_standby_is_no_repair(measure):
 
 def test_a_fault_with_a_rate_that_never_strikes_is_a_doubt(measure):
     never = budgeted("flag", repaired=False).replace("used: bool = False", "used: bool = True")
-    assert kinds(measure(never, FAULTS, "--reach=outage").json) == ["idle_fault"]
+    assert kinds(measure(never, FAULTS, "--reach=outage").json) == ["idle_fault", "no_step"]
 
 
 # Equal messages
