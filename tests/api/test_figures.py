@@ -2,6 +2,8 @@
 
 from html.parser import HTMLParser
 
+import pytest
+
 from quorate import api
 from quorate.api.figures import LARGEST_PAGE, MOST_FIGURES, Figure, result_html
 from quorate.language import Spec, action, invariant, parameter
@@ -43,6 +45,7 @@ def tags_of(text):
     return found
 
 
+@pytest.mark.slow
 def test_styles_and_scripts_stay_in_a_frame_and_text_stays_text(tmp_path):
     outer = tags_of(climbed(tmp_path)._repr_html_())
     assert outer.keys() <= {"div", "p", "b", "ul", "li", "iframe", "details", "summary", "pre"}
@@ -52,6 +55,7 @@ def test_styles_and_scripts_stay_in_a_frame_and_text_stays_text(tmp_path):
     assert "img" not in inner
 
 
+@pytest.mark.slow
 def test_a_note_stands_below_the_verdict(tmp_path):
     result = api.check(Climb, {"top": 99}, engine="python", max_states=5, trace_dir=tmp_path)
     shown = result_html(result, ["a note"], ())

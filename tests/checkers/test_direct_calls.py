@@ -226,6 +226,7 @@ def test_a_store_is_a_doubt_without_a_second_opinion(monkeypatch):
     assert OmissionKind.ALIASED_OBJECT in doubts(explore(instantiate(Mirror)).omissions)
 
 
+@pytest.mark.slow
 def test_a_check_that_says_little_has_a_doubt():
     assert doubts(explore(instantiate(Idle)).omissions) == [OmissionKind.UNTAKEN_ACTION]
     assert doubts(under_python(under_cpython(Idle)).omissions) == [OmissionKind.UNTAKEN_ACTION]

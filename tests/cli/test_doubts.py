@@ -466,6 +466,7 @@ def test_the_first_screen_of_a_report_has_the_doubts_of_figures_only(quorate, mo
     assert "in each instance: saved_is_older" in Path("page").read_text()
 
 
+@pytest.mark.slow
 def test_a_doubt_names_its_line_and_what_would_close_it(quorate):
     write_project(None)
     line = SPEC.splitlines().index("    def overflow(self) -> None:") + 1
@@ -584,6 +585,7 @@ def test_other_searches_doubt_the_strings_too(quorate, name):
     assert "untried_value" in kinds_of(quorate(name, *words.split(), "--json", "-").json)
 
 
+@pytest.mark.slow
 def test_conform_doubts_a_second_opinion_that_was_cut_short(quorate, monkeypatch):
     write_project(None)
     cut = SecondOpinion(obstacle="a step takes too long")
@@ -598,6 +600,7 @@ def test_markdown_shows_the_scope_of_a_doubt_as_it_is_written(quorate):
     assert r"doubt: shelf/\~a\~ \&lt; \$b\$: " in quorate("ci", "--markdown", "-").out
 
 
+@pytest.mark.slow
 def test_a_doubt_about_several_subjects_has_the_place_of_the_first(quorate):
     write_project(None)
     assert "class: items, saved (shelf.py:7);" in " ".join(quorate("check", "shelf").out.split())

@@ -109,6 +109,7 @@ def test_a_history_without_a_column_for_values(doubts):
     assert doubts("histories", "calls.csv", "--model", "key-value") == ["no_values"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 def test_a_spec_that_never_moves(doubts, engine):
     assert doubts("check", "counts.py:Still", "--engine", engine) == ["no_step"]
@@ -122,6 +123,7 @@ def test_a_module_that_never_moves(doubts):
     assert doubts("check", "Still.tla") == ["no_step"]
 
 
+@pytest.mark.slow
 def test_a_review_without_claims(doubts):
     assert doubts("review", "counts.py:Silent") == ["no_claim"]
 

@@ -168,12 +168,14 @@ def test_a_file_that_is_no_xml_is_refused(quorate):
         api.check(LAUNCH)
 
 
+@pytest.mark.slow
 def test_it_is_a_configuration_like_any_other(quorate):
     Path(write()).rename("renamed.launch")
     ran = quorate("check", "Pool.tla", "--cfg", "renamed.launch", "--set", "Users=1")
     assert (ran.status, states_in(ran.out)) == (0, 7)
 
 
+@pytest.mark.slow
 def test_a_saved_trace_finds_its_model(quorate):
     launch = write(modelCorrectnessInvariants=["1uses < 2"])
     assert quorate("check", launch, "--trace-dir", "saved").status == 1

@@ -140,6 +140,7 @@ def test_the_skill_takes_no_other_option(words: str, quorate: Quorate) -> None:
     assert "--skill takes a folder" in ran.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "file"),
     [

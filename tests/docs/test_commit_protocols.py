@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from quorate.api.catalog.registry import manifests
 from quorate.support.installation import ROOT
 
@@ -36,6 +38,7 @@ def verdict_of(cell: str) -> str:
     return f"**{outcome} after {entry.length - 1} steps**"
 
 
+@pytest.mark.slow
 def test_each_cell_is_the_verdict_of_a_fast_instance() -> None:
     verdicts, (header, rule, *checks) = tables()
     rows = [[fault, *map(verdict_of, cells)] for fault, *cells in checks]

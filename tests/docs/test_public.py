@@ -30,6 +30,7 @@ def internal(text):
     return sorted(set(imported(text)) - public - NAMES.keys())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "pattern",
     [

@@ -40,5 +40,6 @@ def test_a_job_runs_on_the_core_of_the_loop():
     assert os.sched_getaffinity(0) == CORES
 
 
+@pytest.mark.slow
 def test_the_program_is_told_of_all_cores():
     assert seen_by_a_job_and_the_loop(lambda: os.sched_getaffinity(0)) == [CORES, CORES]

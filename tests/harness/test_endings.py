@@ -35,6 +35,7 @@ def test_a_pool_joins_its_threads_in_the_order_of_their_start(monkeypatch):
     assert joined == [f"worker_{number}" for number in range(8)]
 
 
+@pytest.mark.slow
 def test_the_transport_of_a_dead_host_is_not_reported_as_unclosed():
     async def program():
         loop = asyncio.get_running_loop()

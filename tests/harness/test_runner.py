@@ -99,6 +99,7 @@ def watched(runner, work):
         return "escaped"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("owner", "method"), [(threading.Thread, "start"), (CallTimer, "is_over")])
 def test_an_interrupt_outside_the_wait_lets_the_work_end(monkeypatch, owner, method):
     runner = Runner(SETUP, {}, ())

@@ -119,6 +119,7 @@ def closing_with(program):
     return Adapter()
 
 
+@pytest.mark.slow
 def test_it_has_the_doubt_for_a_job_that_ends_after_the_adapter_is_closed():
     assert are_named(left_by(closing_with(returns_before_its_job))) == [True]
 

@@ -139,6 +139,7 @@ def test_the_innermost_frame_of_either_side_decides(blamed, call, by_code, apart
     assert blamed(call, apart=apart) is by_code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("apart", [True, False])
 @pytest.mark.parametrize("call", ["Helper().fail()", "import numpy; numpy.full(-1, 0)"])
 def test_an_adapter_without_other_code_tests_its_own_file_or_a_library(blamed, call, apart):

@@ -101,6 +101,7 @@ def test_ballots_may_be_timestamps():
     assert "some-chosen" in result.coverage.reached
 
 
+@pytest.mark.slow
 def test_flaws_that_are_out_of_reach_still_count():
     assert OUT_OF_REACH.keys() <= {flaw for case in flawed_cases() for flaw in case.flaws}
 

@@ -109,6 +109,7 @@ def test_the_reference_search_finds_the_flaw_as_soon(model, entry):
     assert found.violated == {entry.violates: entry.length}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "entry"), VIOLATED)
 def test_the_property_holds_in_the_same_bounds_without_the_flaw(model, entry):
     clean = [one for one in model.instances if one.expected == "holds" and not one.flaws]

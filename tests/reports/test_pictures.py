@@ -145,6 +145,7 @@ def drawn_transitions(*machines: StateMachine) -> set[tuple[str, str, str]]:
     }
 
 
+@pytest.mark.slow
 def test_the_run_is_that_of_the_witness_with_the_most_actions_and_no_fault(tmp_path: Path) -> None:
     run = pictured(orders(tmp_path)).pictures.run
     assert run.witness == "sent"
@@ -162,6 +163,7 @@ def test_a_class_has_the_machine_of_a_plain_search_and_none_for_data(tmp_path: P
     assert {target for _, target in machine.of_faults} == {"LOST"}
 
 
+@pytest.mark.slow
 def test_a_module_has_a_machine_for_each_role_and_a_run_of_its_main_actions(tmp_path: Path) -> None:
     name = door(tmp_path)
     protocol = pictured(name)
@@ -188,6 +190,7 @@ def test_a_module_is_described_by_its_comments(tmp_path: Path) -> None:
     assert texts.comments == {"Home": "The host never goes out."}
 
 
+@pytest.mark.slow
 def test_a_partial_search_says_so_and_invents_nothing(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -378,6 +381,7 @@ Next == \E p, q \in Procs : Evict(p, q)"""
     assert '`x[b] = "out"`' in row.changes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("other", "text"), [("p", "Stop"), ("q", "mail")])
 def test_an_inferred_arrow_says_so_and_names_no_other_record(
     tmp_path: Path, other: str, text: str

@@ -80,6 +80,7 @@ def test_a_copy_or_a_size_beyond_the_block_is_damage(data):
         read(data)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pack", [gzip.compress, zstd_frame], ids=["gzip", "zstd"])
 def test_a_large_file_is_not_held_in_memory(pack):
     file = io.BytesIO(pack(bytes(1 << 18)) * 64)

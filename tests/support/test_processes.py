@@ -127,6 +127,7 @@ def test_a_failure_affects_one_task(reuse: bool, capfd: pytest.CaptureFixture[st
     assert found[-1].result() == 42
 
 
+@pytest.mark.slow
 def test_a_death_is_noticed_though_a_grandchild_holds_the_pipe(tmp_path: Path) -> None:
     def work(_: int) -> None:
         if not os.fork():
@@ -138,6 +139,7 @@ def test_a_death_is_noticed_though_a_grandchild_holds_the_pipe(tmp_path: Path) -
     assert isinstance(one.error, ProcessDied)
 
 
+@pytest.mark.slow
 def test_the_deadline_ends_running_and_waiting_tasks() -> None:
     found = ProcessPool(deadline=Deadline(0.05)).run(time.sleep, [60, 0, 0])
     assert [type(one.error) for one in found] == [LimitReached] * 3
@@ -151,6 +153,7 @@ def test_workers_can_finish_after_an_interrupt(tmp_path: Path) -> None:
     assert [one.result() for one in pool.run(until, [stop.exists] * 2)] == [True, True]
 
 
+@pytest.mark.slow
 def test_programs_started_by_a_worker_react_to_ctrl_c() -> None:
     words = [sys.executable, "-c", "import signal; signal.raise_signal(signal.SIGINT)"]
     (one,) = ProcessPool().run(subprocess.call, [words])
@@ -202,6 +205,7 @@ def test_a_worker_can_use_the_streams_that_a_foreign_thread_was_in(call: str) ->
     assert (ended.returncode, ended.stderr) == (0, b"")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nested", [False, True])
 def test_a_fork_beside_one_of_our_threads_is_noticed(nested: bool) -> None:
     def fork_beside_a_thread() -> None:
@@ -230,6 +234,7 @@ def test_a_fork_beside_a_call_that_hangs_is_allowed() -> None:
     assert not unsafe_forks()
 
 
+@pytest.mark.slow
 def test_an_interrupt_during_the_start_of_a_worker_ends_it(monkeypatch):
     start = lifeline.start
     started = []

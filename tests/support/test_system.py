@@ -33,6 +33,7 @@ def macos(tmp_path, monkeypatch):
     monkeypatch.setattr(system, "_GROUPS", tmp_path / "hidden")
 
 
+@pytest.mark.slow
 def test_free_memory_follows_what_is_taken_and_given_back(macos):
     before = memory.free_memory()
     budget = HistoryBudget(memory=32 * MIB)

@@ -70,6 +70,7 @@ def run(request, monkeypatch):
         yield lambda work: pool.submit(work).result() if request.param == "thread" else work()
 
 
+@pytest.mark.slow
 def test_an_outer_scope_ends_the_work_of_an_inner_one(run):
     inner_ticks = []
 
@@ -135,6 +136,7 @@ def test_a_stuck_call_that_has_cancelled_its_alarm_is_ended(is_cpu):
         spin()
 
 
+@pytest.mark.slow
 def test_ticks_do_not_go_through_a_mock_of_sleep(monkeypatch):
     pauses = []
     monkeypatch.setattr("time.sleep", pauses.append)
@@ -175,6 +177,7 @@ def test_native_code_that_keeps_the_lock_is_ended():
         re.fullmatch("(a+)+", "a" * 100 + "b")
 
 
+@pytest.mark.slow
 def test_a_fork_has_only_its_own_scopes():
     outer_ticks = []
 
@@ -188,6 +191,7 @@ def test_a_fork_has_only_its_own_scopes():
         assert [ended.result() for ended in ProcessPool().run(work, [0])] == [0]
 
 
+@pytest.mark.slow
 def test_a_time_limit_needs_nothing_that_windows_lacks():
     ran = subprocess.run([sys.executable, "-c", WINDOWS], capture_output=True, text=True)
     assert (ran.stdout, ran.stderr) == ("the limit of 1 second was reached\n", "")

@@ -56,6 +56,7 @@ def read(path: Path, instance: Instance) -> Trace:
     return match_trace(read_foreign(path), instance, TraceMeta("x"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "rms", "steps"),
     [
@@ -69,6 +70,7 @@ def test_a_trace_of_another_tool_is_a_run(file: str, rms: int, steps: list[str])
     assert [str(label) for label in trace.labels] == steps
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["shop.quint.itf.json", "shop.tlc.json"])
 def test_what_tools_write_of_any_type_is_read(file: str) -> None:
     trace = read(FOREIGN / file, shop())
@@ -311,6 +313,7 @@ def joined(tmp_path: Path, names: list[object]) -> list[str]:
     return [str(label) for label in read(path, instantiate(Bully, {"nodes": 3})).labels]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("names", "numbers"),
     [

@@ -167,6 +167,7 @@ def test_no_record_without_fields_is_written() -> None:
     assert apalache_type(ack) == "Seq(Int)"
 
 
+@pytest.mark.slow
 def test_a_trace_with_records_without_fields_still_opens() -> None:
     kept = Path(__file__).parent / "kept" / "records-without-fields.itf.json"
     assert '{"tag": "Commit", "value": {}}' in kept.read_text()
@@ -421,6 +422,7 @@ def use(text: str) -> None:
 TEXT = itf.render_json(itf.encode(disagreement(), VOTE, UNIVERSE))
 
 
+@pytest.mark.slow
 @given(st.integers(0, len(TEXT) - 3))
 def test_every_truncation_is_refused(length: int) -> None:
     with pytest.raises(TraceError):

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from quorate.api.catalog.built_in import CORPUS
 from quorate.api.running import replay
 from quorate.traces.claims.properties import property_values
 
 
+@pytest.mark.slow
 def test_properties_are_told_for_each_state_and_step() -> None:
     loaded = replay.load(
         CORPUS / "two-phase-commit" / "C08-missing-vote-transaction-commit.itf.json"

@@ -41,6 +41,7 @@ def digest(folder: Path, spec: str = SPEC, limits: str = LIMITS) -> str | None:
     return None if text == "None" else text
 
 
+@pytest.mark.slow
 def test_it_is_equal_for_equal_sources_and_values(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -53,6 +54,7 @@ def test_it_is_equal_for_equal_sources_and_values(
     assert digest(tmp_path) != found
 
 
+@pytest.mark.slow
 def test_it_tells_classes_of_one_name_apart(tmp_path: Path, monkeypatch) -> None:
     twins = "class T:\n    n = 1\nfirst = T\nclass T:\n    n = 2\n"
     spec = SPEC + twins + "pair = (first, T)\nused = pair[int(os.environ['USED'])]\n"

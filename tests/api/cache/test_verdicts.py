@@ -139,6 +139,7 @@ class Lock(Spec):
 """
 
 
+@pytest.mark.slow
 def test_why_nodes_are_not_interchangeable_is_said_of_the_line_of_today(tmp_path: Path) -> None:
     manifest = (
         MANIFEST.partition("[[instances]]")[0]
@@ -172,6 +173,7 @@ def test_what_is_told_of_an_earlier_verdict_is_of_today(tmp_path: Path) -> None:
     assert len(places) == 4
 
 
+@pytest.mark.slow
 def test_a_counterexample_is_there_again(tmp_path: Path) -> None:
     (path,) = judged(tmp_path)["stolen"].traces.values()
     text = path.read_text()
@@ -181,6 +183,7 @@ def test_a_counterexample_is_there_again(tmp_path: Path) -> None:
     assert path.read_text() == text
 
 
+@pytest.mark.slow
 def test_a_changed_expectation_is_tried(tmp_path: Path) -> None:
     judged(tmp_path)
     wrong = judged(tmp_path, manifest=edited(MANIFEST, ("length = 3", "length = 4")))
@@ -190,6 +193,7 @@ def test_a_changed_expectation_is_tried(tmp_path: Path) -> None:
     assert not again["stolen"].cached
 
 
+@pytest.mark.slow
 def test_a_limit_is_no_verdict_to_keep(tmp_path: Path) -> None:
     case = cases(tmp_path)["three"]
     for _ in range(2):
@@ -197,6 +201,7 @@ def test_a_limit_is_no_verdict_to_keep(tmp_path: Path) -> None:
         assert (found.ci_verdict, found.cached) == (CiVerdict.INCONCLUSIVE, False)
 
 
+@pytest.mark.slow
 def test_another_engine_answers_for_itself(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     judged(tmp_path)
     monkeypatch.setattr("quorate.api.cache.entries.engine_version", lambda: "another")

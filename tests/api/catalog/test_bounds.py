@@ -58,6 +58,7 @@ def states(out: str) -> str:
     return out.splitlines()[2].partition(", depth")[0]
 
 
+@pytest.mark.slow
 @shallow_cases("two-phase-*")
 @pytest.mark.parametrize(
     ("model", "flaw", "said", "found"),

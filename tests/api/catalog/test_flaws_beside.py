@@ -88,6 +88,7 @@ def test_flaws_work_alone_combined_and_below_a_layer(quorate):
     assert registry.find("counter").spec(wide=True).stride() == 2
 
 
+@pytest.mark.slow
 def test_a_check_without_flaws_runs_none_of_their_code(quorate):
     project(".", "super().limit()", "7")
     assert "3 distinct" in quorate("check", "counter").out
@@ -133,6 +134,7 @@ def test_a_manifest_that_the_spec_does_not_lead_to_cannot_name_flaws(quorate):
     assert "spec.manifest.toml" in ran.err
 
 
+@pytest.mark.slow
 def test_two_folders_may_use_the_same_file_names(quorate):
     project("a")
     project("b", "3 if", "4 if")

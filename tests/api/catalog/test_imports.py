@@ -187,10 +187,12 @@ def test_ci_does_not_judge_a_namesake_of_the_given_class():
         api.ci(import_module("strict").Tally)
 
 
+@pytest.mark.slow
 def test_a_partial_function_may_make_the_adapter():
     assert outcome(against=functools.partial(import_module("driver").Adapter)) == "conforms"
 
 
+@pytest.mark.slow
 def test_mutants_are_placed_in_the_file_as_it_is_now():
     assert functions("pace.py") == (("step", 1, 1),)
     write("pace.py", f"\n{PACE}")
@@ -223,6 +225,7 @@ def test_a_constant_of_the_code_that_was_edited_since_its_import_counts():
     assert outcome() == "diverged"
 
 
+@pytest.mark.slow
 def test_a_constant_of_a_spec_that_may_have_been_edited_since_its_import_is_a_doubt():
     write("pace.py", "STEP = 1\ndef step() -> int: return STEP\n")
     import_module("pace")

@@ -65,6 +65,7 @@ def test_nothing_asked_for_is_a_fast_instance_that_is_as_expected(manifest: Mani
     assert (first.fast, first.expected, first.flaws) == (True, "holds", ())
 
 
+@pytest.mark.slow
 def test_every_flaw_is_found_by_some_instance() -> None:
     # Over all manifests: a variant inherits the flaws of the model that it varies.
     entries = [entry for manifest in MANIFESTS for entry in manifest.instances]

@@ -111,6 +111,7 @@ def test_the_printed_command_checks_the_same(
         assert again.json[key] == ran.json[key]
 
 
+@pytest.mark.slow
 def test_the_trace_of_a_flaw_names_the_layer(quorate: Quorate) -> None:
     ran = quorate("check", "lock.py:Lock", "--flaw", "late", "--json", "-")
     assert "parameters from instance late; also set: timed=true ticks=1" in ran.err

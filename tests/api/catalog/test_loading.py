@@ -60,6 +60,7 @@ def test_a_file_may_have_the_name_of_another_module(tmp_path: Path) -> None:
     assert sys.modules["json"] is before
 
 
+@pytest.mark.slow
 def test_a_model_of_the_suite_is_found_by_its_name_alone() -> None:
     every = registry.manifests()
     assert {name: registry.manifest_of(name) for name in every} == every

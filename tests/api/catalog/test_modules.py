@@ -72,6 +72,7 @@ def test_a_set_that_is_a_definition_is_resized(check):
     assert check("--set", "Clients=3").json["distinct_states"] == 9
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("no_manifest")
 def test_a_constant_that_the_configuration_lacks_may_be_set(quorate, check):
     edit("Lock.cfg", "Careful = TRUE", "")
@@ -106,6 +107,7 @@ def test_the_command_and_the_trace_lead_back(quorate, check, monkeypatch, words)
     assert quorate("replay", ".").status == 0
 
 
+@pytest.mark.slow
 def test_a_manifest_in_another_folder_is_found(quorate):
     Path("specs").mkdir()
     for name in ("Lock.tla", "Lock.cfg"):
@@ -116,6 +118,7 @@ def test_a_manifest_in_another_folder_is_found(quorate):
     assert quorate("replay", "quorate-traces").status == 0
 
 
+@pytest.mark.slow
 def test_deadlock_is_checked_unless_the_configuration_or_a_selection_says_no(check):
     assert violated(check("--property", "deadlock")) == ["deadlock"]
     edit("Lock.cfg", "CHECK_DEADLOCK FALSE", "")
@@ -294,6 +297,7 @@ def test_what_needs_a_class_says_so_in_one_line(quorate, check):
         assert re.fullmatch(r"error: .* a spec in Python.* Lock\.tla.*\n(  help: .*\n)?", ran.err)
 
 
+@pytest.mark.slow
 def test_functions_take_paths_and_read_the_files_anew():
     assert api.check(Path("Lock.tla"), cfg=Path("Hasty.cfg")).status == 1
     assert api.check("Lock.tla", {"Careful": False, "Clients": 1}).status == 0
@@ -328,6 +332,7 @@ def test_a_small_module_needs_no_compiler():
     assert not re.findall(r"llvmlite|numpy|compiler\.translation|event_loop\.scheduler", imported)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keyword", "formula", "verdict"),
     [("INVARIANT", "turns < 1", "violated"), ("PROPERTY", "Init -+-> Init", "inconclusive")],

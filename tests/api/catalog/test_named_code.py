@@ -54,6 +54,7 @@ def test_code_outside_the_project_runs_where_the_command_names_it(
     assert quorate("replay", trace, "--model", spec).status == 0
 
 
+@pytest.mark.slow
 def test_code_beside_a_trace_elsewhere_is_not_of_this_project(
     quorate: Quorate, trace: Path, tmp_path: Path
 ) -> None:
@@ -77,6 +78,7 @@ def test_a_name_is_that_of_this_project_before_the_one_where_the_trace_is(
     assert quorate("replay", other).status == 0
 
 
+@pytest.mark.slow
 def test_a_package_is_own_where_all_of_it_is(
     quorate: Quorate, trace: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -116,6 +118,7 @@ def test_a_report_shows_the_counterexamples_of_the_models_that_it_is_given(
     assert "take(client2)" in page
 
 
+@pytest.mark.slow
 def test_the_command_that_a_check_prints_names_the_code(
     quorate: Quorate, trace: Path, tmp_path: Path
 ) -> None:

@@ -104,6 +104,7 @@ def test_a_folder_of_manifests_may_have_an_absolute_path(quorate: Quorate, proje
 ONE = "from lock import Lock, Mode\n\nclass Ours(Lock):\n    '''A lock.'''\n"
 
 
+@pytest.mark.slow
 def test_a_file_with_one_spec_needs_no_class(quorate: Quorate, project: Path) -> None:
     write(Path("specs"), "ours.py", ONE)  # what it imports is no second choice
     ran = quorate("check", "specs/ours.py")

@@ -78,6 +78,7 @@ def test_refusals(tmp_path: Path, lines: str, below: str, message: str) -> None:
         build(find(jar(tmp_path, f"top = 2\n{lines}", below)), {"x": 2}, ())
 
 
+@pytest.mark.slow
 def test_a_trace_keeps_the_value(tmp_path: Path, quorate: Quorate) -> None:
     assert quorate("check", jar(tmp_path, "top: int = 2"), "--set", "top=4").status == 1
     (trace,) = Path("quorate-traces").rglob("*.json")

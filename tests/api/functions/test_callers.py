@@ -151,6 +151,7 @@ def test_a_run_that_only_cpython_has_is_replayed():
     assert api.replay(result.counterexamples[0].trace, model="mirror.py")
 
 
+@pytest.mark.slow
 def test_calls_from_several_threads_take_turns_and_keep_their_own_results():
     together = threading.Barrier(3)
     speakers = []

@@ -112,6 +112,7 @@ def test_progress_and_output_reach_the_caller():
     assert output.getvalue() == "imported\n"
 
 
+@pytest.mark.slow
 def test_exit_functions_run_in_the_process_that_has_registered_them(tmp_path):
     import tempfile
 

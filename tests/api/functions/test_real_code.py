@@ -125,6 +125,7 @@ def test_objects_are_judged_in_silence_and_with_progress(call, outcome, caller, 
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("contradicting_logs")
 def test_resolve_and_its_command_agree(quorate):
     ran = quorate("resolve", "--database", "stand-in", "--dry-run", "--json", "-")
@@ -177,6 +178,7 @@ def test_stress_passes_only_after_its_whole_work(found, outcome, status, monkeyp
     assert (result.outcome, result.status) == (outcome, status)
 
 
+@pytest.mark.slow
 def test_a_log_map_is_an_object():
     assert api.validate(iter(TWICE), Door, log_map=LogMap(unlogged=("leave",)))
 

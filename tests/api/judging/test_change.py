@@ -369,6 +369,7 @@ def test_an_instance_that_is_gone_is_one_change(quorate):
     assert [(change.topic, change.word) for change in review.changes] == [("Instance", "gone")]
 
 
+@pytest.mark.slow
 def test_layout_comments_and_the_names_of_helpers_are_no_change(quorate):
     review = reviewed(
         [(CLAIM, "total = self.inside(); return total <= MOST")],

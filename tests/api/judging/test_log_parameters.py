@@ -88,6 +88,7 @@ def test_the_options_that_are_named_make_the_log_valid(quorate, events, options,
     assert validated(quorate, events, *options.split(), *helpful.split()).status == 0
 
 
+@pytest.mark.slow
 def test_a_broken_rule_is_not_blamed_on_a_parameter(quorate):
     ran = validated(quorate, "call enter enter enter", "--unlogged", "unlock", "--json", "-")
     assert ran.json["ruled_out"] == {"unlock": {"lock": "NONE"}}

@@ -37,6 +37,7 @@ def judged(
     return {one.instance: one for one in found}
 
 
+@pytest.mark.slow
 def test_instances_are_judged_against_their_manifest(tmp_path: Path) -> None:
     found = judged(cases(tmp_path), tmp_path, workers=2)
     three = found["three"]
@@ -57,6 +58,7 @@ def test_slow_instances_are_judged_when_asked_for(tmp_path: Path) -> None:
     assert len(cases_of([fast.manifest], slow=True)) == 2
 
 
+@pytest.mark.slow
 def test_another_verdict_than_expected_is_a_surprise(tmp_path: Path) -> None:
     wrong = MANIFEST.replace("length = 3", "length = 4").replace("distinct = 4", "distinct = 5")
     found = judged(cases(tmp_path, manifest=wrong), tmp_path)

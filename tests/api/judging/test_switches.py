@@ -65,6 +65,7 @@ def test_a_failure_with_a_switch_of_any_name_is_one(quorate, name):
     assert campaign(quorate, POST.replace("SWITCH", name), "SendsOnce") == (1, [])
 
 
+@pytest.mark.slow
 def test_right_code_has_no_doubt_about_a_switch(quorate):
     assert campaign(quorate, POST.replace("SWITCH", "flaky"), "Right") == (0, [])
 

@@ -82,12 +82,14 @@ def test_a_failed_claim_is_a_violation(quorate, engine, spec, top, name, message
         assert "adding 1" in replayed.out
 
 
+@pytest.mark.slow
 def test_assertions_alone_are_a_claim(quorate) -> None:
     ran = quorate("check", "counter.py:Counter", "--set", "top=9")
     assert "holds: every" in ran.out
     assert "adding" not in ran.out
 
 
+@pytest.mark.slow
 def test_a_manifest_names_them_and_the_trace_shows_its_own_output(quorate) -> None:
     Path("manifest.toml").write_text(MANIFEST)
     ran = quorate("check", "counter")

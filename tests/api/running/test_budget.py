@@ -55,6 +55,7 @@ def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limi
     assert limits() == [str(limit)] * 5
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_only_a_fixture_gives_code_time_to_a_named_instance(limits):
     put("clearing", entry=ACCEPTED, settings="code_time = 777")
@@ -62,6 +63,7 @@ def test_only_a_fixture_gives_code_time_to_a_named_instance(limits):
     assert limits() == ["None"]
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_a_fixture_has_no_limit_without_code_time(check_code, limits):
     put("clearing", entry=ACCEPTED)
@@ -123,6 +125,7 @@ def test_a_doubt_advises_the_setting_that_has_applied(
     assert late["remedy"].startswith(advice)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("value", ["-1", '"long"'])
 def test_a_wrong_code_time_is_refused(value):
     put("clearing", entry=ACCEPTED, settings=f"code_time = {value}")

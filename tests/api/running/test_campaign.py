@@ -235,6 +235,7 @@ def test_an_instance_that_cannot_start_is_a_limit_unless_it_is_needed(quorate):
     assert conform(quorate)["verdict"] == "error"
 
 
+@pytest.mark.slow
 def test_stages_that_try_nothing_are_no_pass(quorate):
     put("many")
     assert conform(quorate, "--stages", "crashes")["verdict"] == "inconclusive"
@@ -478,6 +479,7 @@ def test_a_race_is_found_although_other_work_overruns_its_turn(
     assert (found["verdict"], found["stage"]) == ("diverged", "overlaps")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("steps", "kind"), [(0, "untested_work"), (7, "cut_short")])
 def test_a_stage_that_has_tested_nothing_tries_one_run_or_says_so(
     quorate, monkeypatch, steps, kind
@@ -556,6 +558,7 @@ def test_a_bound_is_named_once_at_its_highest(quorate):
     assert bounds == ["more items (max_items=6)", "more clears (max_clears=1)"]
 
 
+@pytest.mark.slow
 def test_bounds_whose_words_differ_only_in_a_number_are_both_named(quorate):
     put("clearing")
     shelf = SHELF.replace('self.max_items, "more items"', '1, "more at site=1"')
@@ -577,6 +580,7 @@ def test_a_claim_that_fails_beyond_its_declared_limit_is_no_doubt(
     assert ("may hide other failures" in str(found[where])) is (where == "limits")
 
 
+@pytest.mark.slow
 def test_a_hidden_variable_is_no_doubt_if_only_the_flaws_have_it(quorate):
     put("clearing")
     flaws = (

@@ -85,12 +85,14 @@ def test_proposed_bounds_can_be_pasted(quorate, model) -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_counter_that_keeps_growing_is_named(quorate, model) -> None:
     ran = quorate("check", "jobs.py:Counter", "--max-states", 100)
     assert ran.status == 3
     assert "still growing: count;" in ran.out
 
 
+@pytest.mark.slow
 def test_a_saved_trace_is_replayed(quorate, model) -> None:
     (found,) = quorate("check", model, "--set", "most=7", "--json", "-").json["violations"]
     ran = quorate("replay", found["trace"], "--against", "jobs.py:ADAPTER", "--json", "-")

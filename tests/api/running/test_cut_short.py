@@ -92,6 +92,7 @@ def test_memory(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyPatch) 
     require_named(checked(quorate, engine, "--max-memory", little), "memory limit")
 
 
+@pytest.mark.slow
 @both_engines
 def test_an_interrupt(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyPatch) -> None:
     def interrupt(*_: object) -> None:
@@ -102,6 +103,7 @@ def test_an_interrupt(quorate: Quorate, engine: str, monkeypatch: pytest.MonkeyP
     require_named(checked(quorate, engine), "interrupted")
 
 
+@pytest.mark.slow
 @both_engines
 def test_a_complete_search_still_warns(quorate: Quorate, engine: str) -> None:
     ran = checked(quorate, engine, "--set", "top=2")

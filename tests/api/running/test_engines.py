@@ -30,6 +30,7 @@ def test_a_counterexample_is_a_trace_like_any_other(quorate: Quorate, lock: str)
     assert again.json["violations"] == found["violations"]
 
 
+@pytest.mark.slow
 def test_an_engine_that_counts_no_states_says_so(quorate: Quorate, lock: str) -> None:
     ran = quorate("check", lock, "--engine", "bmc", "--json", "-")
     found = ran.json
@@ -44,6 +45,7 @@ def test_an_engine_that_counts_no_states_says_so(quorate: Quorate, lock: str) ->
     assert "distinct states" not in shown
 
 
+@pytest.mark.slow
 def test_a_limit_is_inconclusive_and_no_pass(quorate: Quorate, lock: str) -> None:
     ran = quorate("check", lock, "--engine", "bmc", "--max-depth", "1")
     assert ran.status == 3
@@ -51,6 +53,7 @@ def test_a_limit_is_inconclusive_and_no_pass(quorate: Quorate, lock: str) -> Non
     assert "no counterexample of up to 0 steps" in ran.out
 
 
+@pytest.mark.slow
 def test_without_a_limit_there_is_one_of_time(quorate, tmp_path, monkeypatch) -> None:
     monkeypatch.setattr("quorate.checkers.specs.symbolic.bmc.SECONDS", 0.05)
     path = write(tmp_path, "counter.py", COUNTER)
@@ -59,6 +62,7 @@ def test_without_a_limit_there_is_one_of_time(quorate, tmp_path, monkeypatch) ->
     assert ran.json["reason"].startswith("the limit of 0.05 seconds was reached")
 
 
+@pytest.mark.slow
 def test_an_invariant_is_proved(quorate: Quorate, lock: str) -> None:
     words = "check", lock, "--engine", "induction", "--json", "-"
     ran = quorate(*words, "--property", "exclusive")
@@ -105,6 +109,7 @@ def test_what_is_not_inductive_is_shown_by_a_step(quorate: Quorate, tmp_path: Pa
     assert "out of a state that need not be reachable" in shown
 
 
+@pytest.mark.slow
 def test_a_step_out_of_a_reachable_state_is_a_violation(quorate: Quorate, lock: str) -> None:
     ran = quorate("check", lock, "--flaw", "steal", "--engine", "induction", "--json", "-")
     assert (ran.status, ran.json["verdict"]) == (1, "violated")
@@ -249,6 +254,7 @@ def test_a_failed_proof_is_shown_by_an_instance_of_its_own_size(quorate: Quorate
     assert "every question is in the decidable fragment" in again.err
 
 
+@pytest.mark.slow
 def test_random_runs_find_what_is_saved_replayed_and_told_again(
     quorate: Quorate, lock: str
 ) -> None:
@@ -263,6 +269,7 @@ def test_random_runs_find_what_is_saved_replayed_and_told_again(
     assert (again["violations"], again["reach"]) == (found["violations"], found["reach"])
 
 
+@pytest.mark.slow
 def test_random_runs_that_find_nothing_prove_nothing(quorate: Quorate, lock: str) -> None:
     options = ("--engine", "stateful", "--runs", "30", "--max-depth", "5")
     ran = quorate("check", lock, *options)

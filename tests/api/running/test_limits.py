@@ -123,6 +123,7 @@ def test_a_huge_range_of_a_parameter_is_not_tried(quorate, engine: str) -> None:
     assert "the range of amount" in ran.json["reason"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["early", "deadlock"])
 def test_a_local_typed_dict_keeps_to_its_bounds(quorate, name: str) -> None:
     ran = quorate("check", "limits.py:Entries", "--property", name, "--json", "-")
@@ -138,6 +139,7 @@ def test_the_strings_that_were_tried_are_listed(quorate, engine: str) -> None:
     assert notes == ["join(name): strings other than 'term' were not tried"]
 
 
+@pytest.mark.slow
 def test_a_proof_does_not_skip_an_assertion_about_sizes(quorate) -> None:
     ran = quorate("check", "limits.py:Few", "--engine", "prove")
     assert ran.status == 2

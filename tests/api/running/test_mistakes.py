@@ -69,6 +69,7 @@ def test_names_that_clash_with_a_mixin(quorate, bases: str, body: str, said: str
     assert (ran.status, said in ran.err, "environment/" in ran.err) == (2, True, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body", ["S.f = weak_fairness(S.finish)", "f = weak_fairness(S.finish)\nS.f = f"]
 )

@@ -131,12 +131,14 @@ def test_a_trace_that_ends_where_all_properties_have_values_is_not_reproduced(
     assert told["reason"] == "every claim can be evaluated in the last state"
 
 
+@pytest.mark.slow
 def test_nothing_holds_where_there_is_no_initial_state(quorate: Quorate, counter: Path) -> None:
     ran = quorate("check", f"{counter}:Nowhere")
     assert (ran.status, ran.out) == (2, "")
     assert "Nowhere has no initial state: the conditions of @start are never true" in ran.err
 
 
+@pytest.mark.slow
 def test_a_step_that_leaves_a_bound_is_shown_without_the_spec(quorate: Quorate) -> None:
     write(Path(), "up.py", UP)
     assert quorate("check", "up.py", "--workers", "1").status == 2

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from quorate.checkers.specs.explorer.partial_order import choice
 
 MANIFEST = """
@@ -63,6 +65,7 @@ def test_the_advice_on_other_properties_can_be_followed(quorate):
     assert "--partial-order" in reduced["command"]
 
 
+@pytest.mark.slow
 def test_other_engines_refuse_it(quorate):
     refused = quorate("check", "two-phase-commit", "--engine", "bmc", "--partial-order")
     assert "--engine bmc has no --partial-order" in refused.err

@@ -27,6 +27,7 @@ def named(model: Model, property_name: str = "exclusive", **options: Any) -> str
     return file_name(model, settings, with_defaults(model, settings.parameters), property_name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "middle"),
     [
@@ -89,6 +90,7 @@ def unwritable(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("quorate.api.running.saving.write_atomically", refuse)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("unwritable")
 def test_what_was_found_is_told_where_it_cannot_be_saved(quorate: Quorate, lock: str) -> None:
     words = ["--flaw", "steal", "--trace-dir", "deep/kept"]
@@ -145,6 +147,7 @@ def test_an_output_that_cannot_be_written_costs_no_other(
     assert all(Path(f"out.{kind}").read_text() for kind in kinds)
 
 
+@pytest.mark.slow
 @FULL
 def test_an_answer_stands_without_its_file(quorate: Quorate, lock: str) -> None:
     for words, status in (((), 0), (("--flaw", "steal"), 1)):
@@ -165,6 +168,7 @@ def test_a_folder_that_takes_no_files_costs_no_answer(quorate: Quorate, lock: st
     assert "error: counterexamples are not saved: --trace-dir /proc/kept: " in ran.err
 
 
+@pytest.mark.slow
 def test_a_folder_that_was_there_is_left(quorate: Quorate, lock: str, unwritable: None) -> None:
     Path("kept").mkdir()
     assert quorate("check", lock, "--flaw", "steal", "--trace-dir", "kept").status == 1

@@ -372,6 +372,7 @@ def test_a_sequence_from_a_set_keeps_its_hash_when_it_grows(check):
     assert (found["verdict"], found["engine"]) == ("holds", "explore")
 
 
+@pytest.mark.slow
 def test_initial_values_that_share_an_object_are_a_doubt(check):
     body = "a: list[int] = []\nb: list[int] = a\nstep go(): self.a.clear()\nclaim: self.a == self.b"
     assert "another class: b" in check(body, "--confirm", "none").out
@@ -438,6 +439,7 @@ def still(self): return Still(**{"n": self.n})"""
     assert check(body, "--confirm", "none", before=abstract).status == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("call", ["sorted(self.xs, r=1)[0]", "sum(self.xs, r=1)"])
 def test_a_keyword_of_another_function_is_not_compiled(check, call):
     ran = check(f"xs: list[int] = [1]\nn: int = 0\nstep go(): self.n = {call}", "--confirm", "none")
@@ -482,6 +484,7 @@ def test_python_decides_if_a_sharing_store_runs_beyond_the_second_opinion(check,
         assert "`list(self.a)`" in told
 
 
+@pytest.mark.slow
 def test_a_limit_after_a_sharing_store_is_inconclusive(check):
     assert check(LATE.format("self.a"), *BRIEFLY, "--max-depth", 7).status == 3
 

@@ -41,6 +41,7 @@ def spec(tmp_path: Path) -> str:
     return f"{tmp_path / 'count.py'}:Count"
 
 
+@pytest.mark.slow
 def test_the_name_of_an_undecided_property_is_no_interrupt(quorate, spec):
     found = quorate("check", spec, "--json", "-").json
     assert found["reason"].startswith("interrupted_once: ")

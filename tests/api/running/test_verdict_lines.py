@@ -89,6 +89,7 @@ def first_line(quorate: Quorate, *words: str) -> tuple[int, str]:
 CUT = "every state inside the constraint was checked; the constraint cut the search"
 
 
+@pytest.mark.slow
 def test_a_constraint_that_cut_the_search_is_in_the_first_line(quorate: Quorate) -> None:
     assert first_line(quorate, "counter.py:Cut") == (0, f"holds: {CUT}")
     ran = quorate("check", "counter.py:Cut", "--json", "-")
@@ -97,6 +98,7 @@ def test_a_constraint_that_cut_the_search_is_in_the_first_line(quorate: Quorate)
     assert ran.json["distinct_states"] == 3
 
 
+@pytest.mark.slow
 def test_an_initial_state_outside_the_constraint_is_checked_and_not_expanded(
     quorate: Quorate,
 ) -> None:
@@ -107,6 +109,7 @@ def test_an_initial_state_outside_the_constraint_is_checked_and_not_expanded(
     assert (status, "outside the constraint" in told) == (0, True)
 
 
+@pytest.mark.slow
 def test_where_nothing_was_claimed_the_first_line_says_so(quorate: Quorate) -> None:
     status, told = first_line(quorate, "counter.py:Unclaimed")
     assert (status, told) == (3, "inconclusive: not all was checked that was asked for (no_claim)")
@@ -201,6 +204,7 @@ target = "quorate.invariants.atomic_commitment:ac1"
 """
 
 
+@pytest.mark.slow
 def test_a_manifest_that_lists_no_properties_leaves_them_to_the_extended_model(
     quorate: Quorate,
 ) -> None:
@@ -211,6 +215,7 @@ def test_a_manifest_that_lists_no_properties_leaves_them_to_the_extended_model(
     assert ours["properties"] == model["properties"]
 
 
+@pytest.mark.slow
 def test_what_a_manifest_leaves_out_of_an_extended_model_is_said(quorate: Quorate) -> None:
     Path("ours.py").write_text(EXTENDS, encoding="utf-8")
     Path("manifest.toml").write_text(MANIFEST + OWN, encoding="utf-8")
@@ -221,6 +226,7 @@ def test_what_a_manifest_leaves_out_of_an_extended_model_is_said(quorate: Quorat
     assert left == set(model["properties"]) - set(ours["properties"])
 
 
+@pytest.mark.slow
 def test_strings_that_were_guessed_are_a_doubt(quorate: Quorate, tmp_path: Path) -> None:
     source = f"""{COUNTER}
 class Named(Cut):

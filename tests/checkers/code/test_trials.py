@@ -157,6 +157,7 @@ def test_several_processes_find_what_one_finds(code: MutationTarget) -> None:
     assert len(alone) > 2
 
 
+@pytest.mark.slow
 def test_code_that_has_something_of_a_mistaken_module_is_imported_anew(
     code: MutationTarget, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -223,6 +224,7 @@ def test_code_that_does_not_follow_its_spec_is_refused(code: MutationTarget) -> 
         list(judge_code_mutants(MutationTarget(code.modules, (stretch,))))
 
 
+@pytest.mark.slow
 def test_sessions_that_cannot_be_copied_get_forbidden_steps_too(code: MutationTarget) -> None:
     box = importlib.import_module("ballot_box")
     del box.Box.fork

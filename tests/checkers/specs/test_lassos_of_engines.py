@@ -175,6 +175,7 @@ def test_simulate_finds_lassos_too() -> None:
     assert result.violations[0].trace.is_lasso
 
 
+@pytest.mark.slow
 def test_induction_leaves_the_claims_out() -> None:
     result = induction.prove(instantiate(Hub))
     assert list(result.properties) == ["inside"]

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from enum import IntEnum
 
+import pytest
+
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.specs.explorer import explore
 from quorate.harness import Control
@@ -58,6 +60,7 @@ class Code:
         pass
 
 
+@pytest.mark.slow
 def test_a_member_of_an_int_enum_is_stored_by_its_name() -> None:
     fan = instantiate(Fan, {"speed": Speed.FAST})
     code = Code()

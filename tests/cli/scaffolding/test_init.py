@@ -70,6 +70,7 @@ def test_the_mistakes_that_it_suggests_are_found(quorate, started, file, line, c
     assert quorate(*command.split()).status == 1
 
 
+@pytest.mark.slow
 def test_the_commands_that_it_names_exist(started):
     (job,) = YAML(typ="safe").load(Path(".github/workflows/quorate.yml"))["jobs"].values()
     install, *runs = (step["run"] for step in job["steps"] if "run" in step)
@@ -108,6 +109,7 @@ def test_settings_that_cannot_be_extended_are_left_to_the_user(quorate, own):
     assert Path("pyproject.toml").read_text() == own
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["specs/server.py", "tests", ".github", "pyproject.toml"])
 def test_a_file_in_the_way_leaves_everything_as_it_was(quorate, name):
     write(Path(), name, "mine")

@@ -45,6 +45,7 @@ def test_only_the_missing_settings_are_asked_for(quorate, settings, notes):
     assert ("pyproject.toml" in out) == bool(notes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("action", ["RecvPing", "RMRcvAbortMsg", "Deliver"])
 def test_the_usual_names_of_a_delivery_are_recognised(quorate, action):
     initialised(quorate, action=action)

@@ -98,6 +98,7 @@ def test_a_module_needs_no_kinds(quorate):
     assert "# msgs = Network()" in adapter
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", [None, "x = 1", "def ("])
 def test_a_file_without_a_spec_gets_nothing(quorate, text):
     if text is not None:

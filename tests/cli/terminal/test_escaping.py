@@ -122,6 +122,7 @@ def test_annotations_have_no_control_characters(tmp_path: Path) -> None:
     assert "wrong␍%0A::error::␇\n" in workflow_commands([problem])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["check", "list"])
 def test_text_of_a_spec_is_no_workflow_command(quorate, monkeypatch, command: str) -> None:
     monkeypatch.setenv("GITHUB_ACTIONS", "true")

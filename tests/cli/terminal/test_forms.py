@@ -68,6 +68,7 @@ def test_a_form_of_output(name, quorate, monkeypatch, request):
     assert_golden(request, name, "".join(told).removesuffix("\n"))
 
 
+@pytest.mark.slow
 def test_every_command_with_a_verdict_has_a_golden_file():
     text = "".join(one.read_text(encoding="utf-8") for one in GOLDEN.iterdir())
     covered = {*re.findall(r"^\$ quorate (\w+)", text, re.MULTILINE)}

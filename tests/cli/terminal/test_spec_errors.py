@@ -159,6 +159,7 @@ def test_an_error_that_shows_in_use_has_its_line(
     assert (error["file"], error["line"], error["code"]) == ("mine.py", line, code)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 def test_a_failure_in_a_helper_has_the_file_of_the_helper(quorate: Quorate, engine: str) -> None:
     edit("helping.py", "def share(n: int) -> int:\n    return 1 // n\n")
@@ -170,12 +171,14 @@ def test_a_failure_in_a_helper_has_the_file_of_the_helper(quorate: Quorate, engi
     assert ran.json["violations"][0]["message"] == error["message"]
 
 
+@pytest.mark.slow
 def test_a_failed_assertion_is_a_violation_and_no_error(quorate: Quorate) -> None:
     edit("mine.py", SPEC.replace("self.count = 1", "assert self.count"))
     ran = quorate("check", "mine.py", "--json", "-")
     assert (ran.status, "spec_errors" in ran.json) == (1, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wrong", [MISTAKES["Q303"][1].replace("(0", "(1"), ASSUMED])
 def test_a_value_from_the_command_line_is_no_error_in_the_spec(
     quorate: Quorate, wrong: str
@@ -185,6 +188,7 @@ def test_a_value_from_the_command_line_is_no_error_in_the_spec(
     assert (ran.status, ran.out) == (2, "")
 
 
+@pytest.mark.slow
 def test_a_file_gets_the_errors_in_place_of_an_earlier_result(quorate: Quorate) -> None:
     assert quorate("check", "mine", "--json", "out.json").status == 1
     assert "spec_errors" not in json.loads(Path("out.json").read_text(encoding="utf-8"))

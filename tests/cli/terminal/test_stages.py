@@ -77,6 +77,7 @@ def test_a_stage_has_no_time_but_that_of_the_command(said: list[str]) -> None:
     assert said[-1] == "proving"
 
 
+@pytest.mark.slow
 def test_a_fork_waits_until_the_thread_sleeps(
     said: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -99,6 +99,7 @@ def test_parameters_that_a_spec_assumes_not_to_be_given(quorate: Quorate, tmp_pa
     assert quorate("check", f"{tmp_path}/lock.py:Lock", "--set", "limit=2").status == 0
 
 
+@pytest.mark.slow
 def test_a_parameter_that_is_set_twice_alike(quorate: Quorate, lock: str) -> None:
     assert quorate("check", lock, "--set", "limit=3", "--set", "limit=3").status == 0
 
@@ -110,6 +111,7 @@ def test_what_is_neither_a_file_nor_a_module(quorate: Quorate, model: str) -> No
     assert "neither a Python file (*.py) nor `package.module`" in ran.err
 
 
+@pytest.mark.slow
 def test_a_file_without_a_class_is_told_which_there_are(quorate: Quorate, lock: str) -> None:
     file = lock.removesuffix(":Lock")
     ran = quorate("check", file)
@@ -118,6 +120,7 @@ def test_a_file_without_a_class_is_told_which_there_are(quorate: Quorate, lock: 
     assert f"specs: {file}:Lock, {file}:Other" in ran.err
 
 
+@pytest.mark.slow
 def test_a_file_that_raises_what_is_no_exception(quorate: Quorate, tmp_path: Path) -> None:
     write(tmp_path, "odd.py", "class Odd(BaseException): ...\nraise Odd('own')\n")
     ran = quorate("check", f"{tmp_path}/odd.py:Lock")
@@ -137,6 +140,7 @@ def test_what_a_spec_prints_stays_off_stdout(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.slow
 def test_what_an_adapter_prints_stays_off_stdout(quorate: Quorate, lock: str) -> None:
     assert quorate("check", lock, "--flaw", "steal", "--trace-dir", "kept").status == 1
     Path("loud.py").write_text(
@@ -150,6 +154,7 @@ def test_what_an_adapter_prints_stays_off_stdout(quorate: Quorate, lock: str) ->
     assert "loud" in ran.err
 
 
+@pytest.mark.slow
 def test_a_wrong_implementation_is_said_once(quorate: Quorate, lock: str) -> None:
     quorate("check", lock, "--flaw", "steal", "--trace-dir", "kept")
     (trace,) = Path("kept").iterdir()

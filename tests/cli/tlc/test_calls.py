@@ -374,6 +374,7 @@ def test_a_check_may_use_a_spare_core(quorate, monkeypatch):
     assert set(seen) == {True}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", ["tlc tla2sany.SANY", "tlc", "tlc -tool", "check"])
 def test_all_errors_of_a_module_are_reported(words, quorate):
     write("Bad", "EXTENDS Naturals\nA == nope + 1\nB == nada")

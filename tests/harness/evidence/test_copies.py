@@ -63,6 +63,7 @@ def test_a_copy_is_found(parts):
     assert kept(**parts) == {"paid"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "parts",
     [

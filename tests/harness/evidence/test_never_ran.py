@@ -110,6 +110,7 @@ def test_calls_count_in_any_thread_or_fork(till):
     assert till.Drawer.ring.__code__ is code
 
 
+@pytest.mark.slow
 def test_nothing_is_claimed_of_code_in_another_process(till):
     till.Adapter.control = Control.CLIENT_ONLY
     with recording(till.Adapter(), till.Till) as remote:

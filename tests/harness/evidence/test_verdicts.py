@@ -422,6 +422,7 @@ def test_a_function_in_the_adapters_file_may_be_the_code(tested):
     assert result.agreement is ConformanceVerdict.CONFORMS
 
 
+@pytest.mark.slow
 def test_a_module_that_is_imported_late_has_its_lines(tested):
     file = tested("import shop_late; shop_late.pay(self.disk)").evidence.files[-1]
     assert (file.ran, file.missed) == ((1,), (2,))
@@ -465,6 +466,7 @@ def test_a_crash_needs_no_code_if_the_node_stays_down(tested, kind, effect, doub
     assert doubted(tested("self.disk.add(1)", spec, reboot="pass")) == doubts
 
 
+@pytest.mark.slow
 def test_a_crash_that_wipes_memory_needs_code(tested):
     spec = SPEC.replace("pass", "require(self.warm); self.warm = False\n    warm: bool = False")
     spec = spec.replace("+= 1", "+= 1; self.warm = True")

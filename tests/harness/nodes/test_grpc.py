@@ -58,6 +58,7 @@ def test_a_channel_from_the_time_of_import_is_refused_at_its_first_call(method, 
         assert_refused(lambda _: getattr(shout, method)(b"", timeout=1))
 
 
+@pytest.mark.slow
 def test_a_blocking_channel_that_is_never_used_does_no_harm(tmp_path):
     def start(_):
         grpc.insecure_channel(f"unix:{tmp_path}/socket").close()

@@ -3,6 +3,8 @@
 from collections import Counter
 from random import Random
 
+import pytest
+
 from quorate.harness.nodes.events import ClusterSetup, EventKind, Reaction, Request
 from quorate.harness.nodes.options import NodeOptions
 from quorate.harness.nodes.run import NodeRun
@@ -37,6 +39,7 @@ def settles(seed, **options):
     return simulator.settle(lambda: cluster.has_served, lambda: None)
 
 
+@pytest.mark.slow
 def test_clients_find_the_only_node_that_serves():
     assert [seed for seed in range(200) if not settles(seed)] == []
 

@@ -77,6 +77,7 @@ def test_a_crash_comes_before_or_after_the_effect_of_a_job(places, text):
     assert not cluster.panics
 
 
+@pytest.mark.slow
 def test_nothing_is_held_in_other_events():
     with driven(WithPool) as cluster:
         reaction = cluster.ask("a")

@@ -112,6 +112,7 @@ def test_each_life_has_a_seed_that_other_nodes_do_not_change(echo):
     assert seeds(1, "baa")[1:] == seeds(1, "aa")
 
 
+@pytest.mark.slow
 def test_a_folder_lasts_for_one_run():
     with puppet() as program:
         cluster = opened(program)
@@ -151,6 +152,7 @@ def test_runs_share_a_process_but_forks_and_copies_only_the_build(tmp_path):
     assert (tmp_path / "built").read_text() == "once\n"
 
 
+@pytest.mark.slow
 def test_the_callers_options_override_the_programs():
     command = puppet_command(hello="answer['options'] = {'tick': 5, 'leases': True, 'skip': None}")
     with Program(command, options={"tick": 7}) as program:

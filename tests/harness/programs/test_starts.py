@@ -65,6 +65,7 @@ def test_a_start_may_take_long_only_while_the_command_works(monkeypatch):
         program.has_nodes()
 
 
+@pytest.mark.slow
 def test_a_program_may_greet_before_it_reads(monkeypatch):
     monkeypatch.setattr(launcher, "HELLO_SECONDS", 86_400)
     greeting = '{"version":1,"mode":"nodes"}'
@@ -72,6 +73,7 @@ def test_a_program_may_greet_before_it_reads(monkeypatch):
         assert program.has_nodes()
 
 
+@pytest.mark.slow
 def test_trusted_actions_may_have_reasons():
     hello = "answer.update(mode='steps', options={'trusted': {'release': 'callers check it'}})"
     with puppet(hello=hello) as program:

@@ -92,6 +92,7 @@ class LosesNothing(PostSession):
         self.sites[name].core.read = read
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("session", [Forgets, KeepsTimers, LosesNothing])
 def test_sessions_that_do_it_otherwise_are_told(session: type[PostSession]) -> None:
     assert not follows(session)

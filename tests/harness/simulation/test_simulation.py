@@ -195,6 +195,7 @@ def test_every_fault_occurs() -> None:
     }
 
 
+@pytest.mark.slow
 def test_without_faults_nothing_goes_wrong() -> None:
     happened = simulate(*made("raft"), seed=1, events=2000, faults=NO_FAULTS).happened
     assert set(happened) == {"messages delivered", "time-outs", "requests", "steps refused"}

@@ -177,6 +177,7 @@ class ForumWithRecords(Forum):
         return [Post(*entry) for entry in await self.board.read()]
 
 
+@pytest.mark.slow
 def test_a_wrong_return_type_fails_no_result(tested):
     assert reason(tested(Mistyped, ForumWithRecords)) == ""
 

@@ -58,6 +58,7 @@ def test_right_code_conforms_and_the_variables_of_the_library_are_shown(tested):
     ]
 
 
+@pytest.mark.slow
 def test_a_restart_keeps_only_the_folder(tested):
     assert "count[till1]" in reason(tested(Counts, varied(Tills, code=ForgetfulCounter), tills=1))
 
@@ -127,6 +128,7 @@ class KeepsMethod(System):
         return {"count": self.till.count}
 
 
+@pytest.mark.slow
 def test_a_method_that_the_adapter_keeps_leads_to_the_new_life(tested):
     assert reason(tested(Rebooting, KeepsMethod)) == ""
     assert "count" in reason(tested(Rebooting, varied(KeepsMethod, code=ForgetfulCounter)))

@@ -583,6 +583,7 @@ def test_a_held_timer_that_the_spec_lacks_is_named(tested):
     assert any("the code's timers change has_value" in doubt for doubt in doubts), doubts
 
 
+@pytest.mark.slow
 def test_a_timer_below_the_latency_fires_by_itself(tested):
     result = tested(Caches, varied(Adapter, max_latency=100), caches=1)
     assert "has set no timer" in reason(result)

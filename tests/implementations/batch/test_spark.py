@@ -67,6 +67,7 @@ def test_doctored_logs_are_rejected(edits, refused, tmp_path):
     assert f", {refused}" in result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("numbers", "status"), [((14, 16, 35, 33), 0), ((14, 35, 33), 1)], ids=["ended", "only began"]
 )

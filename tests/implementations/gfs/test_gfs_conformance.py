@@ -37,6 +37,7 @@ def test_random_walks_with_all_options():
     )
 
 
+@pytest.mark.slow
 def test_random_walks_with_skewed_clocks():
     check_walks(*pair("gfs", listed("gfs", "skew")), by_depth(1, 60), 60)
 

@@ -68,6 +68,7 @@ def test_files_agree_with_a_disk_in_memory(path):
     assert len(list(path.parent.iterdir())) == 1
 
 
+@pytest.mark.slow
 def test_every_flipped_bit_and_truncation_and_swapped_blocks_are_detected(path):
     files = SmallBlocks(path.parent)
     good = path.read_bytes()
@@ -285,6 +286,7 @@ def test_a_server_without_its_files_rejoins_despite_late_messages(cluster, name,
     assert cluster.holders(LARGE) == set("abc") - set(name if flaws else "")
 
 
+@pytest.mark.slow
 def test_a_stale_file_is_deleted_and_a_busy_lease_lasts(cluster):
     cluster.options = replace(OPTIONS, collect_stale=True, extend_leases=True)
     del cluster.cores["a"]

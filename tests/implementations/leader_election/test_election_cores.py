@@ -87,6 +87,7 @@ def test_a_ring_elects_its_highest_initiator():
         Ring.run(seed, 5)
 
 
+@pytest.mark.slow
 def test_bullies_with_heartbeats_split_and_unite():
     leaders = {leader for seed in range(10) for leader, _ in Bullies.run(seed, 5).groups}
     assert len(leaders - {None}) > 1

@@ -100,6 +100,7 @@ def fails_in_simulation(spec, adapter, seeds):
     return any(run.violated for run in runs)
 
 
+@pytest.mark.slow
 def test_what_is_right_survives_simulation(tmp_path):
     assert not fails_in_simulation(*loaded(tmp_path), seeds=30)
 

@@ -163,6 +163,7 @@ def test_simulation_judges_the_state_after_a_refusal(tmp_path):
     assert runs(*built(tmp_path, spoils), NO_FAULTS, 1)[0].violated == "safe_is_on_disk"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "broken",
     [adapter(RECOVERS, "int('garbled')"), core("log.append(", "int('garbled') or log.append(")],

@@ -33,6 +33,7 @@ def test_the_worst_node_is_within_five_percent(copies, most):
     assert worst < 0.05
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("copies", [1, 3])
 def test_only_the_keys_of_the_changing_node_move(copies):
     for before, node, after in changes(copies, 6):
@@ -54,6 +55,7 @@ def test_arcs_are_halved_as_soon_as_the_virtual_nodes_allow():
     assert sizes == [4, 4, 8]
 
 
+@pytest.mark.slow
 def test_real_keys_spread_evenly_whatever_the_order_of_names():
     ring = Ring.of(list("abcde"))
     assert ring == Ring.of(list("edcba"))
@@ -61,6 +63,7 @@ def test_real_keys_spread_evenly_whatever_the_order_of_names():
     assert all(9_500 < count < 10_500 for count in counts.values())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", ["ab", "abc", "abcde"])
 def test_primaries_are_even(names):
     ring = Ring.of(list(names), copies=3)

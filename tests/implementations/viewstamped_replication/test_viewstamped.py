@@ -151,6 +151,7 @@ def test_a_group_stops_when_a_majority_has_lost_its_memory():
     assert {driver.cores[name].status for name in "bc"} == {Status.RECOVERING}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("names", [ABC, tuple("abcde")], ids=len)
 @pytest.mark.parametrize("seed", range(by_depth(3, 50)))
 def test_a_group_agrees_and_goes_on_after_partitions_and_restarts(names, seed):

@@ -45,12 +45,14 @@ def test_writes_without_a_token_are_a_run_of_k01_only():
     assert "every run that matches the log breaks" in flawed.output
 
 
+@pytest.mark.slow
 def test_etcd_tells_an_expired_waiter_that_it_has_the_lock():
     found = validate(LOGS / "expired-waiter.ndjson")
     assert found.exit_code == 1
     assert "receive_lease(Lease(token=2, to=client2)) is not enabled" in found.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "old", "new", "step"),
     [

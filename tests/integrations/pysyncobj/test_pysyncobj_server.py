@@ -73,6 +73,7 @@ def test_nothing_happens_by_itself() -> None:
     assert (one.role, one.known("raftCurrentTerm")) == ("follower", 0)
 
 
+@pytest.mark.slow
 def test_a_timeout_begins_an_election_and_a_majority_ends_it() -> None:
     one = server()
     assert kinds(one.handle(ElectionTimeout())) == [("b", "request_vote"), ("c", "request_vote")]
@@ -80,6 +81,7 @@ def test_a_timeout_begins_an_election_and_a_majority_ends_it() -> None:
     assert kinds(sent) == [("b", "append_entries"), ("c", "append_entries")]
 
 
+@pytest.mark.slow
 def test_a_command_is_sent_when_the_period_ends_and_committed_by_a_majority() -> None:
     one = leader()
     assert one.handle(Command()) == ()
@@ -99,6 +101,7 @@ def test_what_cannot_be_is_refused_and_changes_nothing(event: Event) -> None:
     assert (one.role, one.log, one.known("raftCurrentTerm")) == before
 
 
+@pytest.mark.slow
 def test_who_is_killed_leaves_a_journal_and_a_dump() -> None:
     one = leader()
     for _ in range(3):
@@ -137,6 +140,7 @@ def test_a_message_holds_so_many_commands(batch: int, sizes: list[int]) -> None:
     assert [len(message["entries"]) for _, message in sent] == sizes
 
 
+@pytest.mark.slow
 def test_a_client_hears_that_its_command_is_done() -> None:
     one = leader()
     one.handle(Command())
@@ -145,6 +149,7 @@ def test_a_client_hears_that_its_command_is_done() -> None:
     assert one.answers == [FAIL_REASON.SUCCESS]
 
 
+@pytest.mark.slow
 def test_part_of_a_snapshot_commits_a_command_that_the_leader_does_not_have() -> None:
     """As docs/public-defects.md says of the newest version."""
     one = leader()

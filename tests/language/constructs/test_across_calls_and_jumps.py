@@ -65,11 +65,13 @@ def test_a_helper_that_may_miss_the_failure_is_refused(helper: str) -> None:
 LOOP = "d = {1: 2}\nfor x in self.helper(self.xs, i): self.%s.append(x + d[1])"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("helper", ["for x in t:\n if x > i: yield x", "return self.evens()"])
 def test_a_loop_runs_over_what_a_helper_builds_beside_a_dict(helper: str) -> None:
     assert_twin_agrees(instance(LOOP % "out", helper))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("helper", ["for x in t:\n if x > i: yield x", "return t"])
 def test_a_loop_cannot_change_what_its_helper_hands_out(helper: str) -> None:
     with pytest.raises(SpecErrors, match=r"changes? what it"):

@@ -173,6 +173,7 @@ def test_a_change_that_a_loop_or_a_second_name_would_miss_is_refused(body: str) 
         instance_of(FULL + step("go", body), 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", ["self.puts.append(Cut(1)); 1", "self.puts += [Cut(1)]; 1"])
 def test_a_variable_takes_only_the_classes_that_it_declares(body: str) -> None:
     with pytest.raises(SpecErrors, match="Q401"):

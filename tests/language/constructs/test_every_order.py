@@ -71,6 +71,7 @@ def test_no_generated_loop_hides_an_order(seed: int) -> None:
     assert_as_every_order([order_body(random.Random(seed).randrange)], exact=False)
 
 
+@pytest.mark.slow
 def test_the_generated_loop_that_keeps_the_order_is_refused() -> None:
     with pytest.raises(SpecErrors, match=r"self\.out may depend on the order") as refusal:
         translated([order_body(random.Random(KEEPS_THE_ORDER).randrange)])

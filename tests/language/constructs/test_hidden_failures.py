@@ -44,6 +44,7 @@ def test_a_search_over_a_set_fails_if_it_does_in_some_order(body: str) -> None:
     assert set(failing(body.replace("S", "self.ss"))) == set().union(*orders) != orders[0]
 
 
+@pytest.mark.slow
 def test_engines_report_a_failure_that_the_reference_does_not_meet() -> None:
     made = instance(["require(any(6 // (x - 2) for x in self.ss))"])
     for result in (explore(made, once=True), search(made, max_depth=2)):
@@ -57,6 +58,7 @@ def test_a_disabled_action_stays_only_if_it_can_fail_first() -> None:
     assert not instance(["require(self.xs); t = self.xs[0]; require(False)"]).ir.actions
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("whole", ["self.rows.pop()", "sorted(self.xs)", "[{1: 2}][0]"])
 def test_a_trap_names_the_authors_expression(whole: str) -> None:
     (message,) = set(failing(f"t = {whole}[i]").values())

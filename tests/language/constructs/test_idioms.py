@@ -186,6 +186,7 @@ def test_a_stand_in_for_infinity_or_for_an_order_never_shows(test: str) -> None:
     assert result.verdict is Verdict.ERROR
 
 
+@pytest.mark.slow
 def test_a_search_that_returns_early_hides_no_exception_of_another_order() -> None:
     made = spec(FIND.format("if 4 // (n - 2): return True\n  " + MARK))
     assert not any(first_steps(made.evaluator()))

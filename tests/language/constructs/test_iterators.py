@@ -157,6 +157,7 @@ def test_a_step_beyond_the_limits_traps(body: str) -> None:
         assert is_limit(trap)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", BEYOND)
 def test_the_explorer_reports_a_limit(body: str) -> None:
     assert explore(instance(body), workers=1).verdict is Verdict.ERROR

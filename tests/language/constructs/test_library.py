@@ -80,6 +80,7 @@ def reached(made: Instance) -> set[str]:
     return {str(state[0]) for state in found}
 
 
+@pytest.mark.slow
 def test_stored_strings_join_the_type() -> None:
     made = spec("s: str = ''; k: int = -1", "if self.k < 6: self.s = f'w{self.k}'; self.k += 3")
     assert explore(made, workers=1).verdict is Verdict.HOLDS

@@ -35,6 +35,7 @@ class Generated(Spec):
 """
 
 
+@pytest.mark.slow
 def test_a_returned_value_has_its_effects_and_failures() -> None:
     assert_as_python(
         [
@@ -52,6 +53,7 @@ def test_a_returned_value_has_its_effects_and_failures() -> None:
     )
 
 
+@pytest.mark.slow
 def test_engines_report_the_failure_of_a_returned_value() -> None:
     made = instance(["return 6 // i"])
     for result in (explore(made, once=True), search(made, max_depth=2)):

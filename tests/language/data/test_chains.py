@@ -69,6 +69,7 @@ def test_generated_steps_on_chains_are_those_of_cpython(seed: int) -> None:
             made.grow(short)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("semantics", ["evaluator", "reference"])
 def test_a_chain_gets_room_up_to_the_limit(semantics: str) -> None:
     made = instance("require(b); self.tip = Block(b, self.tip)")

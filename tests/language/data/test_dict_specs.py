@@ -65,6 +65,7 @@ class Generated(Spec):
 """
 
 
+@pytest.mark.slow
 def test_a_missing_key_is_an_error_whose_advice_repairs_the_spec() -> None:
     failed = explore(instance_of(JOBS))
     assert failed.verdict is Verdict.ERROR
@@ -101,6 +102,7 @@ def test_dicts_sort_as_their_encodings_do() -> None:
     assert sorted(set(every), key=order_key) == every
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "symmetric"),
     [

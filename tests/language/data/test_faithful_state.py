@@ -73,6 +73,7 @@ def test_a_manager_that_may_fail_unseen_is_refused(manager: str, body: str, reas
         made(MANAGER + manager, body)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("manager", "body", "x"),
     [
@@ -112,6 +113,7 @@ def test_an_init_that_would_be_lost_is_refused() -> None:
 ROWS = "ROWS = [[0]]\nclass Base(Spec): z = [[0]]"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "start",
     [

@@ -76,6 +76,7 @@ def test_a_tie_in_a_set_is_an_error_with_advice() -> None:
     assert "choose(" in result.violations[0].message
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("value", "symmetric"),
     [

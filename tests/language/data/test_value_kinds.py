@@ -155,6 +155,7 @@ def test_a_value_is_shown_as_it_is_written(declared: str, shown: str) -> None:
     assert show(first_steps(spec(declared, "pass").evaluator())[0][1]) == shown
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "subject"),
     [

@@ -188,6 +188,7 @@ def test_a_formula_cannot_be_proved(check):
         check(ONLY_IF_BUSY, engine="prove", properties=["claim"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ["explore", "python"])
 def test_a_step_that_a_bound_cuts_is_enabled(check, engine):
     more = """

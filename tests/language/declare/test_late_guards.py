@@ -169,6 +169,7 @@ def test_a_failure_counts_only_for_a_message_in_flight(body, verdict):
         assert OmissionKind.LATE_GUARD.of("hear(m)") in result.omissions
 
 
+@pytest.mark.slow
 def test_a_failure_before_the_first_use_of_the_message_counts_without_one():
     text = source("count = self.heard[2]\n" + READ + "self.receive(m)", "m: Pong")
     evaluator = instance_of(text, 1).evaluator()
@@ -355,6 +356,7 @@ def test_generated_steps_are_refused_or_agree_with_the_twin():
     assert accepted > 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("guard", "idle"), [("self.lossy", []), ("self.turn", ["hear"])])
 def test_an_action_that_a_parameter_switches_off_is_no_doubt(guard, idle):
     result = checked(source(f"self.receive(m)\nrequire({guard})"), 1)

@@ -143,6 +143,7 @@ def test_the_text_of_the_ir_keeps_everything():
     assert parse_ir(print_ir(ir)) == ir
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("spec", "waiting"), [(Lock, 36), (Other, 54)])
 def test_cases_and_the_evaluator_agree_with_cpython(spec, waiting):
     instance = instantiate(spec)

@@ -64,6 +64,7 @@ def value(expr: str, kind: str | None = None) -> Any:
     return state if isinstance(state, Trap) else state[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expr", "expected"),
     [
@@ -105,6 +106,7 @@ def test_conditions(expr: str, expected: bool) -> None:
     assert value(expr, "bool") is expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expr", "expected"),
     [
@@ -148,6 +150,7 @@ def test_numbers(expr: str, expected: int) -> None:
     assert type(value(expr)) is int
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expr", "kind", "expected"),
     [

@@ -49,6 +49,7 @@ def test_every_member_occurs(family: type[Enum]) -> None:
     assert {member for member in family if found_in_seeds()[member] == 0} <= elsewhere
 
 
+@pytest.mark.slow
 def test_every_kind_of_node_and_type_occurs() -> None:
     missing = [
         kind.__name__

@@ -87,6 +87,7 @@ def _spec(*declarations: str) -> str:
     return "\n".join(["(spec s", *declarations, ")"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "line", "column", "part"),
     [

@@ -18,6 +18,7 @@ def reflected(root):
         yield from reflected(item)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10))
 def test_every_node_type_and_sort_is_visited(seed):
     spec = random_spec(seed)

@@ -61,6 +61,7 @@ class Watches(Forgets):
         return self.job.at("start") or self.job.brief == 5
 
 
+@pytest.mark.slow
 def test_dead_locals_are_no_part_of_the_state():
     states, _ = searched(Forgets)
     assert [(one["job_pc"], one["job_kept"]) for one in states] == [
@@ -93,6 +94,7 @@ class Waits(Forgets):
         await point(until=lambda: self.total == 6)
 
 
+@pytest.mark.slow
 def test_it_is_a_deadlock_only_if_some_process_has_not_ended():
     assert not searched(Forgets)[1].deadlocks
     assert len(searched(Waits)[1].deadlocks) == 1
@@ -180,6 +182,7 @@ class TwoStores(Spec):
         return self.cache.value <= self.disk.value or self.cache.sweeper.ended()
 
 
+@pytest.mark.slow
 def test_a_part_brings_its_processes_and_helpers():
     states, found = searched(TwoStores)
     assert {(one["cache_value"], one["disk_value"]) for one in states} >= {(2, 1), (1, 0)}
@@ -203,6 +206,7 @@ class WatchesFromAfar(Overwrites):
         return last_seen(self) != 3
 
 
+@pytest.mark.slow
 def test_a_local_that_a_function_of_another_file_reads_is_kept():
     states, _ = searched(WatchesFromAfar)
     assert [one["job_seen"] for one in states] == [None, 1, 2, 2]

@@ -141,6 +141,7 @@ def test_the_spelling_of_another_value_fails(route, other, tmp_path):
     assert route(FILLED[0] | other, tmp_path).status is Status.VIOLATED
 
 
+@pytest.mark.slow
 def test_an_import_with_another_value_names_it(tmp_path):
     with pytest.raises((UsageError, TraceError), match="role is NEW_LEADER, not FOLLOWER"):
         in_import(FILLED[0] | {"role": 10}, tmp_path)

@@ -146,6 +146,7 @@ def test_a_log_that_passes_by_a_guess_has_the_doubt(state):
     assert guesses(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "state",
     [

@@ -367,6 +367,7 @@ def test_the_syntax_of_anything_is_right() -> None:
         assert syntax_errors(made.text) == []
 
 
+@pytest.mark.slow
 def test_wrong_syntax_is_noticed() -> None:
     text = exported("voting").text
     assert syntax_errors(text.replace("Cardinality(", "Cardinality", 1))

@@ -112,12 +112,14 @@ def test_an_incomplete_list_of_values_is_said(monkeypatch: pytest.MonkeyPatch) -
     assert not post("rests").warnings
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_the_syntax_of_generated_claims_is_right(seed: int) -> None:
     ir = progress_instance(seed, claims=12).ir
     assert syntax_errors(write_module(ir, TlcChecks([p.name for p in ir.properties])).text) == []
 
 
+@pytest.mark.slow
 def test_only_the_same_verdict_counts_as_agreement() -> None:
     def compared(output: str) -> str:
         return next(compare_with_tlc(instance_of(POST), ["rests"], ["echo", output], 60))

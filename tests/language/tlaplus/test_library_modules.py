@@ -20,6 +20,7 @@ def test_a_module_can_be_extended_without_a_setting(name, tmp_path):
     assert not read_module(written(tmp_path, name)).constants
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "formula"),
     [

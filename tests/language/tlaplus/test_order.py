@@ -3,6 +3,8 @@
 import random
 from functools import cmp_to_key
 
+import pytest
+
 from quorate.language.tlaplus.core.order import ValueOrder
 from quorate.language.tlaplus.core.values import FALSE, TRUE, ModelValue, function_of
 
@@ -50,6 +52,7 @@ def compared(left, right):
     return next(filter(None, map(compared, parts, others)), 0)
 
 
+@pytest.mark.slow
 def test_the_order_of_generated_values():
     chance = random.Random(0)
     values = {drawn(chance, 3) for _ in range(3000)}

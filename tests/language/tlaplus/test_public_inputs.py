@@ -86,6 +86,7 @@ def test_files_come_from_the_pinned_commit(tmp_path, folder):
         assert model.module.with_name(name).read_bytes() == FILES[name].encode()
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("commit", "quorate_as_tlc")
 def test_each_missing_clone_and_commit_gets_one_command(tmp_path, capsys):
     absent = {"repository": "you/other", "commit": OTHER_COMMIT}

@@ -89,6 +89,7 @@ class Flood(Connections[bool, Host]):
         self.send(sender, to, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("waiting", [{}, {"senders_wait": True}, {"looks_first": True}])
 def test_a_full_connection_is_a_bound_unless_senders_wait(waiting):
     instance = instantiate(Flood, {"hosts": 2, "capacity": 1, "breaking": False, **waiting})

@@ -74,6 +74,7 @@ def violated(spec, **parameters):
     return reference_search(instance.evaluator(), safety).violated
 
 
+@pytest.mark.slow
 def test_a_running_node_is_suspected_only_by_mistake_or_after_a_restart():
     assert not violated(Watching, nodes=2, crash_stop=True)
     assert violated(Watching, nodes=2, crash_stop=True, max_mistakes=1) == {"accurate": 2}
@@ -85,6 +86,7 @@ def test_a_fair_detector_is_exact_in_the_end(spec, answer):
     assert Runs(instantiate(spec, {"nodes": 2, "max_mistakes": 1})).answers() == {"exact": answer}
 
 
+@pytest.mark.slow
 def test_answers_to_an_earlier_life_are_told_apart():
     assert not violated(Asking, nodes=1, max_crashes=2, lives_max_incarnation=2)
     assert violated(Asking, nodes=1, counts=False)

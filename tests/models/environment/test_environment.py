@@ -304,6 +304,7 @@ def test_a_trace_from_before_copies_could_go_replays() -> None:
     assert result.outcome is Outcome.REPRODUCED
 
 
+@pytest.mark.slow
 def test_copies_that_are_kept_fill_a_network_and_that_is_said() -> None:
     given = {"clients": 2, "max_messages": 3, "duplicating": True}
     assert not search(PingPong, **given, keeps_copies=True).reached

@@ -115,6 +115,7 @@ def test_independent_parts_multiply_their_states(spec, settings, count):
     assert len(reachable(instantiate(spec, settings))) == count
 
 
+@pytest.mark.slow
 def test_a_part_brings_its_steps_and_fairness_under_its_name():
     actions = instantiate(Two, {"data_lossy": True}).ir.actions
     assert [one.name for one in actions] == ["data_lose", "ask", "hear", "write"]
@@ -137,6 +138,7 @@ class Host(Spec):
     leases = part(Leases)
 
 
+@pytest.mark.slow
 def test_the_bounds_of_a_part_follow_its_own_parameters():
     ir = instantiate(Host, {"leases_lease": 3}).ir
     assert ir.variable("leases_promised").type.value.high == 3

@@ -88,6 +88,7 @@ class Switch(Spec):
         self.jumped = self.jumped or self.mode.view_of(node) == self.mode.views[before]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "count", "jumps"),
     [({}, 1 + 4 + 9, 0), ({"deaf": True}, 3, 0), ({"gossip": True}, 15, 1)],

@@ -22,6 +22,7 @@ MORE = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("forced", [False, True])
 @pytest.mark.parametrize("package", [*JSON, three_phase_commit, quorum_messages])
 def test_records_come_back_after_at_most_one_force(package, forced):
@@ -36,6 +37,7 @@ def test_records_come_back_after_at_most_one_force(package, forced):
     assert package.load(log) == records
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", [b"", b"\xff", b"[]", b"{}", b'{"record":"maybe"}'])
 @pytest.mark.parametrize("package", JSON)
 def test_an_entry_of_no_known_kind_is_refused(package, entry):

@@ -32,6 +32,7 @@ def test_a_float_is_spelled_as_in_older_folders(number):
     assert canonical(repr(number)) == msgspec.json.encode(number)
 
 
+@pytest.mark.slow
 @given(st.integers(1, 10**30), st.integers(-400, 400))
 def test_a_number_has_one_spelling_which_is_no_integer(digits, exponent):
     text = canonical(f"{digits}e{exponent}")

@@ -70,6 +70,7 @@ def test_a_users_core_is_served_as_it_is(cluster):
     assert (status, body["error"]) == (400, "bad body: Note.text: expected str, got 5")
 
 
+@pytest.mark.slow
 def test_clients_need_a_certificate_of_the_authority(cluster, folder):
     nodes.certify(folder / "other", ["client"])
     foreign = nodes.client_context(folder / "other", "client")

@@ -113,6 +113,7 @@ class Store(LocalCluster):
         return eventually(attempt)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(3, 50)))
 def test_a_folder_has_exactly_the_marks_of_its_own_writes(seed, tmp_path, monkeypatch):
     """The twin keeps the set of all writes, across crashes, rewrites and restored copies."""

@@ -259,6 +259,7 @@ def test_large_answers_are_refused_before_they_are_read(nodes):
     assert post(nodes, ["SELECT repeat('x', 1000000)"])[0] == 200
 
 
+@pytest.mark.slow
 def test_a_table_may_be_altered_meanwhile(server, nodes):
     for width in range(1, 8):
         server.run("utf", f"ALTER TABLE seats ADD COLUMN c{width} int")
@@ -318,6 +319,7 @@ def refusal(address, seconds, *texts):
     return raised.value
 
 
+@pytest.mark.slow
 def test_a_connection_that_is_turned_down_is_a_lasting_error(server):
     for wrong in ("dbname=missing", "password=wrong", "options=--work_mem=x", "sslmode=x"):
         assert not refusal(f"{as_app(server, 'utf')} {wrong}", 60).passing

@@ -58,6 +58,7 @@ def test_it_agrees_with_the_log_in_memory_across_crashes(tmp_path, seed):
     log.close()
 
 
+@pytest.mark.slow
 def test_no_damaged_byte_is_taken_for_good(path):
     good = path.read_bytes()
     harmless = 0

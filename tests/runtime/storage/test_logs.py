@@ -84,6 +84,7 @@ log.discard("t")
 """
 
 
+@pytest.mark.slow
 def test_sqlite_log_survives_kill_9(tmp_path: Path) -> None:
     with killed_after(WRITER, tmp_path) as log:
         assert log.entries() == (("t", b"lazy, then forced"), ("t", b"forced"))

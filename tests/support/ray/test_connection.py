@@ -143,6 +143,7 @@ def test_each_machine_runs_tasks_and_none_sees_the_private_folder():
             assert ray.get(task.remote(private_folder())) == (machine.node_id, False)
 
 
+@pytest.mark.slow
 def test_a_machine_with_this_quorate_is_accepted(monkeypatch):
     """The question to a machine runs in this process, so the test needs no cluster."""
 

@@ -367,6 +367,7 @@ def test_infer_proves_the_given_sizes_if_not_all(quorate: Quorate, body: str) ->
     assert any(one.startswith("other sizes, whose proof fails") for one in result["not_checked"])
 
 
+@pytest.mark.slow
 def test_a_refused_proof_names_an_engine_that_accepts_it(quorate: Quorate) -> None:
     model = write(THIRDS.replace("len(self.votes) >= 1", "3 * len(self.votes) > len(self.nodes)"))
     refused = quorate("check", model, "--engine", "prove")
@@ -394,6 +395,7 @@ def test_the_commands_of_a_counterexample_repeat_it(quorate: Quorate) -> None:
     assert "not_over" in typed(quorate, found("^replay: +(.*)", ran)).out
 
 
+@pytest.mark.slow
 def test_the_remedies_of_limits_close_them(quorate: Quorate) -> None:
     words = "check", write(TANKS), "--json", "-"
     (limit,) = (one for one in quorate(*words).json["limits"] if one["kind"] == "deadlock")

@@ -204,6 +204,7 @@ def test_a_compiled_recovery_may_reload_what_the_variable_has_anyway(quorate):
     assert "volatile" not in told(quorate, spec)
 
 
+@pytest.mark.slow
 def test_a_solver_tells_each_crash_by_its_own_bound(quorate):
     assert NAMED in told(quorate, KEPT["a bound forbids its own crash"], "--engine", "induction")
     other = RIGHT["no crashes"] + OWN_CRASH

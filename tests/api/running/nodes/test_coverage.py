@@ -154,6 +154,7 @@ def test_a_node_crashes_only_while_the_spec_permits_it(project):
         assert run.take(NodeStep(EventKind.CRASH, "server2"))
 
 
+@pytest.mark.slow
 def test_a_crash_that_is_never_permitted_is_named(project):
     extend_the_spec(CRASHES.format("False"))
     with nodes.tester_of("tally", Chatter) as tester:
@@ -174,6 +175,7 @@ class Forgetful(Chatter):
         pass
 
 
+@pytest.mark.slow
 def test_a_compaction_counts_even_if_the_run_ends_without_it():
     options = {"restarts": False, "skip": ["commits_again"]}
     with nodes.tester_of("raft", with_options(Forgetful, **options)) as tester:

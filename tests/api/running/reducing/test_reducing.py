@@ -55,12 +55,14 @@ def test_an_endless_history_ends(reduced, members):
     assert reduced(*HISTORY, cfg="INVARIANT Small", members=members, reduce=False).cut_short
 
 
+@pytest.mark.slow
 def test_a_counterexample_has_the_history(reduced):
     (violation,) = reduced(*HISTORY, cfg="INVARIANT Tiny").violations
     assert violation.trace.variables == ("up", "history")
     assert [len(history) for _, history in violation.trace.states] == [0, 1, 2, 3]
 
 
+@pytest.mark.slow
 def test_symmetry_can_be_ruled_out(reduced):
     assert reduced(*HISTORY, cfg="INVARIANT Small", symmetry=False).distinct_states == 8
 
@@ -175,6 +177,7 @@ INDEPENDENT = (
 )
 
 
+@pytest.mark.slow
 def test_a_large_module_skips_the_orders_of_independent_steps(reduced, monkeypatch):
     assert reduced(*INDEPENDENT, cfg="INVARIANT Small").distinct_states == 1000
     monkeypatch.setattr(reducing, "TRIAL_STATES", 100)

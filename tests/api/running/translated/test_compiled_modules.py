@@ -147,16 +147,19 @@ def test_generated_modules(seed, tmp_path):
     assert facts(result) == facts(checked(path, engine="python"))
 
 
+@pytest.mark.slow
 def test_a_counterexample_has_the_arguments_of_its_steps(tmp_path):
     (violation,) = checked(queue(tmp_path, "INVARIANT Few SYMMETRY Nodes")).violations
     assert [name for name, _ in violation.trace.labels[0].parameters] == ["n"]
 
 
+@pytest.mark.slow
 def test_a_claim_about_steps_judges_the_start(tmp_path):
     (violation,) = checked(queue(tmp_path, "PROPERTY Late")).violations
     assert (violation.property, len(violation.trace)) == ("Late", 1)
 
 
+@pytest.mark.slow
 def test_only_a_long_search_is_compiled(tmp_path, monkeypatch):
     monkeypatch.delenv("QUORATE_COMPILE")
     monkeypatch.setattr(pilot, "_LEAST_SECONDS", -1)
@@ -229,6 +232,7 @@ def test_workers_leave_the_opinion_its_core(cores, threads, tmp_path, monkeypatc
     assert added.call_count == threads
 
 
+@pytest.mark.slow
 def test_the_evaluator_takes_over_if_types_keep_growing(tmp_path, monkeypatch):
     monkeypatch.setattr(samples, "_RUN", 2)
     monkeypatch.setattr(instance, "MOST_TRANSLATIONS", 1)
@@ -296,6 +300,7 @@ def test_the_evaluator_overrules_a_wrong_translation(name, tmp_path, monkeypatch
     assert facts(result) == facts(checked(path, engine="python"))
 
 
+@pytest.mark.slow
 def test_a_right_translation_is_confirmed_everywhere(tmp_path):
     result = checked(queue(tmp_path), confirm="all")
     assert result.compilation.second_opinion.whole
@@ -326,6 +331,7 @@ def test_many_initial_states_are_compared_without_a_list(most, is_wrong, tmp_pat
     assert is_wrong or "only some of the initial states" in replace(opinion, states=1).summary
 
 
+@pytest.mark.slow
 def test_the_start_of_a_claim_about_steps_gets_a_second_opinion(tmp_path, monkeypatch):
     monkeypatch.setattr(CompiledSearch, "_fails_at_start", lambda _: False)
     result = checked(queue(tmp_path, "PROPERTY Late"), confirm="all")
@@ -333,6 +339,7 @@ def test_the_start_of_a_claim_about_steps_gets_a_second_opinion(tmp_path, monkey
     assert result.compilation.second_opinion.difference
 
 
+@pytest.mark.slow
 def test_workers_and_disk(tmp_path, monkeypatch):
     squeeze(monkeypatch, most=16)
     result = require_agreement(queue(tmp_path), workers=2)
@@ -406,6 +413,7 @@ def test_other_engines(options, tmp_path):
     assert is_left_out == (result.engine == "swarm")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statement", "verdict"), [("", "inconclusive"), ("CHECK_DEADLOCK FALSE", "holds")]
 )

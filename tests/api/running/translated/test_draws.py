@@ -78,6 +78,7 @@ def test_the_calls_of_one_operator_draw_apart(quorate, start, later, claim):
     assert (ran.status, replayed(quorate, ran)) == (1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "later", ["<<Fixed, Fixed>>", "LET one == RandomElement(1..1000) IN <<one, one>>"]
 )

@@ -63,17 +63,20 @@ def test_a_proof_names_its_constants_and_the_guessed_types(proved):
     assert set(result.properties) == {"Exclusive", "One", "Moves", "deadlock"}
 
 
+@pytest.mark.slow
 def test_a_replaced_definition_is_among_the_constants(proved):
     body = "Range == Nat\nFew == 0..1\n" + counter(r"x' \in Range", r"x \in Range")
     result = proved(body, "CONSTANT Range <- Few INVARIANT Inv")
     assert result.covered == "Inv is inductive by itself, for Range = {0, 1}"
 
 
+@pytest.mark.slow
 def test_any_definition_can_be_named_and_stated_types_need_no_guess(proved):
     result = proved(TOKEN, NODES + "INVARIANT Exclusive", properties=["Typed"])
     assert result.covered == "Typed is inductive by itself, for Node = {a, b, c}"
 
 
+@pytest.mark.slow
 def test_the_manifest_adds_invariants_to_those_of_the_configuration(proved, tmp_path):
     manifest = '[model]\nname = "m"\ntitle = "M"\nspec = "M.tla"\ninductive = ["Typed"]\n'
     (tmp_path / "manifest.toml").write_text(manifest)
@@ -90,6 +93,7 @@ def test_the_manifest_adds_invariants_that_an_instance_leaves_out(proved, tmp_pa
     assert "Typed" in result.properties
 
 
+@pytest.mark.slow
 def test_a_counterexample_to_induction_is_a_table(proved):
     result = proved(counter("x' = (x + 2) % 6", r"\A n \in {5} : x # n"), "INVARIANT Inv")
     assert result.reason == "not inductive: Inv"
@@ -108,6 +112,7 @@ def test_a_false_claim_is_violated(proved, statement):
     assert (violation.property, len(violation.trace)) == (statement.split()[-1], 2)
 
 
+@pytest.mark.slow
 def test_a_saved_counterexample_to_a_named_definition_opens(tmp_path):
     path = written(tmp_path, TOKEN, NODES)
     found = api.check(path, properties=["Nobody"], trace_dir=tmp_path)
@@ -143,6 +148,7 @@ def test_an_infinite_type_is_no_proof_by_itself(proved):
     assert result.covered == "Inv is inductive together with the guessed types"
 
 
+@pytest.mark.slow
 def test_types_are_widened_until_no_step_leaves_them(proved):
     result = proved(counter(r"x < 500 /\ x' = x + 1", "x >= 0"), STOPS + "INVARIANT Inv")
     assert result.verdict.value == "holds"
@@ -398,6 +404,7 @@ def test_a_deadlock_after_a_wide_choice_is_shown(proved):
     assert proved(body, "INVARIANT Inv").claims.undecided == ("deadlock",)
 
 
+@pytest.mark.slow
 def test_the_verdict_names_a_standard_operator_that_is_replaced(proved):
     body = "Small == 0..3\n" + counter(r"x' \in Nat", r"x \in 0..3")
     result = proved(body, "CONSTANT Nat <- Small INVARIANT Inv")

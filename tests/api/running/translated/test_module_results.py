@@ -50,6 +50,7 @@ def test_a_manifest_may_name_a_property_whose_part_is_violated(check, quorate, f
         assert quorate("ci").status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("claim", ["INVARIANT Bit", "PROPERTY P"])
 def test_a_claim_that_holds_without_a_conjunct_holds_with_it(check, quorate, claim):
     document = check("P == [](One => <>[]One)", f"Once {claim}", "--json", "-").json
@@ -96,6 +97,7 @@ def test_the_caret_follows_an_error_in_the_initial_predicate(check):
     assert ran.out.splitlines()[1].startswith(" --> M.tla:8")
 
 
+@pytest.mark.slow
 def test_the_progress_of_a_formula_has_its_name(check, monkeypatch):
     monkeypatch.setenv("QUORATE_COMPILE", "always")
     stages = []
@@ -124,6 +126,7 @@ def test_a_log_that_no_step_needs_may_be_missing(check):
     assert check(f"{LOG}  I == x > 1 => Log[x] = 1", "Spec INVARIANT I").status == 0
 
 
+@pytest.mark.slow
 def test_a_replay_without_its_log_blames_the_input(check, quorate, monkeypatch):
     Path("flip.ndjson").write_text("1\n1767157848123")
     monkeypatch.setenv("FLIP_LOG", "flip.ndjson")
@@ -140,6 +143,7 @@ def test_a_pass_names_a_missing_table(check):
     assert "a.csv is missing" in check('I == CSVRecords("a.csv") = 0', "Spec INVARIANT I").out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [(), ("--property", "Unknown"), ("--json", "-")])
 @pytest.mark.parametrize("claim", ["Bit", "One"])
 def test_a_warning_about_a_module_is_shown_once(check, claim, words):

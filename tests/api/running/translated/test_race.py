@@ -150,6 +150,7 @@ def test_a_compiled_search_that_falls_behind_is_ended(tmp_path, monkeypatch):
     assert outcomes == [None]
 
 
+@pytest.mark.slow
 def test_an_evaluator_near_its_end_does_not_wait_for_the_opinion(tmp_path, monkeypatch):
     def yields(self, plain):
         if self._fork.provisional:
@@ -248,6 +249,7 @@ def test_the_time_limit_is_no_interrupt(engine, monkeypatch):
     assert not result.ended().interrupted
 
 
+@pytest.mark.slow
 def test_a_lack_of_memory_for_one_claim_is_known_by_its_kind(tmp_path, monkeypatch):
     def judge(*_):
         raise MemoryError
@@ -289,6 +291,7 @@ def test_the_time_limit_ends_only_the_opinion_in_a_program_with_threads(monkeypa
     assert (result.verdict, result.compilation.second_opinion.obstacle) == (Verdict.HOLDS, TOO_LATE)
 
 
+@pytest.mark.slow
 def test_a_solver_gets_only_the_time_that_is_left(monkeypatch):
     monkeypatch.setattr("quorate.api.running.check.overall_limit", run_out_of_time)
     result = checked("two-phase-commit", engine="bmc", max_depth=2, time_limit=600, confirm="none")

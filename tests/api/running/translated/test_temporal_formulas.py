@@ -36,6 +36,7 @@ def check(request, monkeypatch, tmp_path):
     return checked
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("formula", ["x = 1 ~> x = 0", "[]<><<x' = 0>>_x"])
 def test_progress_holds_under_a_view_that_is_named(check, formula):
     result = check(f"P == {formula}", "Counting PROPERTY P VIEW Seen").evidence.result
@@ -99,6 +100,7 @@ def test_a_run_that_the_specification_excludes_is_no_violation(check, conjunct, 
     assert result.claims.possible_violations[0].trace is not None
 
 
+@pytest.mark.slow
 def test_a_counterexample_is_one_that_a_behaviour_begins_with(check):
     ran = check(r"Strict == Lazy /\ <>[](x = 1)", "Strict INVARIANT Low")
     (violation,) = ran.evidence.result.violations

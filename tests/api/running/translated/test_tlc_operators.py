@@ -88,6 +88,7 @@ def test_a_log_is_accepted_or_its_false_conjunct_is_shown(quorate, check, name):
     assert quorate("replay", "quorate-traces").status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", ["--max-states 2", "--engine swarm --runs 2"])
 def test_a_postcondition_needs_a_complete_search(check, words):
     write_log("true", "false", "true")
@@ -101,6 +102,7 @@ def test_a_review_names_a_postcondition_and_does_not_rate_it(quorate, check):
     assert "P, which is about the search" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("depth", "status"), [(4, 0), (3, 1)])
 def test_compiled_code_has_the_same_figures(check, monkeypatch, depth, status):
     monkeypatch.setenv("QUORATE_COMPILE", "always")
@@ -218,6 +220,7 @@ def test_the_caches_know_what_was_read(quorate, check, monkeypatch):
     assert quorate("ci").status == 1
 
 
+@pytest.mark.slow
 def test_the_level_is_that_of_the_first_visit(quorate, check):
     body = "VARIABLE x\nInit == x = 0\nNext == x' \\in {x, x + 1, x + 2}\n"
     body += 'Spec == Init /\\ [][Next]_x\nShallow == TLCGet("level") < 4\nI == x < 6'
@@ -262,6 +265,7 @@ ASSUME RandomSubsetSet(3, "0", {1, 2}) = {{}}
     assert check(RING, "CHECK_DEADLOCK TRUE", "--seed", "5").status == 2
 
 
+@pytest.mark.slow
 def test_possible_predicates_are_witnesses_and_a_periodic_one_is_named(check):
     body = RING + "Top == x = 3  Wraps == x' < x  Never == x = 4  GoOn == TRUE"
     ran = check(body, "_POSSIBLE Top Wraps _PERIODIC GoOn", "--json", "-")
@@ -321,6 +325,7 @@ def test_a_register_counts_as_under_tlc_only_in_a_constraint(check, text):
     assert check(body, "POSTCONDITION P CONSTRAINT C").status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("figure", "is_named"),
     [
@@ -353,6 +358,7 @@ def test_an_explanation_has_no_value_of_the_environment(check, monkeypatch, text
     assert "hush" not in ran.out + "".join(map(Path.read_text, Path("quorate-traces").iterdir()))
 
 
+@pytest.mark.slow
 def test_a_log_is_not_said_to_be_unable_to_refute_a_formula(quorate, check):
     assert check(RING + "P == [](x = 1 => [](x = 1))", "PROPERTY P").status == 1
     Path("log.ndjson").write_text('{"event": "Next"}\n' * 2)
@@ -396,6 +402,7 @@ def test_a_claim_of_fairness_is_quoted_with_its_subscript(check):
 ENDLESS = "VARIABLE x\nInit == x = 0\nNext == x' = x + 1\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("condition", "most"), [('TLCGet("distinct") > 5', 30), ('TLCGet("duration") > 60', 2)]
 )

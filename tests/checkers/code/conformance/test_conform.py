@@ -163,6 +163,7 @@ def miss(building: Building, action: str) -> None:
         building.floor = 1
 
 
+@pytest.mark.slow
 def test_a_refused_step_is_one_finding_and_the_rest_is_driven() -> None:
     found = conform(LIFT, Building(refuse))
     assert found.agreement is ConformanceVerdict.DIVERGED
@@ -178,6 +179,7 @@ def test_a_refused_step_is_one_finding_and_the_rest_is_driven() -> None:
     assert (shown.outcome, shown.step) == (Outcome.STEP_REFUSED, 2)
 
 
+@pytest.mark.slow
 def test_another_state_is_shown_with_its_diff() -> None:
     class Wrong(Building):
         def project(self) -> Mapping[str, Any]:
@@ -190,6 +192,7 @@ def test_another_state_is_shown_with_its_diff() -> None:
     assert len(group.trace) == 4
 
 
+@pytest.mark.slow
 def test_a_difference_at_the_start_leaves_nothing_to_drive() -> None:
     class Upstairs(Building):
         def project(self) -> Mapping[str, Any]:
@@ -220,6 +223,7 @@ def test_what_code_remembers_of_the_way_is_found_by_paths(first: str, second: st
     )
 
 
+@pytest.mark.slow
 def test_edges_need_not_find_it() -> None:
     pairs = [(one, two) for one in ("stairs", "ride") for two in ("stairs", "ride")]
     seen: list[tuple[str, str]] = []
@@ -227,6 +231,7 @@ def test_edges_need_not_find_it() -> None:
     assert set(pairs) - set(seen)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("error", "agreement"),
     [
@@ -294,6 +299,7 @@ def test_limits_say_what_was_driven(manual_clock) -> None:
             conform(LIFT, Building(), **wrong)
 
 
+@pytest.mark.slow
 def test_an_interrupt_leaves_what_was_driven() -> None:
     def interrupt() -> None:
         raise KeyboardInterrupt
@@ -335,6 +341,7 @@ class Trusting(Copied):
     trusted = ("home",)
 
 
+@pytest.mark.slow
 def test_steps_that_others_answer_for_are_not_tried() -> None:
     found = conform(LIFT, Trusting(), beyond=True)
     assert {one.label.action for one in found.divergences if one.label} == {"ride", "stairs"}
@@ -408,6 +415,7 @@ class Kettle(Spec):
         self.on = False
 
 
+@pytest.mark.slow
 def test_what_a_timer_may_do_is_no_answer_to_a_request() -> None:
     class Obedient(Copied):
         on = True
@@ -479,6 +487,7 @@ def test_several_workers_find_the_same(workers: int) -> None:
     assert all(len(group.trace) == 3 for group in found.groups)
 
 
+@pytest.mark.slow
 def test_a_run_to_what_code_remembers_has_no_step_too_many() -> None:
     """The shortest run to a state does not show what depends on the way."""
 

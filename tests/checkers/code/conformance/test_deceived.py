@@ -188,11 +188,13 @@ class QuietLoan(Loan):
         self.owner = None
 
 
+@pytest.mark.slow
 def test_an_internal_step_does_not_pass_for_another_one() -> None:
     found = conform(instantiate(QuietLoan, {"readers": 2}), Thief(), beyond=True)
     assert found.agreement is ConformanceVerdict.DIVERGED
 
 
+@pytest.mark.slow
 def test_sessions_that_are_counted_were_started() -> None:
     started = []
 
@@ -216,6 +218,7 @@ def test_who_shows_nothing_does_not_conform() -> None:
     assert found.comparison.variables == {"owner": 0, "past": 0}
 
 
+@pytest.mark.slow
 def test_where_nothing_can_happen_nothing_conforms() -> None:
     class Still(Loan):
         @request
@@ -227,6 +230,7 @@ def test_where_nothing_can_happen_nothing_conforms() -> None:
     assert found.reasons == ("the instance has no step that could be tried",)
 
 
+@pytest.mark.slow
 def test_an_adapter_cannot_write_over_what_is_expected() -> None:
     class Template(Library):
         """It forgets to give back, and writes what it knows into the state that it was given."""
@@ -287,6 +291,7 @@ class Shelves(Spec):
         self.full[reader] = True
 
 
+@pytest.mark.slow
 def test_parts_that_are_never_shown_are_named() -> None:
     class Half(Library):
         variables = ("full",)
@@ -385,6 +390,7 @@ def test_an_adapter_that_cannot_differ_does_not_conform(project):
     assert driven(showing(project)).agreement is ConformanceVerdict.INCONCLUSIVE
 
 
+@pytest.mark.slow
 def test_a_forbidden_step_may_have_a_set_for_a_parameter():
     class Club(Spec):
         readers: Nodes

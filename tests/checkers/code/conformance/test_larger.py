@@ -309,6 +309,7 @@ class Sized(Spec):
         self.round += 1
 
 
+@pytest.mark.slow
 def test_bounds_are_told_from_numbers_of_the_protocol():
     names = bound_names(Sized)
     every = "rounds", "values", "quorum", "max_plain"

@@ -79,6 +79,7 @@ def test_what_is_wanted_is_made_without_what_cannot_be_used(seed: int) -> None:
     planned(moves, wanted, usable)
 
 
+@pytest.mark.slow
 def test_a_long_way_round_is_several_runs() -> None:
     """A circle of two thousand positions."""
     size = 2000

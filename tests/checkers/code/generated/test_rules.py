@@ -54,6 +54,7 @@ def test_no_rule_is_breached(seeds, tmp_path):
     assert not breaches, "\n".join(breaches)
 
 
+@pytest.mark.slow
 def test_the_sample_has_each_kind_of_case():
     cases = [case_of(seed) for seeds in SAMPLE for seed in seeds]
     harmful = [case for case in cases if case.truth.is_harmful]
@@ -69,6 +70,7 @@ def test_the_sample_has_each_kind_of_case():
         assert set(map(question, cases)) == {True, False}
 
 
+@pytest.mark.slow
 def test_the_varied_sample_has_each_family_of_cases():
     cases = [case_of(seed) for seeds in VARIED for seed in seeds]
     assert len({case.adapter for case in cases if case.has_wrong_adapter}) >= 6

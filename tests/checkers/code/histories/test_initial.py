@@ -14,6 +14,7 @@ def in_turn(*operations):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sequential", [False, True])
 @pytest.mark.parametrize(
     ("model", "operations", "option"),

@@ -49,6 +49,7 @@ def test_a_hard_key_hides_no_wrong_one():
     assert [one.key for one in found.conflict] == ["easy"]
 
 
+@pytest.mark.slow
 def test_distinct_values_need_no_search():
     for model in ("cas-register", "queue"):
         found = check_history(history(Random(0), model, 5000, 30, lost=0.01), model)

@@ -106,6 +106,7 @@ def test_the_ways_to_write_a_result(name, right, wrong):
             assert check_history(run((0, "get", name, answer)), model).word == word, answer
 
 
+@pytest.mark.slow
 def test_the_value_of_the_call_is_true_only_if_it_can_be_no_result():
     put = 0, "put", {"1": 1.0}, {"1": 1}
     assert check_history(run(put, (0, "get", "keys", [1]), (0, "size", 3, True)), Values)

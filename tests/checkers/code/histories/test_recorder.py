@@ -152,6 +152,7 @@ def test_the_node_that_answered_is_kept():
     assert [one.node for one in found.history.operations] == ["n1", "n2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [(), ("list-append",)])
 def test_the_fixture_judges_transactions(history_recorder, check_history, model):
     for steps in ([["append", "x", 1]], [["r", "x", []]], [["r", "x", [1]]]):

@@ -78,6 +78,7 @@ def test_a_crash_comes_between_two_commits(host, move, pragma):
     assert_quiet(bank, host, move, True, pragma)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("move", by_depth([by_commit], MOVES))
 def test_a_kill_ends_the_transaction_on_a_connection_that_the_host_was_given(move):
     shared = partial(bank, call, move, is_shared=True)
@@ -148,6 +149,7 @@ def test_a_database_that_another_binding_may_write_is_named(monkeypatch):
     assert any(run.unfollowed for run in found)
 
 
+@pytest.mark.slow
 def test_our_own_log_in_sqlite_loses_nothing():
     def work(folder, acknowledged, _):
         with SqliteLog(Path(folder, "log")) as log:

@@ -108,6 +108,7 @@ def test_hosts_die_in_a_loop_of_the_program_and_with_one(host):
     assert any(x.kind == "crash" for one in found for x in one.schedule.decisions)
 
 
+@pytest.mark.slow
 def test_the_main_task_of_a_loop_can_be_a_host():
     def main(mistake):
         with tempfile.TemporaryDirectory() as folder:
@@ -124,6 +125,7 @@ def test_a_host_on_the_loop_of_another_thread_is_refused():
     assert failure(main, 0).startswith("the host node#1 runs on a loop outside the main thread")
 
 
+@pytest.mark.slow
 def test_a_kill_loses_only_what_python_has_buffered():
     assert failure(partial(on_a_host, append_all, "no sync"), RUNS, ("kill=node",)) is None
     assert " raised " in failure(partial(on_a_host, append_all, "no flush"), 1000, ("kill=node",))

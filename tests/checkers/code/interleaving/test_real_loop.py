@@ -92,6 +92,7 @@ async def tasks_and_locks(seed):
     return told
 
 
+@pytest.mark.slow
 def test_callbacks_run_in_the_order_of_asyncio():
     for seed in range(by_depth(30, 2000)):
         assert simulated(tasks_and_locks(seed)) == asyncio.run(tasks_and_locks(seed))

@@ -99,6 +99,7 @@ def test_code_that_does_without_the_server_conforms_with_a_doubt(row, address):
     assert (verdict, OmissionKind.MISSING_SERVER in doubts) == (CONFORMS, True)
 
 
+@pytest.mark.slow
 def test_a_replay_that_does_without_the_server_has_a_doubt(row, address):
     instance = instantiate(Count)
     (group,) = conform(instance, Swallowing(row, partial(dial, f"{row}.socket"))).groups
@@ -120,6 +121,7 @@ def test_a_server_of_the_program_that_is_down_refuses(row, address):
     assert checked(Swallowing(row, dials_its_own))[0] is DIVERGED
 
 
+@pytest.mark.slow
 def test_a_server_that_has_not_started_anywhere_refuses(row):
     assert checked(Swallowing(row, partial(dial, f"{row}.socket")))[0] is DIVERGED
 

@@ -63,6 +63,7 @@ def test_a_benchmark_project_keeps_its_verdict(name):
     assert (found[0] is Verdict.FAILED) is not is_right
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("in_pass", "in_failure", "is_breach"),
     [

@@ -104,6 +104,7 @@ def test_no_link_is_held_while_nobody_injects(rig):
     assert not rig.triggers.due
 
 
+@pytest.mark.slow
 def test_rare_events_get_as_many_faults_of_each_kind_as_common_ones(rig):
     round_ = ["Common"] * 50 + ["Rare", "Also"]
     struck = Counter()

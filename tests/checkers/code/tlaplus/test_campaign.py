@@ -50,6 +50,7 @@ def test_ci_names_the_stages_that_have_nothing_to_try(quorate, monkeypatch):
     assert "larger instances, as `grow`" in " ".join(ran.out.split())
 
 
+@pytest.mark.slow
 def test_a_name_is_a_model_value_to_the_claims(quorate):
     change("fence_code.py", "(self):\n        self.holder = None", "(self):\n        pass")
     ran = quorate(*TRANSITIONS)

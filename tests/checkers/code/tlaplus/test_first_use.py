@@ -79,6 +79,7 @@ def test_a_report_reviews_the_configuration_that_holds():
     assert protocol.review.instances == ("small",)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("node", "status"), [("north", 0), ("nroth", 2)])
 def test_a_misspelt_node_is_refused_whatever_its_set_is_called(quorate, node, status):
     lines = [

@@ -141,6 +141,7 @@ def status_of(**event):
     return api.validate([{"event": "Pay", **event}], "Till.tla").status
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["crash", "internal"])
 def test_the_node_of_an_event_counts(kind):
     change("manifest.toml", "crash", kind)
@@ -154,6 +155,7 @@ def test_a_numbered_node_is_not_taken_for_an_amount():
     assert [status_of(node=node, state={"paid": 2}) for node in (1, 2)] == [0, 1]
 
 
+@pytest.mark.slow
 def test_a_misspelt_node_is_refused():
     with pytest.raises(UsageError, match="did you mean 'west'"):
         status_of(node="wset")

@@ -50,6 +50,7 @@ def test_a_result_that_depends_on_the_order_of_a_set_is_an_error(body):
     assert "depends on the order of a set" in checked(spec(body)).reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("parameter", "finds", "each", "verdict"),
     [
@@ -142,6 +143,7 @@ def test_a_step_that_does_not_end_is_an_error(monkeypatch):
     assert "is still running" in checked(spec("step go():\n    while True: pass")).reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", [1, 0.5])
 def test_a_spec_without_an_end_names_the_variable_that_grows(more):
     body = f"n = 0\nok = False\nstep go(): self.n += {more}"
@@ -250,6 +252,7 @@ def test_a_goal_stays_in_reach_by_the_named_actions_alone(by, verdict):
     assert checked(spec(body)).verdict.value == verdict
 
 
+@pytest.mark.slow
 def test_a_failure_ahead_of_a_guard_is_found_or_mentioned():
     body = "seen = [1]\nstep go(n: {}): require(10 // (n - 500) < 20); require(n in self.seen)"
     assert (

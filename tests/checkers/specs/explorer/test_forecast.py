@@ -39,6 +39,7 @@ def after(depth: int, seconds: float) -> SearchProgress:
     return replace(figures, levels=levels, engine_bytes=10 * found)
 
 
+@pytest.mark.slow
 def test_the_range_has_the_count_of_a_real_search_and_narrows() -> None:
     paxos = instantiate(Paxos, {"acceptors": 3, "values": 2, "ballots": 3})
     levels = explore(paxos, properties=[]).search.levels

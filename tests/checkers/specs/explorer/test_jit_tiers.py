@@ -375,6 +375,7 @@ def test_a_command_waits_for_code_after_its_result(searching: Callable[..., list
     assert events == ["begun", "given up"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("cores", "expected"), [(1, []), (2, ["begun", "given up"])])
 def test_a_command_tries_a_spare_core_early_and_does_not_wait_for_it(
     searching: Callable[..., list[str]],

@@ -80,6 +80,7 @@ def token(name, **options):
     return explore(instantiate(Token, {"nodes": 3}), properties=[name], **options)
 
 
+@pytest.mark.slow
 def test_a_loop_through_renamings_of_one_state_is_unrolled():
     result = token("ends", symmetry=True)
     trace = result.violations[0].trace
@@ -100,6 +101,7 @@ def test_a_claim_for_each_node_keeps_their_names():
     assert "holds is claimed for each of nodes" in result.unreduced[0]
 
 
+@pytest.mark.slow
 def test_without_loops_duties_for_each_node_keep_the_symmetry():
     result = explore(
         instantiate(FairTwoPhaseCommit, {"rms": 5}), properties=["ends"], symmetry=True
@@ -141,6 +143,7 @@ class Mail(Spec):
         return Letter(0, 0) not in self.mail
 
 
+@pytest.mark.slow
 def test_messages_of_several_words_have_a_duty_each():
     found = explore(instantiate(Mail, {})).properties
     assert found == {"arrives": PropertyVerdict.HOLDS, "overtaken": PropertyVerdict.VIOLATED}

@@ -122,6 +122,7 @@ NUMBERED = """
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rank", ["at", "1 - at"])
 def test_the_representative_of_an_initial_state_need_not_be_one(rank):
     instance = instance_of(HEADER + NUMBERED.replace("RANK", rank))

@@ -111,6 +111,7 @@ def test_a_local_set_that_overflows_is_an_error_also_in_cached_code() -> None:
             explore(instantiate(Gathering, {}))
 
 
+@pytest.mark.slow
 def test_a_set_over_many_elements_needs_no_bound() -> None:
     assert explore(instantiate(Unbounded, {"nodes": 1}), max_depth=2).distinct_states == 1 + 1000
 

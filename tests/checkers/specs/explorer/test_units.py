@@ -79,6 +79,7 @@ def actions_in(texts):
     return sum(line.startswith("define") and "%taken" in line for line in lines)
 
 
+@pytest.mark.slow
 def test_only_the_edited_action_is_compiled_again(built):
     spec = two_phase_commit(3)
     compile_quickly(spec)
@@ -91,6 +92,7 @@ def test_only_the_edited_action_is_compiled_again(built):
     assert_like_a_whole_module(edited)
 
 
+@pytest.mark.slow
 def test_a_damaged_unit_is_compiled_again(built, tmp_path):
     compile_quickly(two_phase_commit(2))
     count = len(built)

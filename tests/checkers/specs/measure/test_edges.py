@@ -60,6 +60,7 @@ def test_a_budget_without_a_comparison_is_a_bound(measure, short_runs):
     assert "step has stopped happening" in simulated.json["refusals"][0]
 
 
+@pytest.mark.slow
 @EITHER
 def test_a_budget_for_one_choice_is_a_bound(measure, extra):
     body = """
@@ -76,6 +77,7 @@ def test_a_budget_for_one_choice_is_a_bound(measure, extra):
     assert found["share"] == pytest.approx(2 / 3)
 
 
+@pytest.mark.slow
 @EITHER
 def test_a_flag_for_one_choice_is_a_bound(measure, extra):
     body = "self.up = choose({True, False})\nif self.up: require(not self.used); self.used = True"
@@ -109,6 +111,7 @@ def test_only_the_choices_that_end_at_a_bound_count_as_that(measure, extra):
     assert found["intervals"]["reach_eventually"]["low"] == pytest.approx(0.75)
 
 
+@pytest.mark.slow
 def test_a_schedule_that_puts_off_for_ever_is_in_the_range(measure):
     body = """
     require(self.n == 0)
@@ -145,6 +148,7 @@ def test_rates_as_people_write_them(text, seconds):
     assert 1 / units.rate(text) == pytest.approx(seconds)
 
 
+@pytest.mark.slow
 def test_the_records_of_a_class_share_its_probability(measure):
     spec = machine("self.n = int(isinstance(choose({Put(1), Put(2), Get()}), Put))")
     found = measure(spec, RATES + "[choices]\nstep = { Put = 0.5 }", "--share=one").json
@@ -165,6 +169,7 @@ def test_a_simulation_gives_no_share_of_several_parts(measure, short_runs):
     assert "the runs stay apart" in ran.json["refusals"][0]
 
 
+@pytest.mark.slow
 def test_entries_without_effect_are_named(measure):
     rates = RATES + "[choices]\nflip = { true = 0.5 }"
     found = measure(machine("pass"), rates, "--share=available", "--sweep=timeout=1 s").json

@@ -66,6 +66,7 @@ SWITCH = '[rates]\ndie = "90 days"\nswitch = "instant"\nmend = "1 h"\n'
 OUTAGES = "--recovery=up", "--reach=not up"
 
 
+@pytest.mark.slow
 def test_an_instant_takeover_is_no_outage(measure):
     found = measure(TAKEOVER, SWITCH + '[choices]\nswitch = { stuck = "1%" }', *OUTAGES).json
     assert found["failures_per_year"] == pytest.approx(units.YEAR / (9000 * DAY + HOUR))
@@ -79,6 +80,7 @@ def test_a_takeover_that_never_fails_has_no_outage(measure):
     assert (found["reach_eventually"], "recovery_mean" in found) == (0, False)
 
 
+@pytest.mark.slow
 def test_an_instant_of_service_ends_no_outage(measure):
     flicker = spec(
         "at: int = 0",
@@ -149,6 +151,7 @@ def test_a_simulation_finds_a_flag_too(measure, short_runs):
     assert "fail stops happening" in ran.json["refusals"][0]
 
 
+@pytest.mark.slow
 def test_a_shared_budget_is_found_although_the_goal_is_certain(measure):
     strike = "require(not self.used)", "self.used, self.up = True, False"
     shared = spec(
@@ -181,6 +184,7 @@ def test_a_budget_for_some_steps_of_a_fault_is_named(measure):
     assert measure(partly, FAULTS + 'mend = "1 h"\nburn = "never"', "--share=up").status == 3
 
 
+@pytest.mark.slow
 @EITHER
 @pytest.mark.parametrize(
     ("goal", "hours"),
@@ -209,6 +213,7 @@ def test_a_failover_to_a_cold_standby_is_no_repair(measure):
     assert (found["reach_mean"], found["doubts"]) == (pytest.approx(2001 * HOUR), [])
 
 
+@pytest.mark.slow
 def test_a_fault_with_a_rate_that_never_strikes_is_a_doubt(measure):
     never = budgeted("flag", repaired=False).replace("used: bool = False", "used: bool = True")
     assert kinds(measure(never, FAULTS, "--reach=outage").json) == ["idle_fault", "no_step"]
@@ -378,6 +383,7 @@ def test_a_wrong_number_is_named(measure, serve, mean, words):
 # Units
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "seconds"),
     [
@@ -419,6 +425,7 @@ def test_the_output_shows_how_each_rate_was_read(measure):
     }
 
 
+@pytest.mark.slow
 def test_the_same_rates_serve_where_a_parameter_switches_an_action_off(measure):
     spec = QUORUM.replace("(server in", "(self.repairs and server in")
     spec += "    repairs: bool = parameter(False)\n"

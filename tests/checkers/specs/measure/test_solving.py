@@ -93,6 +93,7 @@ def test_the_probability_by_a_time(seed, time, monkeypatch):
     assert low <= twin.left_by(rates, range(5), time)[0] <= high <= low * (1 + 1e-6)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(by_depth(2, 30)))
 def test_a_percentile(seed, monkeypatch):
     monkeypatch.setattr(passage, "_QUICK", 1e6)

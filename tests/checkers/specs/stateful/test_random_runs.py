@@ -176,6 +176,7 @@ def found(spec: type[Spec], *properties: str, runs: int = 200, **parameters: obj
     return search(instantiate(spec, parameters), properties=chosen, budget=RandomSearchLimits(runs))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "name", "length"),
     [(Judged, "below_seven", 5), (Judged, "never_by_two", 2), (Refining, "halved", 2)],

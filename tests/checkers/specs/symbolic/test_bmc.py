@@ -129,6 +129,7 @@ def test_states_outside_the_constraint_are_checked_and_not_expanded() -> None:
     assert lengths(compare(instance, ["up_to_three"]).bounded) == {("up_to_three", 5)}
 
 
+@pytest.mark.slow
 def test_a_limit_of_depth_is_inconclusive() -> None:
     found = search(two_phase_commit(), max_depth=3)
     assert (found.verdict, found.depth) == (Verdict.INCONCLUSIVE, 3)
@@ -150,6 +151,7 @@ def large() -> Instance:
     return build(find("paxos"), {"acceptors": 5, "values": 3, "ballots": 4}, ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", [search, prove])
 def test_the_limit_counts_while_formulas_are_built(
     engine: Callable[..., CheckResult], manual_clock

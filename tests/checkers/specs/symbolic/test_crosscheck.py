@@ -50,6 +50,7 @@ class Dropped(Replies):
         self.replies.remove(1)
 
 
+@pytest.mark.slow
 @engines
 def test_a_set_of_optional_ints_can_hold_none(engine):
     (found,) = engine(instantiate(Replies)).violations

@@ -108,6 +108,7 @@ def both(instance: Instance, properties: Sequence[str] | None = None) -> CheckRe
     return prove(instance, properties=properties)
 
 
+@pytest.mark.slow
 def test_invariants_that_need_each_other() -> None:
     found = both(tickets(), ["in_order", "counted"])
     assert (found.verdict, failed(found)) == (Verdict.HOLDS, set())
@@ -172,6 +173,7 @@ def test_a_step_out_of_a_reachable_state_is_a_violation() -> None:
     assert again.outcome is Outcome.REPRODUCED
 
 
+@pytest.mark.slow
 def test_a_step_is_replayed_from_where_it_starts() -> None:
     instance = tickets()
     (step,) = both(instance, ["in_order"]).proof.counterexamples
@@ -181,6 +183,7 @@ def test_a_step_is_replayed_from_where_it_starts() -> None:
     assert "whether the first state is reachable is not looked at" in told.reason
 
 
+@pytest.mark.slow
 def test_more_steps_at_a_time() -> None:
     instance = instantiate(Walk)
     # 4 to 5 breaks it; 3, 4, 5 too; nothing leads to 3.

@@ -312,6 +312,7 @@ class Narrowed(Spec):
         self.held = more
 
 
+@pytest.mark.slow
 def test_a_comprehension_is_stored_sorted_without_repeats_and_within_its_capacity() -> None:
     instance = instantiate(Narrowed, {})
     assert_agreement(instance, count=20, limit=20)
@@ -340,5 +341,6 @@ class Outside(Spec):
         self.at = at
 
 
+@pytest.mark.slow
 def test_an_int_outside_the_type_of_the_elements_is_no_member() -> None:
     assert_agreement(instantiate(Outside, {}), count=20, limit=20)

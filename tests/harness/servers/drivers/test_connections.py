@@ -262,6 +262,7 @@ def test_the_parameters_of_a_connection_open_another(driver, url):
     assert scheduled(use) == use() == 1
 
 
+@pytest.mark.slow
 def test_runs_leave_no_descriptor_even_under_a_long_folder(driver, url, tmp_path, monkeypatch):
     def descriptors_after_run():
         scheduled(lambda: driver.connect(url).close())
@@ -320,6 +321,7 @@ def test_a_global_client_of_redis_serves_each_run(module, redis_database):
         client.close()
 
 
+@pytest.mark.slow
 def test_a_pool_of_fakeredis_is_left_as_it_is():
     client = pytest.importorskip("fakeredis").FakeRedis()
     client.client_setname("older")

@@ -59,6 +59,7 @@ def test_the_commit_is_a_request_of_its_own(url):
     assert scheduled(program) == ["(autocommit)"] * 2
 
 
+@pytest.mark.slow
 def test_a_deferred_constraint_still_fails_the_statement(url):
     unique = "CREATE TEMP TABLE once (n int UNIQUE INITIALLY DEFERRED)"
     assert play(url, [unique, "INSERT INTO once SELECT n FROM t"]) == [("23505", 0)]
@@ -79,6 +80,7 @@ def test_a_statement_that_waits_commits_after_its_client_has_left(url):
     assert scheduled(program) == (2,)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("turns", range(4))
 def test_the_commit_does_not_need_a_loop_that_is_blocked(url, turns):
     async def program():
@@ -105,6 +107,7 @@ def test_a_whole_transaction_in_one_request_is_a_doubt(url):
 NUMBERED = "INSERT INTO t VALUES (2 + nextval('numbers'))"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "script", [[NUMBERED], [f"PREPARE numbered AS {NUMBERED}", "EXECUTE numbered"]]
 )
@@ -119,6 +122,7 @@ def test_a_row_can_be_committed_after_a_later_one(url, script):
     assert scheduled(program, DelayChooser(Schedule((commit,)))) == [4]
 
 
+@pytest.mark.slow
 def test_a_schedule_of_the_second_rules_repeats_although_commits_were_added(url):
     saved = SavedSchedule.read(Path(__file__).with_name("rules-2.schedule.json")).schedule
     program = partial(lost_update.withdraw_twice, url)
@@ -126,6 +130,7 @@ def test_a_schedule_of_the_second_rules_repeats_although_commits_were_added(url)
     assert scheduled(program, DelayChooser(replace(saved, rules=RULES))) == -2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sql", "subjects"),
     [

@@ -166,6 +166,7 @@ def test_a_function_of_an_extension_is_unknown(database, intercepted):
     assert doubts(url, lambda link: link.execute("UPDATE stamped SET at = NULL")) == "moddatetime"
 
 
+@pytest.mark.slow
 def test_a_kept_database_has_its_own_name(postgres, intercepted):
     assert not doubts(postgres, lambda connection: connection.execute("SELECT current_database()"))
 
@@ -188,6 +189,7 @@ def test_an_unknown_message_is_named_and_the_server_answers_it(url):
     assert (b"08P01" in answer, named) == (True, ["the message '?' of the protocol"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sql", "is_named"),
     [

@@ -146,6 +146,7 @@ def test_the_pool_is_bounded(admin, monkeypatch):
     assert dropped.link.fileno() < 0 <= kept.link.fileno()
 
 
+@pytest.mark.slow
 def test_a_paused_backend_goes_on_if_we_are_killed(admin):
     if not admin.can_pause:
         pytest.skip("backends are paused only on Linux")

@@ -75,6 +75,7 @@ def test_commits_are_told_from_the_rest(url, is_extended):
     assert found == cases
 
 
+@pytest.mark.slow
 def test_the_client_sees_nothing_of_the_search_for_writes(url):
     def work(connection):
         cursor = connection.execute("SELECT claim(); SELECT ';'")
@@ -142,6 +143,7 @@ def test_passwords_are_hidden(url):
     assert "hunter2" not in str([(found.text, found.outcome) for found in requests(url, work)])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("encoding", "word"), [("LATIN1", "é"), ("SJIS", "表")])
 def test_client_encodings(url, encoding, word):
     sql = f"SELECT E'{word}', claim()"
@@ -205,6 +207,7 @@ def test_batches_portals_and_copy_of_asyncpg(url):
     assert scheduled(program) == [1, 2, 5]
 
 
+@pytest.mark.slow
 def test_a_setting_of_an_earlier_connection_is_not_even_defined(url):
     play(url, *[["SET app.tenant = 'a'", 1]] * 2)
     for _ in range(12):

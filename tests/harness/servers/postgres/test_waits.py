@@ -61,6 +61,7 @@ def test_a_statement_beside_a_held_row(url, script, expected):
     assert play(url, HOLDER, [1, *script])[1] == expected
 
 
+@pytest.mark.slow
 def test_a_timeout_of_the_login_holds_after_a_reset(url):
     found = play(url, HOLDER, [1, FIRST, "DISCARD ALL", FIRST], options="-c lock_timeout=5s")
     assert found[1] == ("55P03", 11)
@@ -209,6 +210,7 @@ def test_a_closed_connection_has_freed_its_locks(url):
     assert found[1] == (True, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("listening", ["LISTEN news", "SELECT subscribe()"])
 @pytest.mark.parametrize("notifying", ["NOTIFY news, '{}'", "SELECT pg_notify('news', '{}')"])
 def test_a_notification_arrives_with_its_commit(url, listening, notifying):

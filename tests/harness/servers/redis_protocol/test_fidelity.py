@@ -381,6 +381,7 @@ def test_a_setting_that_no_run_gets_is_a_doubt(redis_database):
     assert not doubted(redis_database, redis.Redis.dbsize)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_older", [True, False])
 @pytest.mark.parametrize(
     "text",
@@ -442,6 +443,7 @@ def test_what_the_translation_misses_is_a_doubt(kept, texts, doubt):
     assert doubt in doubted(kept, program)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "body",
     [

@@ -72,6 +72,7 @@ def test_a_key_expires_by_virtual_time_alone(run):
         assert client.time()[0] == int(time.time())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wait", [9, 10])
 def test_expiry_aborts_a_transaction_that_watches(run, wait):
     @run
@@ -343,6 +344,7 @@ def test_state_in_a_library_lasts_for_one_run(run, code, expected):
     run(program)
 
 
+@pytest.mark.slow
 def test_polling_without_sleep_sees_an_expiry(redis_database):
     def program():
         with redis.from_url(redis_database) as client:

@@ -86,6 +86,7 @@ def test_nothing_is_left(postgres, ending, is_named):
         assert not link.execute("SELECT FROM pg_database WHERE datname ^@ %s", [claim]).rowcount
 
 
+@pytest.mark.slow
 def test_a_resource_outlives_the_fork_that_asks_for_it():
     folders = {done.result() for done in ProcessPool(2).run(kept, [scratch_folder] * 2)}
     assert folders == {kept(scratch_folder)}

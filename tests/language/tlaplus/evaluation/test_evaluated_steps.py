@@ -141,6 +141,7 @@ def test_steps_are_the_pairs_that_satisfy_the_action_without_memos(seed, module,
         assert {after for after in states if holds(state, after)} == expected
 
 
+@pytest.mark.slow
 def test_many_initial_states_are_computed_as_they_are_read(module):
     evaluator = Evaluator(module)
     states = evaluator.initial_states(module.term_of(r"x \in 0..199 /\ y \in 0..199"))

@@ -88,6 +88,7 @@ def test_a_formula_is_refused_with_its_line_while_the_rest_is_checked(search, fo
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("formula", "verdict"),
     [

@@ -36,6 +36,7 @@ def kinds(result):
     return {omission.kind for omission in result.omissions}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "cfg", "verdict", "states"),
     [
@@ -57,6 +58,7 @@ def test_what_a_constraint_cuts_off_is_judged_but_not_counted(search, text, cfg,
     assert (result.verdict.value, result.distinct_states) == (verdict, states)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cfg", "states"),
     [("", 6), ("SYMMETRY Sym", 2), ("VIEW Seen", 3), ("SYMMETRY Sym VIEW Seen", 1)],
@@ -186,6 +188,7 @@ Returns == []<>(x = 0)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "cuts"), [("Rises", True), ("Moves", False)])
 def test_an_action_constraint_also_cuts_steps_to_known_states(search, name, cuts):
     cfg = f"SPECIFICATION Spec ACTION_CONSTRAINT {name}"

@@ -115,6 +115,7 @@ def test_a_conjunct_of_the_specification_that_excludes_states_causes_no_violatio
     assert result.verdict.value == "holds"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("image", "lengths"), [("x % 2", []), ("1 - (x % 2)", [1]), ("x", [3])])
 def test_a_refinement_is_about_the_start_and_the_steps(search, image, lengths):
     bit = r"VARIABLE b  Spec == b = 0 /\ [][b' = 1 - b]_b"

@@ -75,6 +75,7 @@ def test_an_invariant(search, formula, verdict):
     assert search(body, cfg, K="CONSTANT N M == N + 1").verdict.value == verdict
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("relation", "verdict"),
     [

@@ -68,6 +68,7 @@ def test_specs_have_the_recorded_answers(source, tmp_path):
     assert_same_answer(source, RECORDED[source], tmp_path)
 
 
+@pytest.mark.slow
 def test_compiled_specs_have_the_recorded_answers(tmp_path, monkeypatch):
     answers = list(RECORDED.items())
     assert_same_answers_compiled(by_depth(answers[:2], answers), tmp_path, monkeypatch)

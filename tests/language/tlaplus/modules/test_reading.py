@@ -213,6 +213,7 @@ def test_a_missing_configuration_points_to_the_others(tmp_path):
         read_module(tmp_path / "M.tla")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "latin-1", "utf-16", "utf-32"])
 @pytest.mark.parametrize("newline", ["\r\n", "\r"])
 def test_an_error_shows_its_line_in_any_encoding(tmp_path, encoding, newline):

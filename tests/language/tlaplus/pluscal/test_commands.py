@@ -48,6 +48,7 @@ def write(process=""):
     Path("counting.py").write_text(ADAPTER, encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_a_proof_does_not_miss_the_step_after_the_end():
     write()
     result = api.check("M.tla", engine="induction", properties=["Exact"])

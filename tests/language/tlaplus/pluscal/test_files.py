@@ -98,6 +98,7 @@ def test_fairness_from_an_option_is_named_but_no_doubt(tmp_path):
     assert OmissionKind.UNNAMED_FAIRNESS in [it.kind for it in result.omissions]
 
 
+@pytest.mark.slow
 def test_our_translation_remembers_its_options(tmp_path):
     path = write(tmp_path, ALGORITHM + END)
     api.translate(path, options=["-nocfg", "-sf"])
@@ -136,6 +137,7 @@ def test_an_unknown_name_is_explained_by_a_stale_translation(tmp_path):
         check(write(tmp_path, text))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("translation", ["", OLD], ids=["none", "current"])
 def test_steps_and_errors_point_to_the_algorithm(tmp_path, translation):
     text = ALGORITHM + translation + END
@@ -145,6 +147,7 @@ def test_steps_and_errors_point_to_the_algorithm(tmp_path, translation):
     assert [error["line"] for error in failing.document()["spec_errors"]] == [8]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("translation", ["", FAIR], ids=["none", "early"])
 @pytest.mark.parametrize("claim", ["", "PROPERTY Termination"])
 def test_the_step_after_the_end_is_only_missed_if_termination_is_claimed(
@@ -174,6 +177,7 @@ def test_each_action_has_its_own_place(tmp_path):
     assert len({definitions[name].span for name in names}) == len(names)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("use", ["EXTENDS M", "VARIABLES x, y, pc\nINSTANCE M"])
 def test_a_module_that_is_used_is_translated_too(tmp_path, use):
     write(tmp_path, ALGORITHM + END)
@@ -241,6 +245,7 @@ def test_a_failure_leaves_the_file_whole(tmp_path, text, options, words):
     assert sorted(file.name for file in tmp_path.iterdir()) == ["M.cfg", "M.tla"]
 
 
+@pytest.mark.slow
 def test_a_module_without_an_algorithm_does_not_import_the_translator(tmp_path):
     write(tmp_path, "---- MODULE M ----\nVARIABLE x\nI == x = 0\n====", "INIT I NEXT I")
     program = (

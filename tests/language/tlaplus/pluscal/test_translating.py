@@ -51,6 +51,7 @@ def test_names_that_clash_get_the_names_that_invariants_expect():
     ]
 
 
+@pytest.mark.slow
 def test_a_loop_in_a_macro_gets_the_label_of_the_call(tmp_path):
     macro = "macro down(v) { while (v > 0) { v := v - 1 } }"
     path = module(tmp_path, f"--algorithm A {{ variable x = 3; {macro} {{ a: down(x) }} }}")

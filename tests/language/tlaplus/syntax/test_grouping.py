@@ -101,6 +101,7 @@ def disagreements(text: str) -> list[str] | None:
     ]
 
 
+@pytest.mark.slow
 def test_generated_expressions_are_grouped_alike():
     count = by_depth(500, 10_000)
     compared = 0

@@ -25,6 +25,7 @@ def module(tmp_path):
     return twins
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("start", "step"),
     [

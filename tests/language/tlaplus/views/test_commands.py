@@ -80,6 +80,7 @@ def test_a_review_tells_tested_claims_from_empty_ones() -> None:
     assert "larger values of Worker" in review.unchecked[0]
 
 
+@pytest.mark.slow
 def test_a_review_finds_a_claim_that_no_mutant_violates() -> None:
     model = turns("INIT Init NEXT Printing INVARIANT Trivial")
     review = api.review(model, time_limit=600).evidence

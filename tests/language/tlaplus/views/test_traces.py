@@ -97,6 +97,7 @@ def test_a_trace_is_shown_in_tla_with_and_without_its_module() -> None:
         assert "ann bob 1 ● │ Take(ann)" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("workers", "names"), [("{1, 2}", ["node 1", "node 2"]), ('{"a", "b"}', ['"a"', '"b"'])]
 )
@@ -105,6 +106,7 @@ def test_numbers_and_strings_get_lifelines(workers: str, names: list[str]) -> No
     assert lanes(events_of(loaded.trace)) == names
 
 
+@pytest.mark.slow
 def test_the_false_conjunct_is_named() -> None:
     loaded = saved(turns("INVARIANT Alone", careful=False))
     why = explain_violation(loaded.trace, loaded.instance)
@@ -133,6 +135,7 @@ def test_every_kind_of_trace_replays(statements: str, reason: str) -> None:
     assert reason in result.reason
 
 
+@pytest.mark.slow
 def test_a_lasso_is_judged_by_the_fairness_of_the_module() -> None:
     flickering = saved(turns("SPECIFICATION Weak PROPERTY Leaves")).trace
     assert "Switch(TRUE)" in map(step_text, flickering.labels)
@@ -144,6 +147,7 @@ def test_a_lasso_is_judged_by_the_fairness_of_the_module() -> None:
     assert "Leave(ann) is enabled each time around" in verdict.reason
 
 
+@pytest.mark.slow
 def test_a_mended_module_names_the_guard_that_stops_an_old_trace() -> None:
     loaded = saved(turns("INVARIANT Alone", careful=False))
     mended = ModuleSource(Path(turns("INVARIANT Alone"))).instance()

@@ -190,6 +190,7 @@ class GrowingBooks(Books):
         return self.debit <= after.debit
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("amounts", "claims"), [((-1, 1), ["grows"]), ((1, 2), [])])
 def test_the_way_to_a_case_with_random_delays_is_judged(amounts, claims):
     assert broken_on_the_way(amounts) == claims

@@ -91,6 +91,7 @@ class Office(Server):
         self.ordered.discard(item)
 
 
+@pytest.mark.slow
 def test_a_set_that_has_the_argument_of_a_delivery_is_not_its_network():
     found = verdicts(run(Office, Post, {"items": 1}))
     assert found == {"ship: item in self.ordered": "missing"}
@@ -135,6 +136,7 @@ class Coordinator(Server):
 COUNTING = "commit: len(self.msgs) == len(self.voters)"
 
 
+@pytest.mark.slow
 def test_one_message_leaves_only_the_guess_of_the_network():
     result = run(Coordinator, Quorum, {"voters": 1})
     assert not verdicts(result)
@@ -500,6 +502,7 @@ class Chat(Spec):
         return all(Parcel(item) in self.bus and item in self.messages for item in self.read)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("names", "expected"), [(None, ["undecided", "undecided"]), ("bus", ["missing"])]
 )
@@ -585,6 +588,7 @@ class Quota(Spec):
         return self.left[True, True] >= 10**12 - 1
 
 
+@pytest.mark.slow
 def test_a_large_number_under_a_pair_is_not_read_as_that_many_messages():
     assert verdicts(run(lambda: Follower([]), Quota, {})) == {"use: not self.is_used": "missing"}
 

@@ -160,6 +160,7 @@ def test_a_missing_guard_fails(control):
     assert group.trace.meta.property == "nothing_lost"
 
 
+@pytest.mark.slow
 def test_a_guard_that_holds_in_the_shortest_counterexample_is_tried_elsewhere():
     result = run(variant(may_trim=lambda self, segment: bool(self.shipped)))
     assert verdicts(result) == {SHIPPED: "missing"}
@@ -309,6 +310,7 @@ class OpenVault(Server):
         self.told = self.told or self.unlocked
 
 
+@pytest.mark.slow
 def test_two_missing_guards_of_which_either_would_do_are_found():
     result = run(OpenVault, Vault, {})
     assert verdicts(result) == {

@@ -271,6 +271,7 @@ def test_a_guard_that_seems_to_route_is_tried_without_a_network(conform, accepte
     assert list(guesses(conform(LOGIN, Login, '[kinds]\nhandle = "deliver"'))) == named
 
 
+@pytest.mark.slow
 def test_two_such_guards_may_be_false_at_once(conform):
     module = LOGIN.replace("kind = 1", r"kind = 1 /\ kind \in {0, 1}")
     session = variant(
@@ -317,6 +318,7 @@ def test_one_value_of_the_code_for_two_of_a_variable_is_a_doubt(conform, case):
     assert "AMBIGUOUS_VALUE" in [doubt.kind.name for doubt in conform(*replies(*case)).doubts]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("other", "kinds"), [('"none"', ["AMBIGUOUS_VALUE"]), ("Nil", [])])
 def test_the_parts_of_a_variable_share_one_name_for_none(conform, other, kinds):
     case = replies(f"<<Nil, {other}, 0>>", f"<<Nil, {other}, 1>>", [None, None, 0], [None, None, 1])

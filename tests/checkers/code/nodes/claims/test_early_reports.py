@@ -42,11 +42,13 @@ def test_a_snapshot_has_the_term_of_its_last_entry(term, broken):
     assert cluster.report(2, log=Compacted(3, [], {"term": term})) == broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("term", "broken"), [(2, []), (1, ["EntriesOfSeenTerms"])])
 def test_an_entry_brings_its_term(term, broken):
     assert raft(early=True).report(1, current_term=term, log=[C]) == broken
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("match", "broken"), [(1, []), (2, ["MatchIsStored"])])
 def test_only_saved_entries_are_acknowledged(match, broken):
     cluster = led()

@@ -51,6 +51,7 @@ def test_a_second_change_waits_for_the_commit_of_the_first():
     assert cluster.report(2, **log(None, "23", "123")) == ["OneChangeAtATime"]
 
 
+@pytest.mark.slow
 def test_a_repeated_configuration_is_no_change():
     assert not led(commits=False).report(2, **log(None, "234", "432"))
 
@@ -110,6 +111,7 @@ def test_a_snapshot_has_no_later_configuration():
     assert broken == ["SnapshotHasConfiguration"]
 
 
+@pytest.mark.slow
 def test_a_server_that_the_code_adds_again_raises_no_alarm():
     cluster = led()
     history = [None]

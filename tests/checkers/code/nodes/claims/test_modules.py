@@ -48,6 +48,7 @@ def test_nodes_are_model_values_strings_or_numbers(started, servers, tmp_path):
     assert fresh_member(arguments["v"][0], 6) == "value7"
 
 
+@pytest.mark.slow
 def test_a_conjunct_is_judged_beside_one_that_nobody_reports(started):
     cluster = started("INVARIANTS TypeOK Sent", unbounded=[])
     assert not cluster.report(1, log=entries((1, "v1")))
@@ -124,6 +125,7 @@ def test_claims_wait_for_a_node_that_has_not_reported(tmp_path):
     assert cluster.coverage().lacking == {"NoLeader": ("role",)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [{}, {"volatile": ["role"]}])
 def test_a_crash_leaves_no_leader_in_an_older_term(started, options):
     cluster = started("INVARIANT OneLeader", **options)

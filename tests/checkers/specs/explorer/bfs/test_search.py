@@ -92,6 +92,7 @@ def test_the_shortest_counterexample_does_not_depend_on_workers(wide: bool, work
     assert result.properties["can_end"] is PropertyVerdict.INCONCLUSIVE
 
 
+@pytest.mark.slow
 def test_a_complete_run_decides_everything() -> None:
     names = ["consistent", "all_commit", "never_reversed", "can_end"]
     result = explore(instance(), properties=names, deadlock=True, witness_traces=True)
@@ -122,6 +123,7 @@ def counter(more: str = "", top: int = 9) -> Instance:
     return Instance.from_ir(parse_ir(COUNTER.replace("{more}", more).replace("{top}", str(top))))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 3])
 def test_a_value_outside_its_bound_is_an_error_with_a_trace(workers: int) -> None:
     result = explore(counter(top=10), workers=workers)
@@ -228,6 +230,7 @@ def test_a_limit_of_states_is_exact(workers: int) -> None:
     assert outside.distinct_states == 287
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_limit_of_depth(workers: int) -> None:
     result = explore(instance(), properties=[], max_depth=4, workers=workers)
@@ -258,6 +261,7 @@ def test_progress_says_what_is_done_after_the_search(monkeypatch: pytest.MonkeyP
     assert "always possible: 0 states of 288 visited" in stages
 
 
+@pytest.mark.slow
 def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search_module, "_EVERY", -1.0)
     seen: list[SearchProgress] = []
@@ -267,6 +271,7 @@ def test_progress_has_the_finished_levels(monkeypatch: pytest.MonkeyPatch) -> No
     assert 0 < seen[-1].engine_bytes <= result.resources.engine_bytes
 
 
+@pytest.mark.slow
 def test_progress_is_reported_while_searching(monkeypatch: pytest.MonkeyPatch) -> None:
     seen: list[SearchProgress] = []
     monkeypatch.setattr(search_module, "_EVERY", -1.0)

@@ -98,6 +98,7 @@ class Still(Spec):
         return not self.lit
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_spec_without_steps_has_its_initial_state(workers: int) -> None:
     result = explore(instantiate(Still), workers=workers)
@@ -119,6 +120,7 @@ class Fallen(Still):
         self.lit = False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 2])
 def test_without_the_steps_for_it_nothing_stays_possible(workers: int) -> None:
     result = explore(instantiate(Fallen), workers=workers)
@@ -147,6 +149,7 @@ def test_steps_that_change_nothing_need_no_room(workers: int) -> None:
     assert result.properties == {"five": PropertyVerdict.HOLDS}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_value_outside_its_bound_does_not_look_like_a_lack_of_symmetry(symmetry: bool) -> None:
     result = explore(instantiate(Overflow, {"peers": 3}), symmetry=symmetry)

@@ -42,6 +42,7 @@ def test_classes_of_two_phase_commit(rms: int, classes: int, workers: int, wide:
     assert result.claims.witnesses == {"all_commit": 3 * rms + 2}
 
 
+@pytest.mark.slow
 def test_a_run_of_representatives_becomes_a_real_one() -> None:
     spec = instance(3)
     plain = explore(spec)
@@ -88,6 +89,7 @@ ALL = "(domain :(set (node nodes)))"
 LAST = """(for (n self.taken) (assign self.last (coerce :(option (node nodes)) @value n)))"""
 
 
+@pytest.mark.slow
 def test_nodes_that_an_action_tells_apart_are_not_renamed() -> None:
     # What a loop leaves behind depends on the order of the nodes, which interchangeable ones lack.
     more = f"(action elect internal () {LAST})"

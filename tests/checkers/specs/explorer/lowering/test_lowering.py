@@ -100,6 +100,7 @@ def test_steps_back_to_the_state_are_counted_and_left_out() -> None:
         assert (calls.coverage == taken).all()
 
 
+@pytest.mark.slow
 def test_coverage_counts_transitions_by_action() -> None:
     calls = Calls(compiled(two_phase_commit(3)))
     reachable(calls)
@@ -107,6 +108,7 @@ def test_coverage_counts_transitions_by_action() -> None:
     assert all(calls.coverage > 0)
 
 
+@pytest.mark.slow
 def test_subsets_expand_by_their_actions_only() -> None:
     names = [action.name for action in two_phase_commit(3).actions]
     native = compiled(two_phase_commit(3), subsets=[tuple(names[:2]), tuple(names[2:])])
@@ -160,6 +162,7 @@ def test_a_type_that_cannot_be_enumerated_is_refused() -> None:
 # The cache
 
 
+@pytest.mark.slow
 def test_code_is_compiled_once(tmp_path: Path) -> None:
     spec = two_phase_commit(2)
     first = compile_instance(spec, cache_dir=tmp_path, optimise=0)

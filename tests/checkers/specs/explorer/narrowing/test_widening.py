@@ -191,6 +191,7 @@ class Both(Counter):
         return self.other < 1000
 
 
+@pytest.mark.slow
 def test_a_failure_does_not_hide_a_lack_of_room_on_its_level(searches):
     result = explore(instantiate(Both))
     assert result.properties["small"] is PropertyVerdict.VIOLATED

@@ -56,6 +56,7 @@ def ends_of_runs(**options):
     return sorted((actions[-1], len(actions)) for _, actions in runs)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_the_runs_are_shortest(symmetry):
     assert ends_of_runs(symmetry=symmetry) == SHORTEST
@@ -66,6 +67,7 @@ def test_levels_on_disk_give_the_same_runs(monkeypatch):
     assert ends_of_runs(workers=2) == SHORTEST
 
 
+@pytest.mark.slow
 def test_a_resumed_search_gives_the_same_runs(tmp_path):
     explore(instantiate(Relay, {"nodes": 3}), max_depth=6, checkpoint=tmp_path)
     assert ends_of_runs(resume=tmp_path) == SHORTEST

@@ -26,6 +26,7 @@ def test_all_states_are_visited_once(name: str) -> None:
     assert set(found.states) == set(reference_search(instance.reference()).states)
 
 
+@pytest.mark.slow
 def test_some_of_them_are_spread_over_all() -> None:
     instance = instance_of("two-phase-commit")
     every = visited_states(instance).states

@@ -39,6 +39,7 @@ def variables(*kinds: Type) -> list[Variable]:
     return [Variable(f"v{i}", kind, Const(BOOL, False)) for i, kind in enumerate(kinds)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "width"),
     [

@@ -214,6 +214,7 @@ def test_a_new_shape_that_finds_no_room_is_given_up(monkeypatch):
     assert len(calls) > 1
 
 
+@pytest.mark.slow
 def test_many_cores_do_not_use_up_a_small_budget(monkeypatch):
     monkeypatch.setattr(memory, "usable_cores", lambda: 64)
     monkeypatch.setattr(local, "ALONE", 0.0)
@@ -284,6 +285,7 @@ def compressions(monkeypatch):
     return seen
 
 
+@pytest.mark.slow
 def test_states_are_flat_while_they_take_a_small_part_of_the_memory(monkeypatch):
     seen = compressions(monkeypatch)
     subject = instance(6, wide=True)
@@ -368,6 +370,7 @@ def test_a_search_that_goes_on_past_a_limit_of_states_has_lost_none(wide, monkey
     assert not stops
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("saves", [False, True])
 def test_a_search_that_was_broad_while_flat_is_packed_afterwards(saves, monkeypatch, tmp_path):
     pack = levels.FinishedBfsLevels.pack

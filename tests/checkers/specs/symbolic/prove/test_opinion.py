@@ -64,6 +64,7 @@ def proved(name: str, guests: int = 3) -> CheckResult:
     return prove(resized({}), resized, properties=[name])
 
 
+@pytest.mark.slow
 def test_a_proof_names_the_other_sizes_that_were_explored() -> None:
     result = proved("known")
     assert result.verdict is Verdict.HOLDS
