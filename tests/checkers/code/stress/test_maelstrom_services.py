@@ -63,8 +63,12 @@ def history(service, seed):
 )
 def test_each_store_keeps_its_promise_and_no_more(service, linearizable, sequential):
     histories = [[*history(service, seed)] for seed in range(40)]
-    assert all(check_history(one, "cas-register") for one in histories) == linearizable
-    assert all(check_history(x, "cas-register", sequential=True) for x in histories) == sequential
+    for is_sequential, holds in ((False, linearizable), (True, sequential)):
+        results = [
+            check_history(one, "cas-register", sequential=is_sequential) for one in histories
+        ]
+        assert any(results) or not holds  # A few histories show too little to pass.
+        assert any(result.verdict.status == 1 for result in results) != holds
 
 
 def test_a_write_to_seq_kv_can_take_place_in_the_past():

@@ -94,7 +94,9 @@ def test_code_need_not_keep_the_bounds_of_the_model(quorate, bound):
     elif bound == "view":
         change("Fence.cfg", "INVARIANT", "VIEW Unused INVARIANT")
     ran = quorate(*TRANSITIONS, "--beyond", "-v")
-    assert ran.status == 0, ran
+    # Past a guard that is only guessed to be a bound, the code breaks a claim.
+    assert ran.status == (3 if bound == "guard" else 0), ran
+    assert ("Issued was false" in ran.out) == (bound == "guard")
     assert ("constraint" in ran.out) or bound == "guard"
     assert ("22 transitions" in ran.out) or bound == "guard"
 
