@@ -206,7 +206,7 @@ def test_a_plain_function_that_does_not_commit_is_named(quorate):
     text = BOOKS.replace("await self.node.post()", "add_both(self.db)")
     Path("books.py").write_text(text.replace("isolation_level=None, ", ""))
     status, said = conformed(quorate, "Adapter")
-    assert (status, "a real crash would undo them: post" in said) == (0, True), said
+    assert (status, "a real crash would undo them: post" in said) == (3, True), said
 
 
 def block(*lines):
@@ -244,7 +244,8 @@ def test_what_a_crash_cannot_imitate_is_a_doubt(quorate, code, doubt):
     text = text.replace(made, f"{made}; globals()[self.db] = Store(self.db)")
     Path("books.py").write_text(text.replace('"CODE"', '""').replace("CODE", code))
     status, said = conformed(quorate, "Adapter")
-    assert (status, doubt in said.partition("doubt")[2]) == (0, True), said
+    is_only_hidden = doubt == "Store.add_both"
+    assert (status, doubt in said.partition("doubt")[2]) == (0 if is_only_hidden else 3, True), said
 
 
 IN_A_THREAD = """
@@ -279,7 +280,7 @@ def test_a_transaction_that_cannot_be_rolled_back_is_a_doubt(quorate, whose):
         code = "await in_a_thread(self)"
     Path("books.py").write_text(text.replace('"CODE"', '""').replace("CODE", code))
     status, said = conformed(quorate, "Adapter")
-    assert (status, "an open transaction may be" in said) == (0, True), said
+    assert (status, "an open transaction may be" in said) == (3, True), said
 
 
 ADD = "insert into t values (?)"

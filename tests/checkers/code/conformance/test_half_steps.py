@@ -196,8 +196,8 @@ def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, b
     Path("shop.py").write_text(SHOP.replace("LAST", repr((late, by_handler))))
     options = "--against", "shop.py:Counts", "--stages", "crashes", "--workers", 1
     ran = quorate("conform", "shop.py", *options)
-    named = re.findall(r"`(\w+)`\s+in\s+buy", ran.out)
-    assert (ran.status, named) == (0, [late] * (late != "network")), ran.out
+    named = re.findall(r"`(\w+)`\s+in\s+buy", ran.out.partition("Remove the cause")[0])
+    assert (ran.status, named) == ((0, []) if late == "network" else (3, [late])), ran.out
 
 
 def test_a_lost_entry_of_an_outbox_fails_if_another_variable_is_the_network(quorate):
