@@ -30,6 +30,7 @@ from quorate.harness.evidence.record import recording
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.bound_parameters import bound_names
 from quorate.language.instance import Instance
+from quorate.language.ir.analysis.bound_counters import bound_counters
 from quorate.language.roles.library import library_drift
 from quorate.reports.json_objects import Json, conformance_json
 from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
@@ -342,9 +343,12 @@ class ConformanceReport:
 def _excused(omissions: Iterable[Omission], model: Model, instance: Instance) -> Iterator[Omission]:
     """A hidden variable is no doubt if right code cannot have it.
 
-    No code knows the ticks that its clock has missed, or has the state of a flaw that is off.
+    No code knows the ticks that its clock has missed, counts its crashes to bound a model, or has
+    the state of a flaw that is off.
     """
     absent = set(library_drift(instance.spec))
+    if instance.compiled:
+        absent |= bound_counters(instance.ir)
     if instance.spec is not None and not instance.flaws:
         correct = {name for owner in model.spec.__mro__ for name in annotations_of(owner)}
         owners = model.flawed.__mro__
