@@ -39,18 +39,17 @@ def with_acceptances(
     found = list(judged)
     known = {omission.subject for job in judged for omission in job.omissions}
     of_caller = tuple(doubt for doubt in current_observer().doubts if doubt.subject not in known)
-    for written in manifests:
-        own = [at for at, job in enumerate(found) if job.model == written.name]
+    for manifest in manifests:
+        own = [at for at, job in enumerate(found) if job.model == manifest.name]
         if not own:
             continue
         first = own[0]
         if of_caller:
             found[first] = replace(found[first], further_doubts=of_caller)
             of_caller = ()
-        manifest = _with_present_lines(written, [found[at] for at in own])
-        for at in own:
-            found[at] = gated(found[at], manifest, configuration)
-        jobs = [found[at] for at in own]
+        jobs = gated([found[at] for at in own], manifest, configuration)
+        for at, job in zip(own, jobs, strict=True):
+            found[at] = job
         for warning in outdated_expectations(manifest, jobs):
             notify(warning)
         if manifest.accepted_doubts and _is_complete(manifest, jobs, configuration):
@@ -58,31 +57,39 @@ def with_acceptances(
     return found
 
 
-def gated(job: JobResult, manifest: Manifest, configuration: CiConfiguration) -> JobResult:
-    """A result with the acceptances of its manifest and its project. Other doubts stop it."""
-    of_project = configuration.accepted_doubts or project_acceptances(manifest)
-    general = (x for x in of_project if x.is_for(job.implementation, job.instance))
-    return replace(
-        job,
-        accepted=(*_accepted(manifest, job), *general),
-        has_own_manifest=not (is_implied(manifest) or is_built_in(manifest.path)),
-        is_gated=True,
-    )
+def gated(
+    jobs: Sequence[JobResult], manifest: Manifest, configuration: CiConfiguration
+) -> list[JobResult]:
+    """A model's results with the acceptances of its manifest and project. Other doubts stop."""
+    general = *configuration.accepted_doubts, *project_acceptances(manifest)
+    entries = _with_present_lines((*manifest.accepted_doubts, *general), jobs)
+    whole = replace(manifest, accepted_doubts=entries)
+    return [
+        replace(
+            job,
+            accepted=acceptances_for(whole, job.implementation, job.instance),
+            has_own_manifest=not (is_implied(manifest) or is_built_in(manifest.path)),
+            is_gated=True,
+        )
+        for job in jobs
+    ]
 
 
-def _with_present_lines(manifest: Manifest, jobs: Sequence[JobResult]) -> Manifest:
-    """The manifest with acceptances whose line numbers have followed the edits of the files."""
-    entries = []
-    for entry in manifest.accepted_doubts:
-        own = [job for job in jobs if entry.is_for(job.implementation, job.instance)]
-        others = (other for job in own for other in _accepted(manifest, job))
+def _with_present_lines(
+    entries: Sequence[AcceptedDoubt], jobs: Sequence[JobResult]
+) -> tuple[AcceptedDoubt, ...]:
+    """The entries with line numbers that have followed the edits of the files."""
+    moved = []
+    for entry in entries:
+        own = _jobs_for(entry, jobs)
+        others = (other for other in entries if _jobs_for(other, own))
         omissions = (omission for job in own for omission in job.reported_omissions)
-        entries.append(with_present_lines(entry, others, omissions))
-    return replace(manifest, accepted_doubts=tuple(entries))
+        moved.append(with_present_lines(entry, others, omissions))
+    return tuple(moved)
 
 
-def _accepted(manifest: Manifest, job: JobResult) -> tuple[AcceptedDoubt, ...]:
-    return acceptances_for(manifest, job.implementation, job.instance)
+def _jobs_for(entry: AcceptedDoubt, jobs: Sequence[JobResult]) -> list[JobResult]:
+    return [job for job in jobs if entry.is_for(job.implementation, job.instance)]
 
 
 def _is_complete(
@@ -113,11 +120,11 @@ def _unneeded(manifest: Manifest, jobs: Sequence[JobResult]) -> Iterator[Accepte
     if not any(job.engine == FurtherWork.SINCE for job in jobs):
         unseen |= _OF_EARLIER_CLAIMS
     unjudged = {name.lower() for name, one in BY_NAME.items() if one.kind in unseen}
-    for entry in (entry for entry in manifest.accepted_doubts if entry.kind not in unjudged):
-        own = (job for job in jobs if entry in job.accepted)
+    entries = _with_present_lines(manifest.accepted_doubts, jobs)
+    for entry in (entry for entry in entries if entry.kind not in unjudged):
         doubts = [
             omission
-            for job in own
+            for job in _jobs_for(entry, jobs)
             for omission in job.reported_omissions
             if entry.names(omission) and is_needed(omission)
         ]

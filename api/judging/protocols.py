@@ -62,7 +62,7 @@ def contents_of(
             if isinstance(made, ProcessDied):
                 made = without_more(*of_each[number], str(made))
             manifest = manifests[number]
-            doubted = (gated(job, manifest, configuration) for job in of_report(manifest, made))
+            doubted = gated(list(of_report(manifest, made)), manifest, configuration)
             made = replace(made, untested=(*made.untested, *doubted))
             protocols[number] = _with_listings(made) if source else made
             progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")

@@ -344,6 +344,30 @@ def test_a_configuration_can_accept_doubts(quorate, project):
     assert api.ci().status == 3
 
 
+@pytest.mark.slow
+def test_the_entries_of_a_project_follow_lines_and_count_beside_a_configuration(
+    quorate, project, with_doubt
+):
+    with_doubt(OmissionKind.HIDDEN_STATE.listing(["a.py:3"]))
+    project(LARGE, CODE)
+    with Path("pyproject.toml").open("a") as file:
+        file.write(hidden("a.py:2").replace("[[", "[[tool.quorate."))
+    write(Path(), "other.toml", f'manifests = ["."]\nworkers = 1\n{hidden("is_open", "is_used")}')
+    assert quorate("ci", "--config", "other.toml").status == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("guard", "is_doubt"), [("within", False), ("require", True)])
+def test_a_counter_that_only_bounds_the_model_needs_no_entry(quorate, project, guard, is_doubt):
+    project(LARGE, CODE, hidden("is_open", "is_used"))
+    words = ', "more spills"' * (guard == "within")
+    counting = f"{guard}(self.spills < 2{words})\n        self.spills += 1\n        self.level = 0"
+    text = SPEC.replace("self.level = 0", counting).replace("require\n", "require, within\n")
+    write(Path(), "tank.py", text.replace("    level: int", "    spills: int = 0\n    level: int"))
+    ran = quorate("ci")
+    assert (ran.status, '["spills"]' in ran.out) == (3 * is_doubt, is_doubt), ran.out
+
+
 @pytest.mark.parametrize("kind", ["half_step", "library_state"])
 def test_a_stored_entry_for_what_is_no_doubt_any_more_is_not_needed(quorate, project, kind):
     project(LARGE, edited(UNTAKEN, ("untaken_action", kind)))
