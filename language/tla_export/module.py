@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from quorate.support.files import from_here
-from quorate.support.omissions import Omission, OmissionKind, Variant
+from quorate.support.omissions import Omission, OmissionKind, Variant, as_limits
 from quorate.support.omissions.places import SourceLine
 
 from ..ir.analysis.guarded_parameters import drawn_from, required_source
@@ -67,7 +67,7 @@ class TlcChecks:
 class TlaModule:
     """A module and its configuration, as text.
 
-    `left_out` are the properties that it lacks, `abstract` the modules that it is said to refine,
+    `left_out` are the formulas that it lacks, `abstract` the modules that it is said to refine,
     `beyond` the numbers in it that are too large for TLC. `further` has more configurations by
     file stem, for the claims of progress that assume other fairness than the first one. `places`
     has the line of the spec that needs a number in `beyond`.
@@ -77,6 +77,8 @@ class TlaModule:
     text: str
     configuration: str
     left_out: tuple[str, ...] = ()
+    possibilities: tuple[str, ...] = ()
+    """The claims of possibility. TLA+ has no such claims, so nobody expects TLC to check them."""
     abstract: tuple[TlaModule, ...] = ()
     beyond: tuple[int, ...] = ()
     further: Mapping[str, str] = field(default_factory=dict)
@@ -88,6 +90,7 @@ class TlaModule:
         yield from Variant.PARTIAL_FAIRNESS.each(self.warnings)
         yield from OmissionKind.OTHER_FAIRNESS.each(f"{stem}.cfg" for stem in self.further)
         yield from OmissionKind.UNEXPORTED_CLAIM.each(self.left_out)
+        yield from as_limits(OmissionKind.UNEXPORTED_CLAIM.each(self.possibilities))
         by_place: dict[SourceLine | None, set[int]] = {}
         for module in (*self.abstract, self):
             for number in module.beyond:
@@ -177,14 +180,16 @@ class _TlaModuleWriter:
             self.modules |= writer.modules
             body += self._refinement(item, writer, module.name)
         configuration, further = self._configurations()
-        left_out = tuple(item.name for item in self.spec.properties if not has_form(item))
+        lacking = [item for item in self.spec.properties if not has_form(item)]
+        possible = tuple(x.name for x in lacking if x.kind is PropertyKind.ALWAYS_POSSIBLE)
         text = self._text(title, body)
         beyond = tuple(sorted(self.words.beyond))
         return TlaModule(
             name=self.name,
             text=text,
             configuration=configuration,
-            left_out=left_out,
+            left_out=tuple(item.name for item in lacking if item.name not in possible),
+            possibilities=possible,
             abstract=tuple(abstract),
             beyond=beyond,
             further=further,

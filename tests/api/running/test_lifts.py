@@ -317,7 +317,7 @@ def test_the_code_conforms_to_the_built_in_targets(quorate, code):
 @pytest.mark.slow
 def test_a_chain_whose_ends_have_records_of_one_name_is_exported(quorate):
     ran = quorate("export", "paxos-mapped", "--to", "tla", "--out", "out")
-    assert (ran.status, "(unexported_claim)" in ran.err) == (3, True)
+    assert ran.status == 0
     assert {"out/Voting.tla", "out/Voting_2.tla", "out/Paxos.tla"} <= set(ran.out.split())
 
 

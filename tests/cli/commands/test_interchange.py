@@ -36,11 +36,11 @@ def test_a_model_is_written_as_the_page_says(quorate: Quorate) -> None:
 @pytest.mark.slow
 def test_a_refined_spec_comes_with_it_and_what_is_left_out_is_said(quorate: Quorate) -> None:
     ran = quorate("export", "voting", "--to", "tla", "--out", "new/folder")
-    assert (ran.status, "unexported_claim" in ran.err) == (3, True)
+    assert ran.status == 0
     assert ran.out.split() == [
         f"new/folder/{one}" for one in ("Consensus.tla", "Voting.tla", "Voting.cfg")
     ]
-    assert "doubt: left out, as TLA+ cannot express it: can-choose" in ran.err
+    assert "left out, as TLA+ cannot express it: can-choose" in ran.err
 
 
 WAITING = """
