@@ -18,7 +18,6 @@ from quorate.api.running.modules.report import (
     ModuleRun,
     ParseReport,
 )
-from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind, doubt_lines, limit_lines
 from quorate.support.outputs import forms, require_replaceable, write_output
@@ -251,19 +250,15 @@ class TlcRun:
         _write(path, files.run_text(run, path.name), forms.TLC_RUN)
 
     def _require_outputs(self) -> None:
-        """Raise UsageError for a file that must stay. What a spec prints has no form to tell by."""
+        """Raise UsageError for a file that must stay."""
         options = self._options
         if options.dump is not None:
             require_replaceable(options.dump, forms.TLC_STATES, f"-dump {options.dump}")
         for form, path in options.trace_files:
             if form == "json":
                 require_replaceable(path, forms.TLC_TRACE, f"-dumpTrace json {path}")
-        if (
-            (printed := options.user_file)
-            and printed.suffix in (".tla", ".cfg")
-            and printed.exists()
-        ):
-            raise UsageError(f"-userFile {printed}: would replace a module or a configuration")
+        if printed := options.user_file:
+            require_replaceable(printed, forms.TLC_PRINTS, f"-userFile {printed}")
 
     def _write_files(self, report: ModuleReport) -> None:
         options = self._options

@@ -7,17 +7,20 @@ from __future__ import annotations
 
 import argparse
 import json
+import re
 import shutil
 import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from quorate.support.outputs import forms, write_output
+from quorate.support.outputs import OutputForm, write_output
 
 from .cluster import EtcdError, cluster
 from .experiments import EXPERIMENTS
 from .recorder import EtcdLockRecorder
+
+_LOG = OutputForm("log of etcd", re.compile(r'\{"event": "(KeepAlive", "client|Second)"').match)
 
 
 def record(program: str, folder: Path) -> None:
@@ -28,7 +31,7 @@ def record(program: str, folder: Path) -> None:
             run = EtcdLockRecorder(members, name, pool)
             path = folder / f"{name}.ndjson"
             kept = experiment(run)
-            write_output(path, "".join(f"{json.dumps(x)}\n" for x in run.lines()), forms.RECORDING)
+            write_output(path, "".join(f"{json.dumps(x)}\n" for x in run.lines()), _LOG)
             sys.stdout.write(f"{path}: {claim} {'kept' if kept else 'broken'}\n")
 
 

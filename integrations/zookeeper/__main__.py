@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import re
 import shutil
 import signal
 import sys
@@ -11,13 +12,14 @@ from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 
-from quorate.support.outputs import forms, require_replaceable, write_output
+from quorate.support.outputs import OutputForm, require_replaceable, write_output
 from quorate.support.programs import scratch_folder
 
 from .ensemble import SERVERS, ZooKeeperEnsemble, exercise, missing
 from .events import Event, extract
 
 MOST_WRITES = 100
+_LOG = OutputForm("log of ZooKeeper", re.compile(r'\{"time": 0, "server": \d, "event": ').match)
 
 
 def record(writes: int, keep: Path | None) -> list[Event]:
@@ -48,11 +50,11 @@ def main(arguments: Sequence[str] | None = None) -> None:
     if reason := missing():
         parser.exit(2, f"{reason}\n")
     try:
-        require_replaceable(given.output, forms.RECORDING, str(given.output))
+        require_replaceable(given.output, _LOG, str(given.output))
         if given.keep:
             given.keep.mkdir(parents=True, exist_ok=True)
         events = record(given.writes, given.keep)
-        write_output(given.output, "".join(f"{json.dumps(x)}\n" for x in events), forms.RECORDING)
+        write_output(given.output, "".join(f"{json.dumps(x)}\n" for x in events), _LOG)
     except (OSError, ValueError) as error:
         parser.exit(2, f"{error}\n")
     command = f"quorate validate {given.output} --model zab-zookeeper --map zookeeper"

@@ -21,6 +21,7 @@ from . import forms
 from .forms import OutputForm
 
 __all__ = [
+    "OutputForm",
     "forms",
     "numbered",
     "objection",

@@ -36,6 +36,7 @@ def _object_with(*keys: str) -> Callable[[str], object]:
 
 
 _POLICY = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'"
+_TLA_VALUE = r'<<|\[\w+ \|->|\(.* :> |\{(?!\s*"[^"]*":).*\}|(".*"|-?\w+)(  .*)?\n'
 _HEAD_OF_MODULE = r"-+ MODULE \w+ -+\n(EXTENDS \w+\n\n)?(\\\*.*\n)*?\\\* "
 
 RESULT = OutputForm("JSON result", _object_with("doubts", "limits"))
@@ -45,12 +46,13 @@ SUMMARY = OutputForm("summary", _beginning("## Quorate: "))
 PAGE = OutputForm("page", _beginning(rf'\s*<!doctype html>\s*(<[^>]*>\s*)*<meta [^>]*"{_POLICY}"'))
 TRACE = OutputForm("trace", _beginning(r'\{\s*"#meta":\s*\{\s*"format":\s*"quorate"'))
 SCHEDULE = OutputForm("schedule", re.compile(r'"format":\s*"quorate-schedule"').search)
-HISTORY = OutputForm("history", _beginning(r'\{"process": [^,]+, "type": "\w+", "f": '))
+HISTORY = OutputForm("history", _beginning(r'\{"process": .*, "f": .*, "value": .*, "time": \d+\}'))
 CHAIN = OutputForm("Markov chain", _beginning("// Rates and rewards are per second"))
 MERMAID = OutputForm("diagram", _beginning("sequenceDiagram\n    participant p0 as "))
 SHIVIZ = OutputForm("ShiViz log", _beginning(r'.*\n(\S+) \{"\1": 1\}\n'))
 TLC_TRACE = OutputForm("trace for TLC", _object_with("counterexample"))
 TLC_STATES = OutputForm("dump of states", _beginning(r"State 1:\n|strict digraph DiskGraph "))
+TLC_PRINTS = OutputForm("list of printed values", _beginning(_TLA_VALUE))
 TLC_RUN = OutputForm("run", _beginning(_HEAD_OF_MODULE + r".*\nSTATE_1 =="))
 EXPORT = OutputForm("export", _beginning(_HEAD_OF_MODULE + "Written by `quorate export"), "\\*")
 TLA_LEMMAS = OutputForm("module of lemmas", _beginning(_HEAD_OF_MODULE + "Found by: quor"), "\\*")
@@ -61,6 +63,5 @@ NATIVE_TEST = OutputForm(
     "generated file",
     _beginning(r'.*(package quorate|`quorate init|as it is\.)|\{\s*"version":\s*\d+,\s*"spec":'),
 )
-RECORDING = OutputForm("recorded log", _beginning(r'\{.*"event": '))
 BACKUP = OutputForm("backup", lambda _: False, "\\*")
 """Only its checksum tells it from a copy that somebody has made."""

@@ -28,6 +28,7 @@ def files():
         b"import os\n",
         b'{"verdict": 1}',
         b"[]",
+        b'{"process": 0, "type": "invoke", "f": "read", "value": null}\n',
         b"\xff\xfe\x00",
         b"<!doctype html>\n<p>Mine",
         b"\x89P",
@@ -39,6 +40,14 @@ def test_no_form_replaces_a_file_of_the_user(data):
         with pytest.raises(FileExistsError, match=f"is no {form.name} of Quorate's"):
             write_output(Path("mine"), RESULT, form)
     assert (os.listdir(), Path("mine").read_bytes()) == (["mine"], data)
+
+
+@pytest.mark.parametrize(
+    "value", ['"seen"', "-3", "r1", '<<"x", 1>>', '{"a", "b"}', "[x |-> 1]", "(r1 :> 1)", "1  TRUE"]
+)
+def test_what_a_module_has_printed_gives_way_to_its_next_prints(value):
+    Path("out").write_text(f"{value}\n")
+    assert objection(Path("out"), forms.TLC_PRINTS) is None
 
 
 @pytest.mark.parametrize(
