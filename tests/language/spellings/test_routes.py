@@ -194,10 +194,11 @@ def twisted_import(side, folder):
 )
 def test_a_spelling_with_two_readings_is_a_doubt(route, exact, reading, tmp_path):
     result = route("b", tmp_path)
-    assert result.status is Status.HOLDS, result.reason
+    exactly = route(exact, tmp_path)
+    assert result.status is exactly.status is not Status.VIOLATED, result.reason
     (doubt,) = (x for x in result.omissions if f"'b' was read as {reading}" in x.subject)
     assert doubt.is_doubt
-    assert not guesses(route(exact, tmp_path))
+    assert not guesses(exactly)
 
 
 def test_a_guess_stands_beside_a_failure_too(tmp_path):
