@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import Enum, IntEnum
 from typing import Generic, Self, TypeVar
 
-from .omissions import BaseKind, Omission, OmissionClass, OmissionKind, Variant
+from .omissions import Omission, OmissionClass, OmissionKind, Variant
 
 Evidence = TypeVar("Evidence", covariant=True)
 
@@ -23,7 +23,6 @@ _UNREACHED_KINDS = frozenset(
         OmissionKind.CONSTANT_VARIABLE,
     }
 )
-"""The doubts that the next run of a sample may close."""
 _SUMMARIES = {
     OmissionClass.BUG: "the code has a bug",
     OmissionClass.FAILURE: "something went wrong that may be a bug",
@@ -48,12 +47,16 @@ def gravest(statuses: Collection[Status]) -> Status:
     return next((status for status in order if status in statuses), Status.HOLDS)
 
 
+def needs_more_runs(omission: Omission) -> bool:
+    """True for a doubt that the next run of a sample may close."""
+    return not _UNREACHED_KINDS.isdisjoint((omission.kind, omission.variant))
+
+
 def stopping_doubts(omissions: Sequence[Omission], *, is_gate: bool) -> tuple[Omission, ...]:
     """The doubts that keep one result from passing."""
-    excused: frozenset[BaseKind] = TIME_KINDS
-    if any(omission.kind in TIME_KINDS for omission in omissions):
-        excused |= _UNREACHED_KINDS
-    unexcused = (one for one in omissions if excused.isdisjoint((one.kind, one.variant)))
+    timeless = [one for one in omissions if one.kind not in TIME_KINDS]
+    is_late = len(timeless) < len(omissions)
+    unexcused = (one for one in timeless if not (is_late and needs_more_runs(one)))
     doubts = (one for one in unexcused if one.is_doubt and not one.accepted)
     return tuple(doubt for doubt in doubts if is_gate or doubt.class_ is not OmissionClass.HIDDEN)
 

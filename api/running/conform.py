@@ -40,13 +40,12 @@ from quorate.support.limits import Deadline
 from quorate.support.omissions import (
     Cause,
     Omission,
-    OmissionClass,
     OmissionKind,
     Variant,
     as_limits,
 )
 from quorate.support.plurals import counted
-from quorate.support.results import Status
+from quorate.support.results import Status, needs_more_runs
 from quorate.support.suggestions import unknown
 from quorate.support.system import usable_cores
 from quorate.traces.formatting import step_text
@@ -444,9 +443,9 @@ def run(
 
 
 def _needs_runs(omission: Omission) -> bool:
-    """True for a part or a fault that a small pass may miss, but not for a check of nothing."""
-    is_unreached = omission.cause is Cause.NEVER_REACHED and omission.class_ is OmissionClass.HIDDEN
-    return is_unreached or omission.variant is Variant.UNSTRUCK_FAULT
+    """True for a part or a fault that a small pass may miss, and the runs after it reach."""
+    is_unreached = omission.kind in _UNREACHED or omission.variant is Variant.UNSTRUCK_FAULT
+    return is_unreached or needs_more_runs(omission)
 
 
 def _saved_doubt(

@@ -69,11 +69,14 @@ def test_a_spec_without_a_step_does_not_pass(quorate, command, most):
     [
         (OmissionKind.UNJUDGED_ANSWERS.of("no request was ever answered"), True),
         (Variant.NO_EFFECT_SEEN.of(), True),
+        (OmissionKind.UNTESTED_GUARD.of("`take: self.holder is None`"), True),
+        (OmissionKind.OVERRIDDEN_CODE.of("Store.save"), True),
+        (OmissionKind.UNDRIVEN_ACTION.of("take"), False),
         (OmissionKind.UNREACHED_WITNESS.of("full"), False),
         (Variant.UNSTRUCK_FAULT.of("crash"), False),
     ],
 )
-def test_a_small_pass_does_not_explain_a_check_of_nothing(omission, stays):
+def test_a_small_pass_explains_only_what_more_runs_might_reach(omission, stays):
     assert ConformRequest("code", quick=True).advised([omission])[-1].is_doubt == stays
 
 
