@@ -64,6 +64,10 @@ from .untyped import JsonPattern, OwnEntry, PatternMatcher, has_adds, needs_adds
 UNLOGGED = (Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL)
 """Steps of the network, which no node could log."""
 
+_KEYS = frozenset(
+    {"event", "node", "parameters", "message", "state", "global", "clock", "time", "unmodelled"}
+)
+
 NAMED = 8
 """Nodes that a message lists, at most."""
 
@@ -157,6 +161,8 @@ class LogEvent:
     time: tuple[float, float] | None = None
     unmodelled: str = ""
     run: str = ""
+    unread: tuple[str, ...] = ()
+    """The line's own keys that are named like a parameter or a variable, which it does not give."""
     ambiguities: Ambiguities | None = field(default=None, compare=False, repr=False)
     """The guesses about the spellings of the whole log. Matching a `JsonPattern` adds to them."""
     receivers: Receivers | None = field(default=None, compare=False, repr=False)
@@ -329,9 +335,17 @@ class _EventReader:
             time=_time(item, where),
             unmodelled=str(item.get("unmodelled") or ""),
             run=repr(item.get(self._map.runs)) if self._map.runs else "",
+            unread=self._unread(item, actions),
             ambiguities=self._values.ambiguities,
             receivers=self._receivers,
         )
+
+    def _unread(self, item: Line, actions: tuple[Action, ...]) -> tuple[str, ...]:
+        if not (others := [key for key in item if key not in _KEYS and key != self._map.runs]):
+            return ()
+        names = {one.name for action in actions for one in action.parameters}.union(self._variables)
+        names.difference_update(*(item.get(key) or () for key in ("parameters", "state", "global")))
+        return tuple(key for key in others if key in names)
 
     def _numbered(self, number: int, where: str) -> str:
         """The name of an event's node. Its number is enough if the spec has one set of nodes."""

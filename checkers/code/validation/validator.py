@@ -75,6 +75,8 @@ class Validation:
     limit: str = ""
     unused: tuple[EventOrder, ...] = ()
     """The orders, besides `order`, for which the log has data."""
+    unread: tuple[str, ...] = ()
+    """The ignored keys that are named like a parameter or a variable."""
     unverified: tuple[str, ...] = ()
     """The events that may not have added what they are logged to have added."""
     ambiguous: tuple[str, ...] = ()
@@ -87,7 +89,9 @@ class Validation:
     def omissions(self) -> tuple[Omission, ...]:
         """The data that the verdict is without. More variables could only refute more logs."""
         orders = OmissionKind.UNUSED_ORDER.each(one.value for one in self.unused)
+        remedy = "move them into `parameters` or `state`, or give a map with --map"
         hidden = [
+            *(replace(x, own_remedy=remedy) for x in OmissionKind.UNREAD_FIELD.each(self.unread)),
             *OmissionKind.UNLOGGED_STATE.each(self.untold),
             *OmissionKind.UNVERIFIED_ADDITION.each(self.unverified),
         ]
@@ -145,7 +149,8 @@ def validate(
     if events and events[0].receivers:
         guesses += events[0].receivers.guesses(is_refused=found.verdict is Verdict.INVALID)
     found = replace(found, guessed_roles=tuple(guesses))
-    return replace(found, events=len(events), passed=passed, untold=untold)
+    unread = tuple(dict.fromkeys(key for event in events for key in event.unread))
+    return replace(found, events=len(events), passed=passed, untold=untold, unread=unread)
 
 
 def judged_claims(instance: Instance, names: Collection[str] | None) -> tuple[Property, ...]:

@@ -263,3 +263,16 @@ def test_only_a_named_instance_or_skip_leaves_a_claim_out(tmp_path: Path) -> Non
     misspelt.write_text(MANIFEST.format(skip="Fit").replace('"tank"', '"other"'))
     with pytest.raises(UsageError, match="did you mean 'Fits'"):
         api.validate(log, str(misspelt), log_map="lenient")
+
+
+@pytest.mark.parametrize(
+    ("more", "unread"),
+    [
+        ({"guest": "guest1", "is_lit": False, "level": "info"}, ["guest", "is_lit"]),
+        ({"guest": "guest1", "parameters": {"guest": "guest1"}, "level": "info"}, []),
+    ],
+)
+def test_an_ignored_key_with_a_name_from_the_spec_is_a_doubt(more, unread):
+    instance = instantiate(Room, {"guests": 2})
+    found = validate(instance, read_log([json.dumps({"event": "enter", **more})], "log", instance))
+    assert [x.subject for x in found.omissions if x.kind.name == "UNREAD_FIELD"] == unread
