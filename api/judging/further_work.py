@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from quorate.checkers.specs.review.result import ReviewResult
 from quorate.reports.contents import ChangeReview, ProtocolReport
 from quorate.reports.judged import FurtherWork, JobResult
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, within
@@ -33,19 +34,21 @@ def of_report(manifest: Manifest, protocol: ProtocolReport) -> Iterator[JobResul
             doubts.append(OmissionKind.UNMEASURED.of(measure.name, missing))
         scope = f"{protocol.name}, measure {measure.name}"
         yield _result(manifest, FurtherWork.MEASURE, within(scope, doubts))
-    for case in protocol.cases if protocol.review else ():
-        if not case.is_proof and (doubts := list(_empty_claims(protocol, case.judged))):
+    if protocol.review is None:
+        return
+    for case in protocol.cases:
+        if not case.is_proof and (doubts := list(_empty_claims(protocol.review, case.judged))):
             name = case.judged.instance
             found = within(f"review of {protocol.name}/{name}", doubts)
             yield replace(_result(manifest, FurtherWork.REVIEW, found), instance=name)
 
 
-def _empty_claims(protocol: ProtocolReport, check: JobResult) -> Iterator[Omission]:
-    """The claims that the review finds empty in an instance, and its check does not."""
+def _empty_claims(review: ReviewResult, check: JobResult) -> Iterator[Omission]:
+    """The empty claims of an instance that no other one tests, unless its check has named them."""
     known = {one.subject for one in check.omissions if one.kind is OmissionKind.EMPTY_CLAIM}
-    for finding in protocol.review.findings if protocol.review else ():
+    for finding in review.findings:
         is_new = check.instance in finding.instances and finding.subject not in known
-        if finding.kind.is_empty and is_new:
+        if finding.kind.is_empty and is_new and not review.is_tested(finding.subject):
             place = SourceLine(finding.file, finding.line) if finding.file else None
             doubt = OmissionKind.EMPTY_CLAIM.of(finding.subject, f"it {finding.text}", place)
             yield replace(doubt, own_remedy=finding.kind.advice.removesuffix("."))

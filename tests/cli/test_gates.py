@@ -163,6 +163,14 @@ def test_an_empty_claim_stops_a_report_until_it_is_accepted(quorate, monkeypatch
 
 
 @pytest.mark.slow
+def test_a_claim_that_another_instance_tests_stops_no_report(quorate, monkeypatch):
+    project()
+    rating = ClaimStrengthRating("paid", "large", ClaimStrength.TESTED, "a mutant")
+    reviewed_as(monkeypatch, findings=finding(FindingKind.PREMISE), ratings=(rating,))
+    assert quorate(*REPORT).status == 0
+
+
+@pytest.mark.slow
 def test_an_unfinished_review_or_proof_does_not_stop_a_report(quorate, monkeypatch):
     project(manifest=MANIFEST.replace("[[instances]]", 'inductive = ["paid"]\n[[instances]]'))
     rating = ClaimStrengthRating("paid", "small", ClaimStrength.UNDECIDED, "no time")
