@@ -40,6 +40,7 @@ from ..judging.project import CiShard, closed_by_other_parts, judge_cases, judge
 from ..judging.revisions import GitRevision
 from ..judging.specs import cases_of, unchecked_specs, unreadable
 from ..kept_traces import KeptTrace, kept_traces
+from ..observer import notify
 from ..progress import ProgressCallback
 from ..results import Counterexample, Result
 from ..running.pools import pool_for_manifests, require_one_of
@@ -175,6 +176,7 @@ def _judge_project(
         )
     if part.number == 1:
         judged += unchecked_specs(manifests)
+        _note_slow_code(manifests, configuration)
     note_jobs(judged)
     review = None
     if revision is not None and part.number == 1:
@@ -199,6 +201,13 @@ def _judge_project(
             reason = f"but {reason}"
         verdict = replace(verdict, reason=reason)
     return replace(JudgedProject.of(verdict), _traces=traces, review=review)
+
+
+def _note_slow_code(manifests: Sequence[Manifest], configuration: CiConfiguration) -> None:
+    """Name the implementations that are left to `--slow`, of which no result speaks."""
+    slow = [code.name for one in manifests for code in one.implementations if not code.fast]
+    if slow and not configuration.slow:
+        notify(f"note: only --slow tests the code of {', '.join(dict.fromkeys(slow))}")
 
 
 def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:

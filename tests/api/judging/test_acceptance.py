@@ -336,6 +336,11 @@ def test_code_without_an_instance_stops_its_project(quorate, project):
     assert "1 implementation inconclusive" in ran.out
 
 
+def test_code_that_is_left_to_a_slow_run_is_named(project):
+    project(LARGE, CODE + "fast = false\n")
+    assert "note: only --slow tests the code of pump" in api.ci().notes
+
+
 @pytest.mark.slow
 def test_a_configuration_can_accept_doubts(quorate, project):
     project(SMALL)
