@@ -65,10 +65,12 @@ from quorate.language import *
 
 class Ring(Spec):
     members: set[int] = {0, 1, 2}
+    has_turned: bool = False
 
     @action
-    def stay(self) -> None:
+    def turn(self) -> None:
         require(STEP)
+        self.has_turned = True
 
     @invariant
     def linked(self) -> bool:
