@@ -123,6 +123,12 @@ def test_a_module_that_never_moves(doubts):
     assert doubts("check", "Still.tla") == ["no_step"]
 
 
+def test_a_constraint_that_excludes_every_start(doubts):
+    write(Path(), "Still.tla", MODULE.replace("====", "Late == count = 1\n===="))
+    write(Path(), "Still.cfg", "INIT Init\nNEXT Next\nINVARIANT Small\nCONSTRAINT Late\n")
+    assert "no_step" in doubts("check", "Still.tla")
+
+
 @pytest.mark.slow
 def test_a_review_without_claims(doubts):
     assert doubts("review", "counts.py:Silent") == ["no_claim"]

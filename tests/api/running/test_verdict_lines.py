@@ -106,7 +106,7 @@ def test_an_initial_state_outside_the_constraint_is_checked_and_not_expanded(
     assert (ran.status, ran.json["violations"][0]["length"]) == (1, 1)
     assert (ran.json["distinct_states"], ran.json["generated_states"]) == (0, 1)
     status, told = first_line(quorate, "counter.py:Kept")
-    assert (status, "outside the constraint" in told) == (0, True)
+    assert (status, "no_step" in told) == (3, True)
 
 
 @pytest.mark.slow
