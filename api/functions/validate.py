@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 from quorate.checkers.code import validation
 from quorate.checkers.code.validation.files import log_name
 from quorate.checkers.code.validation.log import RuledOutAction
+from quorate.checkers.specs.string_coverage import untried_in
 from quorate.harness.log_map import LogMap
 from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
@@ -49,6 +50,7 @@ LogLike = PathLike | Iterable[Mapping[str, Any] | str]
 STATES = 3
 """Maximum number of possible states to show."""
 _TRIAL_SECONDS = 10.0  # for trying other parameters on a log that has failed
+_OF_MODULES = OmissionKind.MODULE_WARNING, OmissionKind.STALE_TRANSLATION
 
 
 @dataclass(frozen=True)
@@ -190,9 +192,10 @@ def judge_log(
         begin = time.perf_counter() - reading
         found = judged(instance, deadline.seconds)
     seconds = time.perf_counter() - begin
+    of_spec = *omitted, *(one for one in untried_in(instance) if one.kind in _OF_MODULES)
     omissions = (
         *located(model, found.omissions),
-        *(as_limits(omitted) if found.verdict is validation.Verdict.INVALID else omitted),
+        *(as_limits(of_spec) if found.verdict is validation.Verdict.INVALID else of_spec),
         *doubts,
         *_unjudged_claims(instance, claims),
     )

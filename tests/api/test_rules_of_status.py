@@ -198,3 +198,30 @@ def test_code_with_two_listed_bugs_passes_ci(quorate, monkeypatch):
     assert quorate("ci").status == 0
     Path("manifest.toml").write_text(MANIFEST + KNOWN + line.partition(",")[0] + "]")
     assert quorate("ci").status == 1
+
+
+STALE = """---- MODULE Once ----
+(* --algorithm Once { variables x = 0; { set: x := 1; } } *)
+Small == x # 2
+====
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("section", "value", "kinds"),
+    [
+        ("INVARIANT", 1, []),
+        ("PROPERTY", 1, ["module_warning"]),
+        ("INVARIANT", 2, ["stale_translation"]),
+    ],
+)
+def test_a_log_is_not_valid_for_a_module_that_is_in_doubt(quorate, section, value, kinds):
+    module = Path("Once.tla")
+    module.write_text(STALE)
+    Path("Once.cfg").write_text(f"SPECIFICATION Spec\n{section} Small\n")
+    quorate("translate", "Once.tla")
+    module.write_text(module.read_text().replace("x := 1", f"x := {value}"))
+    result = api.validate([{"event": "set", "global": {"x": 1, "pc": "Done"}}], "Once.tla")
+    assert [doubt.kind.name.lower() for doubt in result.doubts] == kinds
+    assert result.status == (3 if kinds else 0)
