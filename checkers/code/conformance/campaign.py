@@ -38,6 +38,7 @@ from .larger.stage import LargerSearch
 from .result import Conformance, result_group
 from .saved_failures import first_failure
 from .totals import with_broken_claims, with_contacts
+from .transitions.agreed_claims import broken_in_agreement
 from .transitions.stage import TransitionSearch
 from .turns import Turns
 
@@ -150,6 +151,9 @@ class _Campaign:
             found = self._result(late)
         claims = None if work.family is None else work.family.properties
         result = with_broken_claims(found.conformance, record, claims, found.instance.roles)
+        if not (result.divergences or result.reasons):
+            doubts = broken_in_agreement(self._transitions.testers, claims)
+            result = replace(result, left_out=(*result.left_out, *doubts))
         return replace(found, conformance=with_contacts(result, record))
 
     def _run(self) -> None:
