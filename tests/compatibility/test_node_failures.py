@@ -21,7 +21,7 @@ KEPT = Path(__file__).parent / "nodes-version-1.itf.json"
         ("Overwrites", 1, "reproduced: natural is broken"),
         ("Panics", 1, "the code fails in another way"),
         ("Right", 0, "not reproduced"),
-        ("Alone", 0, "no longer fits the code"),
+        ("Alone", 3, "no longer fits the code"),
         ("Random", 3, "the code has its own randomness"),
         ("HidesCount", 3, "natural could not be judged"),
     ],
