@@ -96,7 +96,7 @@ class _DescriptorWatch:
 def _noting_older_connections(record: OutsideRecord) -> Iterator[None]:
     """Note the connections that are open already, if they are used within the block."""
     numbers = _open_descriptors()
-    if "ray" in sys.modules:  # Its connections are busy at any time.
+    if (ray := sys.modules.get("ray")) and ray.is_initialized():  # Its connections are always busy.
         numbers = []
     peers = {fd: _unscheduled_server(fd) for fd in numbers if fd >= _STANDARD_STREAMS}
     servers = {fd: peer for fd, peer in peers.items() if peer not in ("", _UNKNOWN)}

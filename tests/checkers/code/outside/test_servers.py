@@ -3,9 +3,11 @@
 import _socket
 import asyncio
 import socket
+import sys
 import tempfile
 from contextlib import closing, suppress
 from functools import partial
+from types import SimpleNamespace
 
 import pytest
 
@@ -180,7 +182,9 @@ def test_interleave_has_that_doubt_too(address):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("is_used", [False, True])
-def test_an_earlier_connection_counts_only_if_it_is_used(row, is_used):
+def test_an_earlier_connection_counts_only_if_it_is_used(row, is_used, monkeypatch):
+    monkeypatch.setitem(sys.modules, "ray", SimpleNamespace(is_initialized=lambda: False))
+
     def round_trip():
         _socket.socket.send(served, b"1")
         link.recv(1)
