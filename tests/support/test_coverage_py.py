@@ -71,7 +71,8 @@ def run(tmp_path):
     for name, text in (FILES | {"till.py": TILL, "test_it.py": TESTS}).items():
         write(tmp_path, name, text)
     entry = '[[tool.quorate.accepted_doubts]]\nkind = "{}"\nbecause = "Only lines count."\n'
-    write(tmp_path, "pyproject.toml", entry.format("one_schedule") + entry.format("hidden_state"))
+    entries = entry.format("one_schedule") + entry.format("hidden_state")
+    write(tmp_path, "pyproject.toml", FILES["pyproject.toml"] + entries)
     write(tmp_path, ".coveragerc", "[run]\ninclude = till.py, server.py\nbranch = true\n")
 
     def run(*words, **variables):
