@@ -12,6 +12,7 @@ from quorate.language.ir.walk import types_of
 from quorate.language.semantics import Semantics
 
 from ..adapter import AnyAdapter, AttachedSpec, Control, LayeredAdapter
+from ..option_names import require_known_options
 from .external import ExternalAdapter
 from .results import SpecResults
 from .steps import is_passive
@@ -53,6 +54,7 @@ class SessionSetup:
         patience: float = 10.0,
     ) -> SessionSetup:
         """The setup for runs of a spec. The `processes` are those of its instance or of a trace."""
+        require_known_options(type(adapter))
         spec = AttachedSpec(ir, semantics, bool(processes))
         if isinstance(adapter, LayeredAdapter):
             adapter.fit_to(spec)
