@@ -18,7 +18,7 @@ DEATHS = CRASH, KILL
 FORGET = "forget"
 DISK_LOSSES = FORGET, ZEROS
 """The ways to lose an unsynced change. With ZEROS, a file keeps the size that a write gave it."""
-RULES = 4
+RULES = 5
 """The version of the rules for a run. Points are numbered, so a schedule keeps its own rules.
 
 In version 1, native calls and the callbacks of futures are no points, and any call wakes a loop.
@@ -27,6 +27,7 @@ Up to version 2, a request to PostgreSQL in autocommit has a separate commit onl
 and the last statement of a pipeline has none. A crash or a reset just before that commit rolls the
 statement back.
 Up to version 3, the jobs that a host has in pools outlive it, unless an adapter has declared it.
+Up to version 4, the job of a declared host outlives it until its wait ends.
 """
 
 

@@ -94,6 +94,7 @@ def kill_jobs(threads: ThreadScheduler, host: TaskGroup, *, may_begin: bool) -> 
         if job.host is host and not future.done():
             job.is_killed = True
             job.may_begin = may_begin
+            job.must_wake = threads.scheduler.rules > 4
             vars(future)["_done_callbacks"].clear()
 
 

@@ -5,6 +5,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from quorate.harness import Host
 from quorate.harness.event_loop.plain_hosts import as_host
 
 LOCK = threading.Lock()
@@ -91,3 +92,13 @@ async def loses_a_write():
     await asyncio.create_task(answer_early(answers, stored))
     await asyncio.sleep(60)
     assert stored == answers
+
+
+async def waiting_in_a_declared_host():
+    """It is right, since the crash frees the only worker."""
+    pool = ThreadPoolExecutor(1)
+    with Host("server"):
+        pool.submit(threading.Event().wait)
+    await asyncio.sleep(1)
+    Host("server").crash()
+    await asyncio.wrap_future(pool.submit(int))

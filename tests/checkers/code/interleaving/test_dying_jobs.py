@@ -51,6 +51,13 @@ def test_jobs_go_on_in_a_schedule_of_earlier_rules():
     assert OmissionKind.STALE_SCHEDULE in [omission.kind for omission in stale.omissions]
 
 
+def test_a_declared_hosts_job_ends_in_its_wait_unless_the_schedule_is_older():
+    program = dying_jobs.waiting_in_a_declared_host
+    assert interleave(program, schedules=5, workers=1, time_limit=600).failure is None
+    saved = SavedSchedule.read(Path(__file__).with_name("jobs-rules-4.schedule.json"))
+    assert interleave(program, saved=saved).verdict == "failed"
+
+
 class KillingWhilePreempted(DelayChooser):
     """Holds a job up at a point for half a minute, and kills its host meanwhile."""
 
