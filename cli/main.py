@@ -43,6 +43,7 @@ def main() -> None:
 
             on_large_stack(run)
     except SystemExit as ending:
+        gc.freeze()  # or Python scans all objects several times as it exits
         if stalls := sys.modules.get("quorate.support.stalls"):
             stalls.exit_despite_threads(ending.code or 0)
         raise

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -209,10 +208,9 @@ def command(
             if not (output.on_stdout or is_quiet()):
                 shown += result.omissions
         _show(result, output)
-    if is_quorate_command() and against is None:  # Only an implementation needs finalizers.
-        gc.freeze()  # or Python scans all objects several times as it exits
-        if not result.evidence.model.language.is_python:  # No finalizer is the user's.
-            skip_shutdown()
+    is_python = against is not None or result.evidence.model.language.is_python
+    if is_quorate_command() and not is_python:  # No finalizer is the user's.
+        skip_shutdown()
     return result
 
 
