@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Collection, Iterable, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from enum import Enum
 from typing import Any, Protocol, runtime_checkable
@@ -406,6 +407,10 @@ class LayeredAdapter(ABC):
     @abstractmethod
     def fit_to(self, spec: AttachedSpec) -> None:
         """Called before the first run. Raises UsageError if the adapter does not fit the spec."""
+
+    @abstractmethod
+    def in_campaign(self) -> AbstractContextManager[None]:
+        """A block around many runs, after which nothing is left of those that were broken off."""
 
     @abstractmethod
     def methods_for(self, actions: Mapping[str, Kind]) -> list[str]:

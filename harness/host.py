@@ -32,7 +32,7 @@ class Host:
         if (hosts := _hosts()) is not None:
             hosts.enter(self.name)
         if (objects := hosted_objects()) is not None:
-            objects.entered.append(self.name)
+            objects.enter(self.name)
         return self
 
     def __exit__(

@@ -51,6 +51,11 @@ class ImplementationCode:
         return file not in self._mixed and file not in self._behind_spec
 
     @cached_property
+    def separate_modules(self) -> list[ModuleType]:
+        """The modules whose files are separate."""
+        return [x for x in self.modules if all(map(self.is_separate, source_files(x)))]
+
+    @cached_property
     def imports(self) -> set[str]:
         """The modules that those of the adapter import."""
         return {name for module in self.adapter_modules for name in imported_by(module.__name__)}

@@ -42,6 +42,7 @@ REBOOTS = Kind.CRASH, Kind.RESTART
 OF_NETWORK = Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
 _SEARCHED = 8  # The first steps of an action are searched for calls, and ever fewer later ones.
 _SAMPLED = 37  # The first steps of an action are watched closely, and then one in so many.
+_FOLLOWED = 2000  # steps after which the variables of modules are not read in further sessions
 _UNWATCHED = StepEvidence()
 _BY_TIME = Kind.TIMEOUT, Kind.INTERNAL
 
@@ -130,6 +131,7 @@ class StepRecord(LineRecorder):
         self._has_unseen_thread = False
         self._is_alert = False
         self._observers = 0
+        self._followed = 0
 
     @property
     def is_separate(self) -> bool:
@@ -185,6 +187,11 @@ class StepRecord(LineRecorder):
         self._watch_newcomers()
         self.session = session or SessionNotes(HostedObjects(self.table))
         return self.session
+
+    def started(self) -> None:
+        """Hear that the session has started. In the first ones, follow the code's modules."""
+        if self.session is not None and self._followed < _FOLLOWED and not self.is_apart:
+            self.session.objects.follow(self.code.separate_modules)
 
     def begin(self, label: Label, *, forbidden: bool) -> None:
         """Begin a step that is taken alone."""
@@ -336,6 +343,9 @@ class StepRecord(LineRecorder):
         step = self._step
         if self.session is not None and not self.session.initial:
             self.session.initial = before
+        if self.session is not None and self.session.objects.modules is not None:
+            self._followed += 1
+            self.session.objects.end_step()
         if step is None or self.session is None or not (step.is_watched or step.caught):
             return
         label = step.label

@@ -5,8 +5,9 @@ from __future__ import annotations
 import gc
 import weakref
 from collections.abc import Callable, Iterable
-from types import MethodType
+from types import MethodType, ModuleType
 
+from .module_state import ModuleState
 from .table import SharedTable
 
 HAS_HOSTS = "has hosts"
@@ -24,12 +25,34 @@ class HostedObjects:
         self.table = table
         self.entered: list[str] = []
         self.lives: dict[str, int] = {}
+        self.modules: ModuleState | None = None
+        self._in_step: set[str] = set()
+        self._down: set[str] = set()
         self._known: dict[tuple[str, int], tuple[Callable[[], object], int]] = {}
         self._newest: dict[tuple[str, type], Callable[[], object]] = {}
         self._working: dict[tuple[str, type], tuple[Callable[[], object], int]] = {}
 
+    def enter(self, host: str) -> None:
+        """Hear that the adapter calls code in a host."""
+        self.entered.append(host)
+        self._in_step.add(host)
+
+    def follow(self, modules: Iterable[ModuleType]) -> None:
+        """Begin to follow the variables of the code's modules, once the session has started."""
+        self.modules = ModuleState(self.table, modules)
+        self._in_step.clear()
+
+    def end_step(self) -> None:
+        """Hear that a step has ended."""
+        if self.modules is not None:
+            self.modules.after_step(self._in_step - self._down, self._in_step & self._down)
+            self._down -= self._in_step
+            self._in_step.clear()
+
     def crash(self, host: str) -> None:
         """Begin a new life of a host."""
+        self._in_step.discard(host)
+        self._down.add(host)
         self.table.note(HAS_HOSTS)
         self.lives[host] = self.lives.get(host, 0) + 1
 

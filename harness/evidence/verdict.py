@@ -19,6 +19,7 @@ from .copies import CopySearch
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
 from .lines import Gap
+from .module_state import kept_variables
 from .record import ADAPTER_LINES, OF_NETWORK, REBOOTS, Fact, StepRecord
 from .summary import ActionEvidence, CodeRan, Evidence
 from .survivors import survivors
@@ -183,6 +184,11 @@ class RecordReader:
             detail = "the object has outlived the crash of its host"
             doubt = OmissionKind.HIDDEN_STATE.of(f"the memory of {name}", detail)
             remedy = f"after `crash()`, replace it with a new `{name}(...)`"
+            yield replace(doubt, steps=crashes, own_cause=Cause.NEVER_REACHED, own_remedy=remedy)
+        for name in kept_variables(self._table):
+            detail = "the variable has outlived the crash of its host"
+            doubt = OmissionKind.HIDDEN_STATE.of(f"the memory of {name}", detail)
+            remedy = "give it a new value when the host starts, as a new process would have"
             yield replace(doubt, steps=crashes, own_cause=Cause.NEVER_REACHED, own_remedy=remedy)
 
     @cached_property

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import os
 import time
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack, suppress
@@ -123,6 +124,7 @@ class SessionRun:
         self.seed = 0  # of a scheduled session
         self._session: Session | None = None
         self._databases = ExitStack()
+        self._working_directory = os.getcwd()  # The code may change it.
         # Protocol checks are slow, so look up the per-step methods once.
         self._settles: ReportsQuiescence | None = None
         self._reports: ReportsEffects | None = None
@@ -168,6 +170,8 @@ class SessionRun:
         if begins is not None:
             self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
+        if (record := current_record()) is not None:
+            record.started()
         if results := self._setup.results:
             self.trail = ResultTrail(results, parameters, results.start(initial), initial)
         return self._compare(initial, tuple)
@@ -432,6 +436,7 @@ class SessionRun:
         """Close the session. Return an error message, or "" on success."""
         if self.calls.stuck:
             self._databases.close()
+            os.chdir(self._working_directory)
             return "the session did not answer and was left behind, not closed"
         session = self._session
         self._session = None
@@ -455,6 +460,7 @@ class SessionRun:
             with suppress(ReplayStopped):  # cancelled tasks end now, not within the next session
                 self._wait(0, lambda: False)
             self._databases.close()
+            os.chdir(self._working_directory)
         return ""
 
     def _given(self) -> Session:

@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
 from copy import copy
 from functools import partial
+from pathlib import Path
 from typing import Any, ClassVar
 from weakref import WeakKeyDictionary
 
+from quorate.language.base.attributes import replaced
 from quorate.language.base.kinds import Kind
-from quorate.support.annotations import annotations_of
+from quorate.support.annotations import annotations_of, signature_of
 from quorate.support.errors import UsageError
+from quorate.support.programs import scratch_folder
+from quorate.support.system import memory_folder
 from quorate.traces.trace import Setting
 
 from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused, Timing
@@ -20,7 +25,7 @@ from ..event_loop.scheduler import HostDied, here
 from ..evidence.record import impossible
 from ..host import Host
 from .calls import Calls
-from .hosts import HostMethod, called, host_behind
+from .hosts import HostDeclaration, HostMethod, called, host_behind
 from .methods import declared, method_name, own_methods, timing_of
 from .network import Network
 from .plan import SystemPlan
@@ -52,6 +57,7 @@ class System(LayeredAdapter):
     crashes = 0
     """The number of crashes so far."""
     _spawned: list[asyncio.Task[Any]]
+    _quorate_scratch: Path | None = None
 
     def __init_subclass__(cls) -> None:
         if "start" in vars(cls):
@@ -127,6 +133,16 @@ class System(LayeredAdapter):
     def fit_to(self, spec: AttachedSpec) -> None:
         """See `LayeredAdapter`."""
         _plan(self, spec)
+
+    @contextmanager
+    def in_campaign(self) -> Iterator[None]:
+        """See `LayeredAdapter`."""
+        hosts = declared(type(self), HostDeclaration).values()
+        with ExitStack() as stack:
+            if any("folder" in signature_of(host.start).parameters for host in hosts):
+                scratch = stack.enter_context(scratch_folder(parent=memory_folder()))
+                stack.enter_context(replaced(self, "_quorate_scratch", scratch))
+            yield
 
     def methods_for(self, actions: Mapping[str, Kind]) -> list[str]:
         """See `LayeredAdapter`."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import os
 import shutil
 import tempfile
 from collections.abc import Callable, Mapping
@@ -60,6 +61,7 @@ class SystemSession(LayeredSession):
         self._networks: dict[str, Network] = {}
         self._initial: Named = {}
         self._folder: Path | None = None
+        self._working_directory = os.getcwd()
         self._is_set_up = False
         self._key = 0
         glue.flaws = flaws
@@ -118,7 +120,8 @@ class SystemSession(LayeredSession):
     def _new_folder(self, path: str) -> Path:
         """The run follows the files in it. Its making is no host's write, so no crash undoes it."""
         if self._folder is None:
-            self._folder = Path(tempfile.mkdtemp(prefix="quorate-", dir=memory_folder()))
+            parent = self.glue._quorate_scratch or memory_folder()
+            self._folder = Path(tempfile.mkdtemp(prefix="quorate-", dir=parent))
         folder = self._folder / path
         folder.mkdir(parents=True)
         return folder
@@ -137,6 +140,7 @@ class SystemSession(LayeredSession):
                 host.crash()
             if self._folder is not None:
                 with unscheduled():
+                    os.chdir(self._working_directory)  # The code may have moved into the folder.
                     shutil.rmtree(self._folder, ignore_errors=True)
 
     # -- steps -------------------------------------------------------------------------------------

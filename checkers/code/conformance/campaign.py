@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from quorate.harness import outside
-from quorate.harness.adapter import Adapter
+from quorate.harness.adapter import Adapter, LayeredAdapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.result_record import WrongResult
 from quorate.language.instance import Instance
@@ -138,7 +138,9 @@ class _Campaign:
         work = self._work
         is_scheduled = work.plan.is_scheduled  # Intercepting anew takes time.
         late: list[Omission] = []
-        with outside.recording() as record:
+        adapter: object = work.adapter
+        tidied = adapter.in_campaign() if isinstance(adapter, LayeredAdapter) else nullcontext()
+        with tidied, outside.recording() as record:
             try:
                 with strict_awaiting(work.adapter) if is_scheduled else nullcontext():
                     self._run()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import math
+import os
 import random
 import sys
 import time
@@ -184,6 +185,7 @@ def run(
     is_cut_short = False
     chance = random.getstate()
     with ending_within(limit + OVERTIME), ExitStack() as contexts, suppress(RunAborted):
+        contexts.callback(os.chdir, os.getcwd())
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
         contexts.enter_context(alarm.set())
