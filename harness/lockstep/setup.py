@@ -12,8 +12,8 @@ from quorate.language.ir.walk import types_of
 from quorate.language.semantics import Semantics
 
 from ..adapter import AnyAdapter, AttachedSpec, Control, LayeredAdapter
-from ..option_names import require_known_options
 from .external import ExternalAdapter
+from .option_names import require_known_options
 from .results import SpecResults
 from .steps import is_passive
 

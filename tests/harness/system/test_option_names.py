@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate.harness.option_names import require_known_options
+from quorate.harness.lockstep.option_names import require_known_options
 from quorate.harness.system import System
 from quorate.support.errors import UsageError
 
