@@ -15,7 +15,7 @@ from quorate.cli import plugin
 from quorate.language import Spec
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Variant
-from quorate.tests.api.running.test_campaign import ACCEPTED, STORE, conform, put
+from quorate.tests.api.running.test_campaign import STORE, conform, put
 
 pytestmark = pytest.mark.usefixtures("quorate")
 
@@ -46,7 +46,7 @@ def limits(monkeypatch):
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(("setting", "limit"), [("code_time = 777", 777), ("code_time = 0", None)])
 def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limit):
-    put("clearing", entry=ACCEPTED, settings=setting)
+    put("clearing", settings=setting)
     assert quorate("ci").status == 0
     assert quorate("conform", "shelf").status == 0
     assert api.conform("shelf")
@@ -58,7 +58,7 @@ def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limi
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_only_a_fixture_gives_code_time_to_a_named_instance(limits):
-    put("clearing", entry=ACCEPTED, settings="code_time = 777")
+    put("clearing", settings="code_time = 777")
     assert api.conform("shelf", instance="clearing")
     assert limits() == ["None"]
 
@@ -66,14 +66,14 @@ def test_only_a_fixture_gives_code_time_to_a_named_instance(limits):
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_a_fixture_has_no_limit_without_code_time(check_code, limits):
-    put("clearing", entry=ACCEPTED)
+    put("clearing")
     check_code("shelf")
     assert limits() == ["None"]
 
 
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 def test_code_time_gives_a_fixture_no_limit_on_states(check_code, limits, monkeypatch):
-    put("clearing", entry=ACCEPTED, settings="code_time = 777")
+    put("clearing", settings="code_time = 777")
     monkeypatch.setattr("quorate.api.running.conform.STATES", 1)
     check_code("shelf")
     assert limits() == ["777"]
@@ -87,7 +87,7 @@ def test_code_time_gives_a_fixture_no_limit_on_states(check_code, limits, monkey
 def test_a_fixture_advises_the_setting_that_has_applied(
     check_code, limits, monkeypatch, given, advice
 ):
-    put("clearing", entry=ACCEPTED, settings="code_time = 777")
+    put("clearing", settings="code_time = 777")
     doubts = []
     monkeypatch.setattr(plugin, "_record", lambda _, omissions: doubts.extend(omissions))
     check_code("shelf", instance="clearing", stages=["transitions", "larger"], time_limit=given)
@@ -118,7 +118,7 @@ def test_a_fixture_does_not_keep_the_class_whose_project_it_looks_up(check_code)
 def test_a_doubt_advises_the_setting_that_has_applied(
     limits, manual_clock, setting, given, limit, advice
 ):
-    put("clearing", entry=ACCEPTED, settings=setting)
+    put("clearing", settings=setting)
     doubts = api.conform("shelf", time_limit=given).document()["doubts"]
     (late,) = (doubt for doubt in doubts if doubt["kind"] == "unfinished_work")
     assert limits() == [limit]
@@ -128,7 +128,7 @@ def test_a_doubt_advises_the_setting_that_has_applied(
 @pytest.mark.slow
 @pytest.mark.parametrize("value", ["-1", '"long"'])
 def test_a_wrong_code_time_is_refused(value):
-    put("clearing", entry=ACCEPTED, settings=f"code_time = {value}")
+    put("clearing", settings=f"code_time = {value}")
     with pytest.raises(UsageError, match="code_time"):
         api.conform("shelf.py", against="adapter.py:Adapter")
 
@@ -144,7 +144,7 @@ def test_a_fixture_takes_a_limit_that_is_over_at_once(check_code):
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(("silence", "speaks"), [(0, True), (math.inf, False)])
 def test_the_fixture_shows_its_progress(check_code, monkeypatch, request, capfd, silence, speaks):
-    put("clearing", entry=ACCEPTED)
+    put("clearing")
     monkeypatch.setattr(plugin, "_SILENCE", silence)
     with monkeypatch.context() as patch:
         patch.setattr(request.config.pluginmanager, "getplugin", lambda _: None)

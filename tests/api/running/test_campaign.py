@@ -93,8 +93,9 @@ ACCEPTED = """
 [[accepted_doubts]]
 kind = "hidden_state"
 subjects = ["clears"]
-because = "The spec counts them only to bound them."
+because = "The spec counts them only for a claim."
 """
+COUNTED = SHELF + "\n    @invariant\n    def counted(self):\n        return self.clears >= 0\n"
 WRONG_CLEAR = STORE.replace("self.items = 0", "self.items = -1")
 KEEPS_ONE = STORE.replace("+= 1", "= 1")
 
@@ -218,6 +219,7 @@ def test_the_fixture_runs_the_campaign_also_without_a_manifest(quorate, monkeypa
     with pytest.raises(UnexpectedResult, match="in a larger instance with max_items=2"):
         conformed("shelf.py", **options)
     options["stages"] = ["transitions"]
+    write(Path(), "shelf.py", COUNTED)
     with pytest.raises(UnexpectedResult, match="were not compared"):
         conformed("shelf.py", **options)
     write(Path(), "pyproject.toml", ACCEPTED.replace("[[", "[[tool.quorate."))
@@ -254,7 +256,7 @@ def test_workers_that_disturb_each_other_cause_no_alarm(quorate, monkeypatch, st
 
 @pytest.mark.slow
 def test_every_form_says_what_was_tried(quorate):
-    put("many", "clearing", entry=ACCEPTED)
+    put("many", "clearing")
     ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
     assert quorate("report", "--out", "out.html", "--trials", 0).status == ran.status == 0
     assert "shelf  2 instances passed, code conforms: 10 transitions\n" in ran.out
@@ -268,7 +270,7 @@ def test_every_form_says_what_was_tried(quorate):
 
 @pytest.mark.slow
 def test_ci_names_the_stages_that_were_not_selected(quorate):
-    put("clearing", entry=ACCEPTED)
+    put("clearing")
     ran = quorate("ci", "--stages", "transitions,crashes")
     assert (ran.status, "(unrun_stage)" in ran.out) == (3, True)  # This adapter cannot crash.
     assert "stages that were not selected: larger, overlaps, guards;" in ran.out
@@ -498,7 +500,7 @@ def test_a_stage_that_has_tested_nothing_tries_one_run_or_says_so(
 def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch):
     lines = []
     monkeypatch.setattr(ProgressDisplay, "say", lambda _, text: lines.append(text))
-    put("clearing", "many", entry=ACCEPTED)
+    put("clearing", "many")
     assert quorate("ci", "--workers", 1).status == 0
     assert [one for one in lines if "shelf" in one][:3] == [
         "checking shelf/clearing, 0 of 2 instances done",
@@ -523,7 +525,7 @@ def test_the_progress_of_ci_has_the_stage_the_share_and_the_time_left(quorate, m
     patience = Deadline(100)
     monkeypatch.setattr(Turns, "tell", tell)
     monkeypatch.setattr(ProgressDisplay, "say", say)
-    put("clearing", entry=ACCEPTED)
+    put("clearing")
     assert quorate("ci", "--workers", 1).status == 0
     line = r"testing code against shelf, transitions: \d+% done, \d+ s to the time limit"
     assert re.fullmatch(line, Path("shown").read_text())
@@ -547,7 +549,7 @@ def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     ("store", "status"), [(STORE, 0), (WRONG_CLEAR, 1)], ids=["right", "wrong"]
 )
 def test_a_campaign_keeps_its_name_in_junit_wherever_it_ends(quorate, store, status):
-    put("many", "clearing", entry=ACCEPTED, store=store)
+    put("many", "clearing", store=store)
     assert quorate("ci", "--workers", 1, "--junit", "out.xml").status == status
     assert 'classname="shelf.many" name="code (conform)"' in Path("out.xml").read_text()
 
@@ -583,6 +585,7 @@ def test_a_claim_that_fails_beyond_its_declared_limit_is_no_doubt(
 @pytest.mark.slow
 def test_a_hidden_variable_is_no_doubt_if_only_the_flaws_have_it(quorate):
     put("clearing")
+    write(Path(), "shelf.py", COUNTED)
     flaws = (
         "from shelf import *\nclass Flawed(Shelf):\n    lax: bool = flaw('x')\n    lost: int = 0\n"
     )
