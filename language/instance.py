@@ -39,14 +39,14 @@ from .ir.capacity import (
     has_built_strings,
     is_growable,
 )
-from .ir.nodes import Apply, Op, SpecIR, TrapKind
+from .ir.nodes import Apply, Op, Property, SpecIR, TrapKind
 from .ir.walk import find
 from .mistakes import require_no_mistakes, with_causes
 from .outline import SLOWER, SpecOutline, semantics_of
 from .reference import ReferenceSemantics
 from .roles.table import Role, SpecRoles
 from .schema.shape import SpecSchema, flaws_of, shape_of
-from .semantics import ObservableSemantics, Semantics
+from .semantics import SAFETY, ObservableSemantics, Semantics
 from .spec import Spec, inferred_hint, sizes
 from .string_survey import LONGEST, new_strings, rearranged
 from .syntax.source import SourceCache
@@ -130,6 +130,11 @@ class Instance:
     def compiled(self) -> bool:
         """False if the spec runs under CPython, and `ir` is only its outline."""
         return not isinstance(self.ir, SpecOutline)
+
+    def safety_claims(self, names: Collection[str] | None) -> tuple[Property, ...]:
+        """The invariants and step properties with these names; with None, all of them."""
+        safety = (claim for claim in self.ir.properties if claim.kind in SAFETY)
+        return tuple(claim for claim in safety if names is None or claim.name in names)
 
     @property
     def interpreter(self) -> str:

@@ -213,7 +213,7 @@ def judge_log(
 
 def _unjudged_claims(instance: Instance, claims: Sequence[str] | None) -> Iterator[Omission]:
     """The claims that the instance leaves out, and those that are not about states or steps."""
-    judged = {claim.name for claim in validation.judged_claims(instance, claims)}
+    judged = {claim.name for claim in instance.safety_claims(claims)}
     finite = [claim.name for claim in instance.ir.properties if not claim.kind.of_runs]
     names = [*finite, *(refinement.name for refinement in instance.ir.refinements)]
     if left := ", ".join(name for name in names if name not in judged):

@@ -10,7 +10,7 @@ from .log import LogEvent, read_events, read_log, survey
 from .moves import ValidationLimits
 from .order import EventOrder
 from .reasons import EventMismatch, shown_state
-from .validator import Validation, Verdict, judged_claims, validate
+from .validator import Validation, Verdict, validate
 
 __all__ = [
     "LogEvent",
@@ -19,7 +19,6 @@ __all__ = [
     "EventMismatch",
     "Validation",
     "Verdict",
-    "judged_claims",
     "log_lines",
     "read_events",
     "read_log",

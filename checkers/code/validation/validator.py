@@ -16,7 +16,6 @@ from quorate.language.ir.nodes import Action, Property
 from quorate.language.ir.types import cardinality
 from quorate.language.ir.walk import state_read
 from quorate.language.retries import growing as with_more_capacity
-from quorate.language.semantics import SAFETY
 from quorate.language.values.core import State
 from quorate.language.values.domains import values_of
 from quorate.language.values.universe import Universe
@@ -132,7 +131,7 @@ def validate(
         parts.setdefault(event.run, []).append(event)
     used = chosen(events, order)
     deadline = Deadline(limits.seconds)
-    kept = judged_claims(instance, claims)
+    kept = instance.safety_claims(claims)
     passed = 0
     unverified: set[str] = set()
     for part in parts.values():
@@ -151,12 +150,6 @@ def validate(
     found = replace(found, guessed_roles=tuple(guesses))
     unread = tuple(dict.fromkeys(key for event in events for key in event.unread))
     return replace(found, events=len(events), passed=passed, untold=untold, unread=unread)
-
-
-def judged_claims(instance: Instance, names: Collection[str] | None) -> tuple[Property, ...]:
-    """The claims that a log can break, among some or all."""
-    safety = (claim for claim in instance.ir.properties if claim.kind in SAFETY)
-    return tuple(claim for claim in safety if names is None or claim.name in names)
 
 
 @dataclass(frozen=True)
@@ -201,7 +194,7 @@ class _RunValidator:
 
     def _heeding(self, names: frozenset[str]) -> tuple[Validation, LogClaims]:
         """An attempt without the shortcuts that may leave out the only run that keeps a claim."""
-        found, claims = replace(self, heeded=judged_claims(self.instance, names))._attempt()
+        found, claims = replace(self, heeded=self.instance.safety_claims(names))._attempt()
         if found.verdict is Verdict.VALID or claims.refusing <= names:
             return found, claims
         return self._heeding(names | claims.refusing)

@@ -49,7 +49,7 @@ from .fixed_sizes import fixed_parameter, is_full, rests_on_loss
 from .keys.search import FEW_KEYS, KeyTester
 from .shrinking import FailureShrinker, followed, smallest_spec_failure
 from .sizes import GROWTHS, InstanceSizes, Parameters, Size
-from .steppers import InterpretedStepper, NativeStepper, Stepper, claims_of
+from .steppers import InterpretedStepper, NativeStepper, Stepper
 
 RUNS = 360
 """The default number of runs, for code in this process and a compiled spec."""
@@ -515,7 +515,7 @@ class _Search:
         self, instance: Instance, size: Size, plans: Sequence[RunPlan]
     ) -> tuple[list[SpecRun], SpecRun | None]:
         length = size.length // (3 if _is_steered(instance, self.code.adapter) else 1)
-        claims = claims_of(instance, self.properties)
+        claims = instance.safety_claims(self.properties)
         stepper: Stepper = InterpretedStepper(instance, claims)
         candidates = 1
         if self.sizes.example.compiled and length * len(plans) >= _WORTH_COMPILING:

@@ -24,7 +24,7 @@ from quorate.traces.spec_run import SpecRun
 from ...stages import shrinking
 from .driving import CodeUnderTest, RunFailure, symptom
 from .sizes import InstanceSizes, Size
-from .steppers import InterpretedStepper, Move, SpecFailed, claims_of
+from .steppers import InterpretedStepper, Move, SpecFailed
 
 _IMITATIONS = 6  # runs with the same actions that are tried in a smaller instance
 
@@ -111,7 +111,7 @@ def smallest_spec_failure(
     """Lower the parameters for as long as the spec fails in a run, or one step after it."""
 
     def judge(instance: Instance) -> None:
-        stepper = InterpretedStepper(instance, claims_of(instance, properties))
+        stepper = InterpretedStepper(instance, instance.safety_claims(properties))
         for last in _followed(stepper, run, None).states[-1:]:
             for action in range(len(stepper.actions)):
                 for move in stepper.moves(last, action):

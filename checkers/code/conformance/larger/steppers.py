@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import replace
 from functools import cache, lru_cache
 from operator import ne
@@ -66,13 +66,6 @@ class Stepper(Protocol):
 
     def label(self, state: Any, move: Move) -> Label:
         """The label of a step."""
-
-
-def claims_of(instance: Instance, names: Collection[str] | None) -> tuple[Property, ...]:
-    """The invariants and step properties with these names; with None, all of them."""
-    kinds = PropertyKind.ALWAYS, PropertyKind.STEP
-    found = (claim for claim in instance.ir.properties if claim.kind in kinds)
-    return tuple(claim for claim in found if names is None or claim.name in names)
 
 
 class InterpretedStepper:

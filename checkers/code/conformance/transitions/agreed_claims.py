@@ -21,7 +21,6 @@ from quorate.language.values.labels import Trapped
 from quorate.support.omissions import Omission
 
 from ...judge.claims import broken_claim_doubt
-from ..larger.steppers import claims_of
 from .search import TransitionTester
 
 _REMEDY = "repair the spec and the code; `quorate check` shows the run"
@@ -36,7 +35,7 @@ def broken_in_agreement(
         if tester.instance.flaws or not tester.done.covered.any():
             continue
         evaluate = AutoCapacityEvaluator(tester.instance, tester.instance)
-        for claim in claims_of(tester.instance, names):
+        for claim in tester.instance.safety_claims(names):
             if claim.name not in broken and evaluate(partial(_is_broken, tester, claim)):
                 broken[claim.name] = None
     for name in broken:

@@ -12,7 +12,6 @@ import pytest
 from quorate.checkers.code.validation import (
     ValidationLimits,
     Verdict,
-    judged_claims,
     read_log,
     search,
     validate,
@@ -77,7 +76,7 @@ def judged_with_claims(seed: int, monkeypatch: pytest.MonkeyPatch) -> str:
     """Compare the verdict on a log with the twin's, for one claim or all. Say which it is."""
     random = Random(seed)
     instance = Instance.from_ir(random_spec(seed))
-    names = [claim.name for claim in judged_claims(instance, None)]
+    names = [claim.name for claim in instance.safety_claims(None)]
     if not names or not initial(instance):
         return "none"
     claims = random.choice((names, [random.choice(names)], [random.choice(names)]))
