@@ -86,6 +86,7 @@ def test_a_trial_names_the_claims_that_it_leaves_out() -> None:
     assert premise.told.endswith("nothing breaks. That instance does not check Safe.")
 
 
+@pytest.mark.slow
 def test_what_a_constraint_hides_is_not_said_to_be_absent() -> None:
     result = stairs(f"{CAREFUL} CONSTRAINT Low", trials=600)
     assert design(result).premises[0].told.endswith("nothing breaks inside the constraint.")

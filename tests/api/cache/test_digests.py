@@ -95,6 +95,7 @@ def test_the_models_of_the_suite_have_one() -> None:
     assert len(set(found.values())) == len(models)
 
 
+@pytest.mark.slow
 def test_an_object_counts_by_its_attributes_unless_it_has_slots(
     tmp_path: Path, monkeypatch
 ) -> None:

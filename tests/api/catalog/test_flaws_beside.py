@@ -77,6 +77,7 @@ def project(folder=".", old="", new=""):
         write(Path(folder), name, text.replace(old, new))
 
 
+@pytest.mark.slow
 def test_flaws_work_alone_combined_and_below_a_layer(quorate):
     project()
     assert "3 distinct" in quorate("check", "counter").out

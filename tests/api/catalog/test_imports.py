@@ -137,6 +137,7 @@ def test_the_caller_does_not_get_the_modules_of_another_project():
         api.check(import_module("tally").Tally)
 
 
+@pytest.mark.slow
 def test_a_name_in_the_outdated_module_of_a_given_class_is_refused():
     write("tally.py", SPEC + ADAPTER)
     spec = import_module("tally").Tally

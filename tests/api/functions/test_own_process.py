@@ -123,6 +123,7 @@ def test_exit_functions_run_in_the_process_that_has_registered_them(tmp_path):
     assert os.path.isdir("cleaned")
 
 
+@pytest.mark.slow
 def test_code_that_cannot_be_imported_twice_is_taken_from_the_caller_with_a_doubt(monkeypatch):
     monkeypatch.setattr(sys, "metrics", [], raising=False)
     write("adding.py", f"{RIGHT}import sys\nassert not sys.metrics\nsys.metrics.append(1)\n")

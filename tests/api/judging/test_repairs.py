@@ -160,6 +160,7 @@ def test_one_condition_can_be_an_assumption(quorate, trusted, evidence):
     assert replay(quorate, trace, "--fixed")[1] == evidence
 
 
+@pytest.mark.slow
 def test_the_trace_is_to_be_kept_and_the_fixture_agrees(quorate):
     trace = saved(quorate, GUARD)
     ran = quorate("replay", trace)

@@ -151,6 +151,7 @@ def test_a_review_raises_the_bound_of_a_constraint(quorate) -> None:
     assert finding["change"].startswith("last=")
 
 
+@pytest.mark.slow
 def test_a_review_names_the_number_in_a_constraint(quorate) -> None:
     ran = reviewed(quorate, constrained("2"))
     assert ran.status == 0

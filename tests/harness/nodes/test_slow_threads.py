@@ -60,6 +60,7 @@ def reactions_to_a_slow_request(cluster):
     yield reaction
 
 
+@pytest.mark.slow
 def test_a_thread_is_held_as_it_starts_wakes_and_syncs():
     with driven(Journal) as cluster:
         states = [reaction.state for reaction in reactions_to_a_slow_request(cluster)]

@@ -99,6 +99,7 @@ def test_the_state_at_a_write_is_read_with_the_clock_of_the_run(tested):
     assert (reason(result), OmissionKind.UNJUDGED_FAULT in doubts(result)) == ("", False)
 
 
+@pytest.mark.slow
 def test_a_run_that_the_time_limit_ends_is_not_blamed_on_the_code(tested, monkeypatch):
     ending = AbortReason(AbortKind.OUT_OF_TIME, "it was still running")
 

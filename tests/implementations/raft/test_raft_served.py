@@ -90,6 +90,7 @@ def add(leader, new):
     assert new.name in change(leader, "POST", "/members", member)
 
 
+@pytest.mark.slow
 def test_a_member_that_has_founded_a_cluster_by_mistake_says_who_claims_it(tmp_path):
     joining = LocalCluster("raft", {"n2": None}, tmp_path, ["--set=join=true"])
     with LocalCluster("raft", {"n1": None}, tmp_path) as first, joining:

@@ -204,6 +204,7 @@ def test_writes_survive_a_restored_node_and_the_loss_of_their_other_holder(
         store.assert_whole(restored)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "index", "is_empty"),
     by_depth(
@@ -251,6 +252,7 @@ def test_a_node_rejoins_while_the_others_run(protocol, index, is_empty, tmp_path
         store.assert_whole(node)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "size"),
     by_depth([("zab", 2)], [(name, size) for name in LOGS for size in (2, 5)]),

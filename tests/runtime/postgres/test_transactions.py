@@ -172,6 +172,7 @@ def test_resolve_and_restarts_finish_a_crash(
     assert server.having(5) == []
 
 
+@pytest.mark.slow
 def test_an_older_copy_does_not_roll_back_a_vote_that_it_has_forgotten(server, quorate, tmp_path):
     with nodes_of("two-phase-commit", server, tmp_path) as nodes:
         restored, *peers = nodes

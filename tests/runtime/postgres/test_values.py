@@ -126,6 +126,7 @@ ARRAYS["json[]"] = ARRAYS["jsonb[]"] = st.lists(
 COLUMNS = VALUES | ARRAYS | {"document": DOCUMENTS, "mood": st.just('so "so"')}
 
 
+@pytest.mark.slow
 def test_every_common_type_goes_there_and_back(server, nodes):
     columns = ", ".join(f'"a {kind}" {kind}' for kind in COLUMNS)
     assert post(nodes, [f"CREATE TABLE every ({columns})"])[0] == 200

@@ -97,6 +97,7 @@ def test_ci_replays_a_trace_that_cannot_be_saved():
     assert [one["engine"] for one in document["implementations"]] == ["conform", "replay"]
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_ci_finds_built_in_models_in_the_installation_of_the_worker():
     with project() as folder:

@@ -120,6 +120,7 @@ except UsageError as error:
 """
 
 
+@pytest.mark.slow
 @on_two_nodes
 def test_nested_use_shares_the_connection_and_lists_the_machines():
     with connect("local") as outer:

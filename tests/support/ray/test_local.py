@@ -79,6 +79,7 @@ def test_only_loopback_is_contacted_and_nothing_is_left(ending, tmp_path):
     assert attempts_to_leave() == 0
 
 
+@pytest.mark.slow
 @alone
 def test_an_interrupt_while_ray_starts_leaves_nothing():
     def interrupt(*_):

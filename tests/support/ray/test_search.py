@@ -70,6 +70,7 @@ def _compare(names, actors, killed):
     _instances(names, actors, killed=killed)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("actors", [1, *when_deep(2, 4)])
 def test_fast_instances(actors):
     names = fast_instances("batch/chain")

@@ -17,7 +17,6 @@ from quorate.api.running.smaller.modules import sizes_of
 from quorate.checkers.specs.explorer import SearchProgress
 from quorate.checkers.specs.explorer.jit import background
 from quorate.support.limits import Deadline
-from quorate.tests.depth import quick_cases
 
 ELECTION = Path(__file__).parent.parent / "reducing"
 
@@ -315,7 +314,7 @@ violates = "low"
 """
 
 
-@quick_cases("flaws0")
+@pytest.mark.slow
 @pytest.mark.parametrize("flaws", [[], ["--flaw", "jump"]])
 def test_a_trial_has_the_claims_of_its_command(quorate, explained, flaws):
     Path("counter.py").write_text(WITNESSED, encoding="utf-8")

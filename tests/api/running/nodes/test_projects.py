@@ -165,6 +165,7 @@ def test_the_fixtures_take_nodes(project, check_code, replay_corpus, tmp_path):
     assert replay_corpus(tmp_path, against=f"{glue}:Right") == 1
 
 
+@pytest.mark.slow
 def test_bisect_refuses_nodes_at_the_first_version(project, monkeypatch):
     extend_manifest(entry("Expires", 'package = "counts"'))
     monkeypatch.setattr("quorate.api.functions.bisect.versions", lambda _: ["1", "2", "3"])

@@ -187,6 +187,7 @@ def test_the_release_of_an_inner_savepoint_is_no_commit(quorate):
     assert ("before a commit" in said, "would undo them: post" in said) == (False, True), said
 
 
+@pytest.mark.slow
 def test_a_crash_rolls_back_what_the_step_would_have_rolled_back(quorate):
     text = BOOKS.replace("self.debit += 1", "").replace("self.credit += 1", "")
     Path("books.py").write_text(text.replace("CODE", awaiting(BEGIN, DEBIT, "db.rollback()")))

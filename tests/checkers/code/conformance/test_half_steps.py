@@ -200,6 +200,7 @@ def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, b
     assert (ran.status, named) == ((0, []) if late == "network" else (3, [late])), ran.out
 
 
+@pytest.mark.slow
 def test_a_lost_entry_of_an_outbox_fails_if_another_variable_is_the_network(quorate):
     Path("shop.py").write_text(SHOP.replace("LAST", repr(("outbox", False))))
     options = "--against", "shop.py:Counts", "--stages", "crashes", "--workers", 1

@@ -358,6 +358,7 @@ def test_a_message_that_another_order_never_sends_is_no_doubt(quorate, monkeypat
     assert (found["verdict"], "`install` after `push`" in subjects) == ("conforms", False)
 
 
+@pytest.mark.slow
 def test_steps_that_fail_even_in_turn_are_a_doubt_and_no_race(conform):
     found = conform("TrustsBefore", runs=10).json
     failing = {one["subject"] for one in found["doubts"] if one["kind"] == "sequential_failure"}

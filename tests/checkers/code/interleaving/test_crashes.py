@@ -103,6 +103,7 @@ def test_nobody_waits_for_a_thread_that_has_caught_the_death_of_its_host():
     assert_quiet(bank, lambda work: asyncio.run(node(work)), by_commit, True)
 
 
+@pytest.mark.slow
 def test_a_connection_that_outlives_its_crash_is_a_doubt_and_no_failure():
     def work(path, kept):
         kept[:] = kept or [sqlite3.connect(path)]

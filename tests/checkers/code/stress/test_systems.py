@@ -126,6 +126,7 @@ def test_without_the_mistake_nothing_is_found_and_all_stays_on_loopback(tmp_path
     assert "elsewhere" not in users
 
 
+@pytest.mark.slow
 def test_torn_writes_cost_a_correct_log_nothing():
     Path("log.py").write_text(LOG_STORE)
     Path("log.toml").write_text(LOG_TARGET)

@@ -86,6 +86,7 @@ def test_lost_appends_are_a_doubt_where_the_level_allows_stale_reads():
     assert not check_history(found.history, isolation="strict-serializable")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "message"),
     [

@@ -108,6 +108,7 @@ def delivery_for_node1(folder, field, guard, roles="", node="node2"):
     return result.status, [x for x in result.omissions if x.kind.name == "GUESSED_ROLE"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("guard", ["True", "eval('True')"], ids=["compiled", "not compiled"])
 def test_a_receiver_of_another_name_is_doubted_until_it_is_declared(guard, tmp_path):
     status, (doubt,) = delivery_for_node1(tmp_path, "whom", guard)

@@ -63,6 +63,7 @@ class Adapter:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [signal.SIGKILL, *when_deep(signal.SIGINT, signal.SIGTERM, 0)])
 @pytest.mark.parametrize("is_named", [True, *when_deep(False)])
 @pytest.mark.usefixtures("redis_server")

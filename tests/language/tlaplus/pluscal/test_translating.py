@@ -26,6 +26,7 @@ def names(path):
 
 
 # The counts are TLC's, on the translations of Java's translator.
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "claims", "states"),
     [("Braces", "INVARIANT Small", 1152), ("Words", "PROPERTY Termination", 23)],

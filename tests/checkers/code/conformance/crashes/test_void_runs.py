@@ -146,6 +146,7 @@ async def in_two_writes(self):
     self.disk["credit"] += 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("write", "doubts"), [(Clerk.write, []), (in_two_writes, ["book"])])
 def test_a_step_is_struck_although_no_crash_can_follow_it(write, doubts):
     result = passed(CrashesOnlyAtFirst, write=write)
