@@ -317,8 +317,11 @@ class ForkedWorker:
 
 def can_fork() -> bool:
     """True if a `BackgroundTask` would start at once."""
-    is_alone = threading.active_count() == 1
-    return is_alone and not (fork_obstacle() or multiprocessing.current_process().daemon)
+    return not (_other_threads() or fork_obstacle() or multiprocessing.current_process().daemon)
+
+
+def _other_threads() -> set[threading.Thread]:
+    return set(threading.enumerate()) - {threading.current_thread()}
 
 
 def running_tasks() -> int:

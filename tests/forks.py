@@ -18,6 +18,8 @@ import weakref
 
 import pytest
 
+from quorate.support import processes
+
 _PYTHON = os.path.dirname(threading.__file__), "<frozen "
 _PACKAGES = sysconfig.get_path("purelib")
 _CHECKED = "benchmarks", "implementations", "integrations", "models", "tests"
@@ -27,6 +29,7 @@ _made: list[weakref.ref[threading.Thread]] = []
 _log = tempfile.TemporaryFile("a+b", buffering=0)  # noqa: SIM115 - forks write to it too
 atexit.register(_log.close)
 _init = threading.Thread.__init__
+_other_threads = processes._other_threads
 
 
 def _is_ours(frame):
@@ -82,7 +85,11 @@ def threads_are_noted():
 
 @pytest.fixture(autouse=True)
 def no_fork_beside_our_threads():
+    """A thread that an earlier test has left in a call must not keep this one from forking."""
+    left = _other_threads()
+    processes._other_threads = lambda: _other_threads() - left
     yield
+    processes._other_threads = _other_threads
     _made.clear()
     if found := unsafe_forks():
         pytest.fail(found, pytrace=False)

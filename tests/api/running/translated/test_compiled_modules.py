@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import os
-import threading
 import time
 from dataclasses import replace
 from unittest import mock
@@ -199,7 +198,6 @@ def test_the_opinion_on_wider_types_runs_beside_their_search(is_large, tmp_path,
     searched = []
     begin = search.BackgroundComparison
     run = ExplorationAttempt.run
-    others = set(threading.enumerate())
 
     def compare(compiled, *arguments):
         compared.append(compiled.ir)
@@ -211,9 +209,6 @@ def test_the_opinion_on_wider_types_runs_beside_their_search(is_large, tmp_path,
 
     monkeypatch.setattr(search, "BackgroundComparison", compare)
     monkeypatch.setattr(ExplorationAttempt, "run", run_beside)
-    monkeypatch.setattr(
-        threading, "active_count", lambda: 1 + len(set(threading.enumerate()) - others)
-    )
     result = checked(queue(tmp_path, most=12), workers=2, confirm="all")
     assert result.compilation.second_opinion.whole
     assert len(searched) > 1

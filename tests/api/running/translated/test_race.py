@@ -3,7 +3,6 @@
 import os
 import signal
 import sys
-import threading
 from dataclasses import replace
 
 import psutil
@@ -285,7 +284,7 @@ def test_the_time_limit_ends_only_the_opinion_in_a_program_with_threads(monkeypa
     def compare(*_):
         spin()
 
-    monkeypatch.setattr(threading, "active_count", lambda: 2)
+    monkeypatch.setattr("quorate.support.processes._other_threads", lambda: {"a thread"})
     monkeypatch.setattr(CrossCheck, "searched", compare)
     result = checked("two-phase-commit", time_limit=600, confirm=1)
     assert (result.verdict, result.compilation.second_opinion.obstacle) == (Verdict.HOLDS, TOO_LATE)
