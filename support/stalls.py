@@ -19,7 +19,6 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from multiprocessing.connection import wait
-from typing import NoReturn
 
 from .limits import LimitReached
 from .system import register_at_fork, shared_memory
@@ -192,11 +191,13 @@ def exit_despite_threads(status: int) -> None:
 
     At its exit Python joins all threads that are no daemons, and those of executors in any case.
     """
+    owner = os.getpid()
 
-    def leave() -> NoReturn:
-        atexit._run_exitfuncs()
-        flush_streams()
-        os._exit(status)
+    def leave() -> None:
+        if os.getpid() == owner:  # A later fork would clean up what its parent still uses.
+            atexit._run_exitfuncs()
+            flush_streams()
+            os._exit(status)
 
     if _skips_shutdown:  # The last function to be registered runs first, before any is joined.
         vars(threading)["_register_atexit"](leave)
