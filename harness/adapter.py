@@ -17,8 +17,8 @@ scheduled campaign, and the spec has explained what they did.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Collection, Iterable, Mapping
-from contextlib import AbstractContextManager
+from collections.abc import Awaitable, Collection, Iterable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from enum import Enum
 from typing import Any, Protocol, runtime_checkable
@@ -301,7 +301,7 @@ class ConcurrentAdapter(Protocol, metaclass=_DuckTyped):
 
     @property
     def concurrent(self) -> bool:
-        """True if two steps of the same node may overlap. By default a node takes one at a time."""
+        """True if two steps of one node may overlap. Without it, such a race is only a doubt."""
 
 
 @runtime_checkable
@@ -313,9 +313,29 @@ class ThreadedAdapter(Protocol, metaclass=_DuckTyped):
         """True to run each step in a thread, and to switch between threads inside steps."""
 
 
+def concurrency(adapter: object) -> bool | None:
+    """The adapter's `concurrent`; None if it does not say."""
+    return bool(adapter.concurrent) if isinstance(adapter, ConcurrentAdapter) else None
+
+
 def is_threaded(adapter: object) -> bool:
-    """True for an adapter with `threaded = True`."""
-    return isinstance(adapter, ThreadedAdapter) and bool(adapter.threaded)
+    """True for an adapter with `threaded = True`, or one that is assumed to have it."""
+    return bool(adapter.threaded) if isinstance(adapter, ThreadedAdapter) else _assumes_threads
+
+
+@contextmanager
+def assuming_threads(*, is_on: bool = True) -> Iterator[None]:
+    """Within a block, and in its forks, take an adapter without `threaded` to have it."""
+    global _assumes_threads
+    outer = _assumes_threads
+    _assumes_threads = outer or is_on
+    try:
+        yield
+    finally:
+        _assumes_threads = outer
+
+
+_assumes_threads = False
 
 
 @runtime_checkable

@@ -12,7 +12,7 @@ from .omissions import Omission, OmissionClass, OmissionKind, Variant
 Evidence = TypeVar("Evidence", covariant=True)
 
 TIME_KINDS = frozenset({OmissionKind.UNFINISHED_WORK, OmissionKind.CUT_RUNS})
-"""The doubts that depend on the machine's speed, and so never stop a pass."""
+"""The doubts that come of a time limit. They explain what more runs might have reached."""
 _UNREACHED_KINDS = frozenset(
     {
         OmissionKind.UNCRASHED_HOST,
@@ -54,9 +54,10 @@ def needs_more_runs(omission: Omission) -> bool:
 
 def stopping_doubts(omissions: Sequence[Omission], *, is_gate: bool) -> tuple[Omission, ...]:
     """The doubts that keep one result from passing."""
-    timeless = [one for one in omissions if one.kind not in TIME_KINDS]
-    is_late = len(timeless) < len(omissions)
-    unexcused = (one for one in timeless if not (is_late and needs_more_runs(one)))
+    is_late = any(one.kind in TIME_KINDS for one in omissions)
+    # The time of `interleave` is its amount of work, so its end cuts off nothing.
+    asked = (one for one in omissions if one.kind is not OmissionKind.CUT_RUNS)
+    unexcused = (one for one in asked if not (is_late and needs_more_runs(one)))
     doubts = (one for one in unexcused if one.is_doubt and not one.accepted)
     return tuple(doubt for doubt in doubts if is_gate or doubt.class_ is not OmissionClass.HIDDEN)
 

@@ -139,6 +139,7 @@ class StepOverlap:
     5. The moments are the step's awaits, or else the points of a `resource`, such as `files`.
     6. Unless `second_key` is 0, a second key has come the same way. The lane with that number,
        counted from 1, is that key's, if there is one.
+    7. With `threaded`, threads were switched, although the adapter does not ask for that.
     """
 
     start: int
@@ -151,6 +152,7 @@ class StepOverlap:
     messages: tuple[str, ...] = ()
     resource: str = ""
     second_key: int = 0
+    threaded: bool = False
 
 
 @dataclass(frozen=True)

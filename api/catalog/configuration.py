@@ -41,7 +41,7 @@ class CiConfiguration:
     total_time: int = 0
     max_states: int | None = None
     trace_dir: str = str(DEFAULT_TRACE_DIR)
-    code_time: int = 60
+    code_time: int = 0
     stages: tuple[str, ...] | None = None
     seed: int = 0
     fail_fast: bool = False

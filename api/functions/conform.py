@@ -160,8 +160,8 @@ def conform(
 ) -> Result[ConformanceReport | NodeReport]:
     """Test an implementation against a spec, as `quorate conform` does.
 
-    A campaign that chooses its own instances has default limits, of which the time is the
-    project's `code_time`. `time_limit=math.inf` lifts them.
+    A campaign that chooses its own instances has a limit on states, and the project's
+    `code_time`, if that sets one. `time_limit=math.inf` lifts both.
     For free nodes, also if they are given by name, the evidence is a `NodeReport`.
     """
     is_unlimited = time_limit == math.inf

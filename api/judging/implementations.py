@@ -243,7 +243,7 @@ def _of_nodes(
     judge = NodeJudge(_judged(case), model, case.code, system)
     with closing(system):
         if case.trace is not None:
-            seconds = limits.time_limit or conform.SECONDS
+            seconds = limits.time_limit
             return judge.replay(case.trace, _said(case.entry, case.code), seconds, trace_dir)
         return judge.campaign(case.request(limits), trace_dir)
 

@@ -42,7 +42,7 @@ class NodeJudge:
         return replace(found, instance=code.instance or "nodes", unsaved=report.unsaved)
 
     def replay(
-        self, trace: Path | ItfDocument, said: str | None, seconds: float, trace_dir: Path
+        self, trace: Path | ItfDocument, said: str | None, seconds: float | None, trace_dir: Path
     ) -> JobResult:
         """Steer along an instance's counterexample, whose outcome the manifest may have `said`."""
         code = self.code

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import shlex
 import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
@@ -76,9 +77,8 @@ if TYPE_CHECKING:
 ENGINE = "conform"
 EDGES = "edges"
 """The default of `--cover`."""
-SECONDS = 60.0
 STATES = 100_000
-"""Default limits if no instance is named, as in `quorate ci`."""
+"""The default limit if no instance is named, as in `quorate ci`."""
 STEP_LIMIT = 10.0
 """Timeout in seconds for an adapter call, and for a session to become quiet."""
 _SAVED = 8  # failures that run before a campaign
@@ -89,8 +89,7 @@ _SMALL_PASS = replace(
     own_remedy="leave out --quick",
 )
 _HIGHER_OPTION = "give a higher --time-limit, or a higher `time_limit` in Python"
-_HIGHER_SETTING = "raise `code_time` in [tool.quorate], now {}"
-_ANY_LIMIT = "give a high {}: without one, each search gets two minutes"
+_HIGHER_SETTING = "remove `code_time` from [tool.quorate], or raise it from {}"
 
 
 @dataclass(frozen=True)
@@ -122,7 +121,7 @@ class ConformRequest:
     quick: bool = False
     """True for the small pass alone."""
     soak: bool = False
-    """True to go on with fresh runs until the time limit."""
+    """True to go on with fresh runs: until the time limit, or for a few seeds."""
     cache: bool = True
     """False to draw the runs of the spec anew."""
     clock: Deadline | None = field(default=None, compare=False, repr=False)
@@ -141,8 +140,7 @@ class ConformRequest:
     @property
     def run_options(self) -> list[str]:
         """The options of the command that change which runs are taken."""
-        seconds = self.seconds(None)
-        limit = seconds and f"{seconds:g}"
+        limit = self.seconds and f"{self.seconds:g}"
         words = option_words(
             runs=self.runs, time_limit=limit, schedules=self.schedules, seed=self.seed
         )
@@ -161,42 +159,37 @@ class ConformRequest:
     @property
     def limits(self) -> tuple[int | None, float | None]:
         """The effective limits in states and seconds."""
-        if self.by_itself and self.max_states is None and self.time_limit is None:
-            return STATES, self.seconds(SECONDS)
-        return self.max_states, self.seconds(None)
+        is_default = self.by_itself and self.max_states is None and self.time_limit is None
+        return STATES if is_default else self.max_states, self.seconds
 
-    def seconds(self, default: float | None) -> float | None:
-        """The time for the campaign: the caller's, or else the project's, or else the default."""
-        if self.time_limit is not None:
-            return self.time_limit
-        return default if self.code_time is None else self.code_time or None
+    @property
+    def seconds(self) -> float | None:
+        """The limit for the campaign: the caller's, or else the project's, if either has one."""
+        return self.code_time or None if self.time_limit is None else self.time_limit
 
     def validate(self) -> None:
         """Raise UsageError for options that contradict each other."""
         if self.quick and self.soak:
             raise UsageError("--quick ends a campaign early and --soak prolongs it: give only one")
-        if self.soak and self.seconds(SECONDS if self.by_itself else None) is None:
-            raise UsageError("--soak needs an end: give --time-limit, or set `code_time`")
 
     def in_project(self, model: Model) -> ConformRequest:
         """The request with the `code_time` of a model's project. Raises ManifestError."""
         return self if self.time_limit else replace(self, code_time=code_time_of(model))
 
-    def advised(self, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+    def advised(self, omissions: Iterable[Omission], needed: float = 0) -> tuple[Omission, ...]:
         """The omissions, of which those about time name the setting that has applied.
 
-        Those that the small pass alone explains are no doubts then.
+        `needed` is a guess at the seconds for all the work. Those that the small pass alone
+        explains are no doubts.
         """
         if self.quick:
             explained = (replace(x, is_doubt=False) if _needs_runs(x) else x for x in omissions)
             omissions = _SMALL_PASS, *explained
-        _, seconds = self.limits
-        if self.time_limit is not None:
-            remedy = _HIGHER_OPTION
-        elif seconds is None:
-            remedy = _ANY_LIMIT.format("--time-limit" if self.code_time is None else "`code_time`")
-        else:
-            remedy = _HIGHER_SETTING.format(counted(seconds, "second"))
+        remedy = _HIGHER_OPTION
+        if self.time_limit is None and self.code_time:
+            remedy = _HIGHER_SETTING.format(counted(self.code_time, "second"))
+        if needed:
+            remedy += f"; all the work needs about {counted(_rounded_up(needed), 'second')}"
         return tuple(
             replace(omission, own_remedy=remedy)
             if omission.kind is OmissionKind.UNFINISHED_WORK
@@ -237,7 +230,8 @@ class ConformanceReport:
     @cached_property
     def omissions(self) -> tuple[Omission, ...]:
         """The omissions. None can turn a divergence, but for those about the spec."""
-        own = self.asked.advised(self.result.omissions(beyond=self.asked.beyond))
+        every = self.result.omissions(beyond=self.asked.beyond)
+        own = self.asked.advised(every, self.result.seconds_needed)
         own = tuple(_excused(own, self.model, self.instance))
         for small in self.chosen:
             own += tuple(untried_in(small.explored.graph.instance))
@@ -442,6 +436,12 @@ def run(
     return report, problem
 
 
+def _rounded_up(seconds: float) -> int:
+    """A guess has only one digit, or two if the first is 1."""
+    step: int = 10 ** max(int(math.log10(max(seconds, 2) / 2)), 0)
+    return math.ceil(seconds / step) * step
+
+
 def _needs_runs(omission: Omission) -> bool:
     """True for a part or a fault that a small pass may miss, and the runs after it reach."""
     is_unreached = omission.kind in _UNREACHED or omission.variant is Variant.UNSTRUCK_FAULT
@@ -522,6 +522,7 @@ def _campaign(
         fail_fast=asked.fail_fast,
         quick=asked.quick,
         soak=asked.soak,
+        may_sample=asked.listed and asked.cover is None,
     )
     family = _family(model, chosen)
     if asked.cache:

@@ -320,14 +320,14 @@ def _repeated(
     from quorate.checkers.code.conformance.larger.keys.search import replayed
     from quorate.checkers.code.conformance.programs.findings import repeated_in
     from quorate.checkers.code.conformance.programs.runs import ProgramSubjects
-    from quorate.checkers.code.conformance.saved_cases import tester_of
+    from quorate.checkers.code.conformance.saved_cases import repeated_case
     from quorate.checkers.code.interleaving.result import SavedSchedule
     from quorate.harness.programs import Program
 
     if (overlap := loaded.trace.meta.overlap) is None:
         return replayed(loaded.trace, loaded.instance, adapter, flaws)
     if adapter.control is Control.SCHEDULED:
-        repeated = tester_of(loaded.trace, loaded.instance, adapter, flaws).repeated
+        repeated = partial(repeated_case, loaded.instance, adapter, flaws)
     elif isinstance(adapter, Program):
         repeated = partial(repeated_in, ProgramSubjects.of(loaded.instance, adapter, flaws=flaws))
     else:

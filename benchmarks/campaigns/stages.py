@@ -8,14 +8,13 @@ import mmap
 import os
 import time
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field
 from typing import Any
 from unittest.mock import patch
 
-from quorate.checkers.code.conformance.campaign_work import Turn
-from quorate.checkers.code.conformance.turns import Task, Turns
+from quorate.checkers.code.conformance.tasks import Task, Tasks
 from quorate.checkers.code.stages import CampaignStage
 from quorate.harness.adapter import LayeredAdapter
 from quorate.harness.event_loop.sessions import SessionDriver
@@ -54,17 +53,17 @@ def metering() -> Iterator[StageCosts]:
     """Measure the campaigns of this process. They must have one worker."""
     costs = StageCosts()
     applied = memoryview(mmap.mmap(-1, 8)).cast("q")  # Forks count too.
-    real_take = Turns.take
+    real_take = Tasks._take
     real_start = SessionDriver.start
     real_call = SessionDriver.call
     stage = None
 
-    def take(turns: Turns, task: Task, turn: Turn) -> None:
+    def take(tasks: Tasks, task: Task, run: Callable[[], None]) -> None:
         nonlocal stage
         stage = task.part.work.stage
         applied[0] = 0
         began = processor_seconds()
-        real_take(turns, task, turn)
+        real_take(tasks, task, run)
         costs.seconds[stage] = costs.seconds.get(stage, 0) + processor_seconds() - began
         costs.steps[stage] += applied[0]
 
@@ -80,7 +79,7 @@ def metering() -> Iterator[StageCosts]:
             costs.sessions[driver].calls.append((method, args))
         return real_call(driver, method, *args)
 
-    with patch.object(Turns, "take", take), patch.multiple(SessionDriver, start=start, call=call):
+    with patch.object(Tasks, "_take", take), patch.multiple(SessionDriver, start=start, call=call):
         yield costs
 
 

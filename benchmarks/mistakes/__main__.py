@@ -29,7 +29,6 @@ from .planting import (
     PROJECTS,
     changed_lines,
     known_misses,
-    lift_time_limit,
     planted,
     projects_in,
 )
@@ -45,12 +44,11 @@ class Score(NamedTuple):
 
 
 class Setup(NamedTuple):
-    """The way to run: without a time limit if it `is_patient`, and with further `options` of `ci`.
+    """The way to run: with further `options` of `ci`.
 
     `expects_misses` holds the results to the list of known misses.
     """
 
-    is_patient: bool
     expects_misses: bool = False
     options: Sequence[str] = ()
 
@@ -60,13 +58,10 @@ def _ci(
 ) -> tuple[int, list[Any], float]:
     """The exit status, the results for implementations, and the seconds."""
     quorate = str(Path(sys.executable).with_name("quorate"))
-    # Without a time limit, the speed of the disk changes no result, and its syncs only cost time.
-    with programs.scratch_folder(parent=memory_folder() if setup.is_patient else None) as folder:
+    # The speed of the disk changes no result, and its syncs only cost time.
+    with programs.scratch_folder(parent=memory_folder()) as folder:
         copy = planted(project, mistake, folder)
-        environment = dict(os.environ)
-        if setup.is_patient:
-            lift_time_limit(copy)
-            environment["TMPDIR"] = str(folder)
+        environment = {**os.environ, "TMPDIR": str(folder)}
         command = [quorate, "ci", "--no-cache", "--json", "-", *options, *setup.options]
         ran, elapsed = timed(partial(programs.run, command, cwd=copy, env=environment))
     results = json.loads(ran.stdout or "{}").get("implementations", [])
@@ -139,7 +134,7 @@ def _right_code(project: Path, seeds: int, setup: Setup) -> bool:
 
 
 def _small_pass(projects: Sequence[Path], setup: Setup) -> None:
-    """A whole campaign begins with the small pass, so it runs only on what that has missed."""
+    """The whole campaign runs only on the mistakes that the small pass has missed."""
     quick = setup._replace(options=(*setup.options, "--quick"))
     shares = []
     found = 0
@@ -164,12 +159,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("folders", nargs="*", type=Path, help="projects, or folders of projects")
     parser.add_argument("--only", default="*", help="a pattern for the names of mistakes")
     parser.add_argument("--seeds", type=int, default=0, help="run the right code with so many")
-    parser.add_argument("--patient", action="store_true", help="no time limit, for a busy machine")
     parser.add_argument("--kind", default="", help="only the mistakes of this kind")
     parser.add_argument("--expect-misses", action="store_true", help="those of missed.txt")
     parser.add_argument("--small-pass", action="store_true", help="beside the whole campaign")
     given, options = parser.parse_known_args(arguments)
-    setup = Setup(is_patient=given.patient, options=options, expects_misses=given.expect_misses)
+    setup = Setup(options=options, expects_misses=given.expect_misses)
     folders = [folder.resolve() for folder in given.folders or [EXAMPLES, PROJECTS]]
     projects = projects_in(folders)
     if not projects:

@@ -51,13 +51,6 @@ def apply_patch(patch: Path, folder: Path) -> None:
         raise ValueError(f"{patch.name} does not fit {folder.name}: {ran.stdout}{ran.stderr}")
 
 
-def lift_time_limit(copy: Path) -> None:
-    """Let the campaigns of a project do all their work, however busy the machine is."""
-    file = copy / "pyproject.toml"
-    text = re.sub(r"(?m)^code_time *=.*\n", "", file.read_text(encoding="utf-8"))
-    file.write_text(text.replace("[tool.quorate]", "[tool.quorate]\ncode_time = 900"), "utf-8")
-
-
 def changed_lines(patch: str) -> set[tuple[str, int]]:
     """The lines that a patch adds or changes. If it only deletes, those beside the gaps."""
     added = set()

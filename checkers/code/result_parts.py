@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
+from quorate.support.plurals import counted
 from quorate.traces.trace import Setting
 
 
@@ -100,6 +101,20 @@ class StateComparison:
     """The actions that answered before their work was done."""
 
 
+@dataclass(frozen=True)
+class PlannedCases:
+    """The cases of a plan."""
+
+    done: int = 0
+    """The number of those that have run."""
+    planned: int = 0
+    """The number of all."""
+
+    def words(self, noun: str, plural: str) -> str:
+        """An addition to a count of runs; empty without a plan."""
+        return f" ({self.done:,} of {counted(self.planned, noun, plural)})" if self.planned else ""
+
+
 @dataclass(frozen=True, kw_only=True)
 class FaultCoverage:
     """The faults that were injected inside steps."""
@@ -114,3 +129,5 @@ class FaultCoverage:
     """The number of requests that were cancelled at an await."""
     lost_answers: int = 0
     """The number of commits whose acknowledgement was lost."""
+    cases: PlannedCases = field(default_factory=PlannedCases)
+    """The kinds of step with each fault that can strike them."""

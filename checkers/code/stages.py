@@ -12,12 +12,16 @@ from quorate.support.limits import Deadline
 from quorate.support.plurals import counted
 from quorate.support.suggestions import brief, unknown
 
-CRASHES = 1200
-"""The default number of crashes, roughly: a step is chosen for each three."""
-SCHEDULES = 1000
-"""The default number of runs with overlapping steps."""
+STEPS = 40_000
+"""The default number of steps for the transitions, if the code keeps its state in memory."""
+CRASHES = 400
+"""The default number of crashes beyond those of the plan."""
+SCHEDULES = 600
+"""The default number of runs with overlapping steps, beyond those of the plan."""
 GUARD_STEPS = 15_000
 """The default number of steps in which guards are tested."""
+SOAK_SEEDS = 3
+"""The further seeds of a soak that has no time limit."""
 
 
 class CampaignStage(Enum):
@@ -45,18 +49,15 @@ def stages_named(names: str | Iterable[str]) -> tuple[CampaignStage, ...]:
     return tuple(one for one in CampaignStage if one.value in given)
 
 
-def progress_line(stage: str, share: float, deadline: Deadline, detail: str = "") -> str:
-    """The status of a campaign. It is as far as the `share` of its work, or of its time.
-
-    It promises no end, since a campaign may run past its limit.
-    """
-    left = "no time limit"
-    if deadline.seconds:
-        share = max(share, deadline.elapsed / deadline.seconds)
-        seconds = deadline.remaining
-        left = f"{seconds:.0f} s to the time limit" if seconds > 0 else "past the time limit"
-    line = f"{stage}: {min(share, 0.99):.0%} done, {left}"
-    return f"{line}; {detail}" if detail else line
+def progress_line(stage: str, detail: str, deadline: Deadline) -> str:
+    """The status of a campaign. It promises no end, since a campaign may run past its limit."""
+    line = f"{stage}: {detail}" if detail else stage
+    if deadline.seconds is None:
+        return line
+    seconds = deadline.remaining
+    return line + (
+        f"; {seconds:.0f} s to the time limit" if seconds > 0 else "; past the time limit"
+    )
 
 
 def shrinking(steps: int) -> str:
@@ -77,6 +78,7 @@ class CampaignCounts:
     review_steps: int = 400_000
     """The steps of each search that `quorate review` makes with random runs."""
     guard_steps: int | None = None
+    steps: int | None = None
 
     def skips(self, stage: CampaignStage) -> bool:
         """True if the count of a stage is 0."""

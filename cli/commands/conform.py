@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 
 _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
 _COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
-_SCHEDULES_HELP = "Runs with overlapping steps, on the scheduled loop. Default: 1,000."
+_SCHEDULES_HELP = "Runs with overlapping steps. Default: those of the plan, and 600 more."
 _WORKERS_HELP = "Number of workers. Default: the cores for scheduled code and free nodes, else 1."
 _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
     (None, "instance control stage claims least_steps overlaps larger command evidence"),

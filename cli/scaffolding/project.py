@@ -165,15 +165,15 @@ def _require_quorate(plan: ProjectScaffold) -> None:
     plan.files.append(ScaffoldFile(_REQUIREMENTS, text, "what the workflow installs"))
 
 
-def configure(plan: ProjectScaffold, place: str, above: Path | None = None, more: str = "") -> None:
-    """Plan `[tool.quorate]` for the manifests at a place, with `more` lines. Own settings stay.
+def configure(plan: ProjectScaffold, place: str, above: Path | None = None) -> None:
+    """Plan `[tool.quorate]` for the manifests at a place. Own settings stay.
 
     If the project's file is in a folder `above` that of the plan, the user is to edit it.
     """
     file = (above or plan.folder) / PROJECT
     name = os.path.relpath(file) if above else PROJECT
     entry = quoted(place)
-    text = f"[tool.quorate]\nmanifests = [{entry}]\n{more}"
+    text = f"[tool.quorate]\nmanifests = [{entry}]\n"
     if not os.path.lexists(file):
         plan.files.append(ScaffoldFile(PROJECT, text, "says where the manifests are"))
     elif (own := configured(file)) is not None:

@@ -35,9 +35,6 @@ from .project import (
 )
 from .skeleton import AdapterSkeleton, guessed_kind
 
-_TIME_FOR_PROGRAMS = (
-    "code_time = 300  # seconds, at most, for the campaign on each implementation\n"
-)
 _SMALL = 2  # for a number that has no default
 
 
@@ -84,12 +81,11 @@ def plan_manifest(
         plan.files.append(ScaffoldFile(f"{adapter}.py", skeleton.text(path), about))
     if taken := [file.name for file in plan.files if os.path.lexists(plan.folder / file.name)]:
         raise UsageError(f"nothing was written: {plan.folder} already has {', '.join(taken)}")
-    more = "" if adapter else _TIME_FOR_PROGRAMS
     if above in (None, root.resolve()):
-        configure(plan, name, more=more)
+        configure(plan, name)
         ignore_results(plan)
     else:
-        configure(plan, manifest.relative_to(above or folder).as_posix(), above, more)
+        configure(plan, manifest.relative_to(above or folder).as_posix(), above)
         plan.notes.append(IGNORING_NOTE)
     return plan
 

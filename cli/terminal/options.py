@@ -201,7 +201,7 @@ _FAIL_FAST = "End a campaign on code at its first failure."
 FailFastOption = Annotated[bool, typer.Option("--fail-fast", help=_FAIL_FAST)]
 _QUICK = "Run only the small first pass of a campaign on code."
 QuickOption = Annotated[bool, typer.Option("--quick", help=_QUICK)]
-_SOAK = "Go on with fresh runs on code until the time limit."
+_SOAK = "Go on with fresh runs on code: three more seeds, or until the time limit."
 SoakOption = Annotated[bool, typer.Option("--soak", help=_SOAK)]
 _CLUSTER = "Run on a Ray cluster: HOST:PORT of its head, `auto`, or `local` to start one."
 ClusterOption = Annotated[str | None, text_option("ADDRESS", _CLUSTER)]

@@ -25,7 +25,7 @@ class PointKind(Enum):
 
 @dataclass(frozen=True)
 class RunProfile:
-    """The `cost` of a run with a resource, in runs without any, and its kinds of point."""
+    """The `cost` of a step with a resource, in steps without any, and its kinds of point."""
 
     cost: int = 1
     points: frozenset[PointKind] = frozenset()
@@ -41,6 +41,10 @@ class RunProfile:
         notes = [note.split() for note in outside.resources_noted()]
         cost = max((int(words[0]) for words in notes), default=1)
         return cls(cost, frozenset(PointKind[name] for words in notes for name in words[1:]))
+
+
+COSTLY = RunProfile(cost=4)
+"""The profile of threads, and of a folder on disk."""
 
 
 @dataclass(frozen=True)

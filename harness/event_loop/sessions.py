@@ -30,6 +30,7 @@ from ..adapter import (
     LayeredSession,
     NondeterministicStep,
     StepRefused,
+    ThreadedAdapter,
     is_threaded,
 )
 from ..evidence.record import current_record
@@ -91,7 +92,9 @@ class SessionDriver:
         """Make the session."""
         self.adapter = adapter
         if is_threaded(adapter):
-            self.loop.threads.service = ThreadedService(self.loop)
+            self.loop.threads.service = ThreadedService(
+                self.loop, isinstance(adapter, ThreadedAdapter)
+            )
         made: Any = adapter.start(dict(parameters), flaws)
         self.session = await made if _is_awaitable(made) else made
         if isinstance(self.session, LayeredSession):
@@ -123,7 +126,8 @@ class SessionDriver:
         if method != "apply":
             found = call()
             return await found if _is_awaitable(found) else found
-        if self.loop.threads.service and not inspect.iscoroutinefunction(call):
+        service = self.loop.threads.service
+        if service and service.takes_steps and not inspect.iscoroutinefunction(call):
             found = await in_thread(self._applying(args[0])(call))
             return await found if _is_awaitable(found) else found
         with self._applying(args[0]):

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import copy
 import inspect
+import os
 import sys
 import threading
 import traceback
+import zlib
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import AbstractContextManager, suppress
@@ -61,6 +63,8 @@ class ProbedFile(Switch):
         self.usual = self._is_new.copy()
         self.alert = self._is_new.copy()
         self.armed = self.usual
+        self.passed = {}
+        self.number = zlib.crc32(os.fsencode(file))
 
     def fire(self, number: int) -> None:
         """See `Switch`. Lines that only a simulated crash runs do not count."""
@@ -80,7 +84,8 @@ class ProbedFile(Switch):
     def __reduce__(self) -> tuple[object, ...]:
         """A function that is pickled by value gets a switch that is off, and needs no Quorate."""
         self._recorder.note_gap(Gap.PROCESS, self._file)
-        return type, ("Off", (), {"armed": bytes(len(self.sites)), "gathered": copy.copy})
+        members = {"armed": bytes(len(self.sites)), "passed": {}, "gathered": copy.copy}
+        return type, ("Off", (), members)
 
 
 class LineRecorder:
@@ -91,6 +96,7 @@ class LineRecorder:
         self.probed: list[ProbedFile] = []
         self._originals: dict[FunctionType, CodeType] = {}
         self._copies: dict[str, dict[CodeType, CodeType]] = {}
+        self._path: dict[int, set[int]] = {}
 
     def watch(self, functions: Iterable[FunctionType], topic: str = CODE_LINES) -> list[Site]:
         """Probe those functions whose source is at hand, and list their lines under a topic."""
@@ -160,6 +166,27 @@ class LineRecorder:
 
     def gathered(self, results: object) -> None:
         """Hear of results among which there may be exceptions."""
+
+    def begin_path(self) -> None:
+        """Forget the statements that have run so far."""
+        self._path = {}
+        self._skip_passed()
+
+    def _skip_passed(self) -> None:
+        for file in self.probed:
+            if file.passed:
+                file.passed = {}
+
+    def _keep_passed(self) -> None:
+        for file in self.probed:
+            if passed := file.passed:
+                file.passed = {}
+                self._path.setdefault(file.number, set()).update([*passed])
+
+    def path(self) -> int:
+        """A number for the set of statements that have run since `begin_path`."""
+        self._keep_passed()
+        return hash(frozenset((file, frozenset(own)) for file, own in self._path.items()))
 
     def lines_ran(self) -> dict[str, set[int]]:
         """The lines that have run, by the files' full names."""

@@ -1,8 +1,9 @@
 """Compiles copies of a file's functions that have a probe before each statement.
 
 A trace function would slow down every call in the process, and preemption needs it for itself.
-A probe is `if switch.armed[n]: switch.fire(n)`, which costs little once it is disarmed. It stands
-on the line of the statement's first instruction, so that a tracer sees the same lines as before.
+A probe is `switch.passed[n] = switch` and `if switch.armed[n]: switch.fire(n)`, which costs little
+once it is disarmed. It stands on the line of the statement's first instruction, so that a tracer
+sees the same lines as before. It begins by loading the switch, which marks its instructions.
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ class Switch(ABC):
     """Receives the calls of the probes in one file."""
 
     armed: list[bool]
+    passed: dict[int, object]
     sites: list[Site]
 
     @abstractmethod
@@ -131,7 +133,7 @@ class ProbedSource:
             if lines := [line for line in span if line in self._order]:
                 heads = range(span.start, statement.lineno + 1)
                 own = replace(site, lines=(*site.lines, *heads), span=span)
-                probed.append(self._probe(own, min(lines, key=self._order.__getitem__)))
+                probed += self._probe(own, min(lines, key=self._order.__getitem__))
                 site = later
                 if not isinstance(statement, Definition | ast.ClassDef):
                     self._probe_parts(statement, later)
@@ -164,16 +166,21 @@ class ProbedSource:
             if isinstance(call, ast.Call) and syntax.called_name(call) == "suppress":
                 handler = Handler(syntax.is_broad(call.args), is_empty=True)
                 probe = self._probe(replace(site, handler=handler), statement.lineno)
-                clause = ast.ExceptHandler(None, None, [probe, ast.Raise()])
+                clause = ast.ExceptHandler(None, None, [*probe, ast.Raise()])
                 statement.body = [ast.Try(statement.body, [clause], [], [])]
                 ast.fix_missing_locations(statement)
 
-    def _probe(self, site: Site, line: int) -> ast.stmt:
+    def _probe(self, site: Site, line: int) -> list[ast.stmt]:
         number = ast.Constant(len(self.sites))
         self.sites.append(site)
         is_armed = ast.Subscript(_of_switch("armed"), number, ast.Load())
         call = ast.Expr(ast.Call(_of_switch("fire"), [number], []))
-        return ast.fix_missing_locations(ast.If(is_armed, [call], [], lineno=line, end_lineno=line))
+        entry = ast.Subscript(_of_switch("passed"), number, ast.Store())
+        statements = (
+            ast.Assign([entry], ast.Constant(_SWITCH), lineno=line, end_lineno=line),
+            ast.If(is_armed, [call], [], lineno=line, end_lineno=line),
+        )
+        return [ast.fix_missing_locations(statement) for statement in statements]
 
 
 class _GatherWatcher(ast.NodeTransformer):

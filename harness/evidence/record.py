@@ -9,6 +9,7 @@ from __future__ import annotations
 import inspect
 import sys
 import traceback
+from asyncio import _get_running_loop
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
@@ -66,6 +67,7 @@ class Fact(StrEnum):
     ONLY_READ = auto()  # in a step that the spec allows
     ELSEWHERE = auto()  # A step had work done without probes.
     HEARTBEAT = auto()
+    IN_THREAD = auto()  # Code has run beside the scheduled loop.
     HELPER_WROTE = auto()  # A function beside the session may have changed something, as code does.
     IN_PLACE = auto()  # A crash has marked no node as down, so it includes a restart.
     CHANGED = auto()  # with the variable
@@ -119,6 +121,7 @@ class StepRecord(LineRecorder):
         self.functions: dict[ProbedFunction, Site] = {}
         """The functions of the code, each with its first statement."""
         self.is_apart = adapter.control not in (Control.IN_PROCESS, Control.SCHEDULED)
+        self._is_scheduled = adapter.control is Control.SCHEDULED
         self.session: SessionNotes | None = None
         self._step: _Step | None = None
         self._overrides = OverrideSearch(self.functions)
@@ -380,6 +383,10 @@ class StepRecord(LineRecorder):
 
     def observing(self, change: int) -> None:
         """Count a call of `project` as it begins (1) and ends (-1). Its lines are no step's."""
+        if change > 0:
+            self._keep_passed()
+        else:
+            self._skip_passed()
         if self._step is not None:
             self._observers = max(self._observers + change, 0)
             self._arm()
@@ -404,6 +411,8 @@ class StepRecord(LineRecorder):
             is_birth = site.is_entry and function.code.co_name in CONSTRUCTORS
             file.usual[number] = is_birth and self._note_birth(frame)
             file.alert[number] = site.is_entry or function.work is Work.WRITER
+            if self._step is not None and self._is_scheduled and not _get_running_loop():
+                self.table.note(Fact.IN_THREAD)
             if step is not None:
                 step.overrides.pop(function, None)
                 self._note_line(step, site, frame)

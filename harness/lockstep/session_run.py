@@ -120,6 +120,7 @@ class SessionRun:
         self.pending: list[str] = []  # the scheduled tasks and threads, after the last step
         self.timers: set[str] = set()  # those and the callbacks, if a timer is pending
         self.evidence = StepEvidence()  # of the last step
+        self.path = 0  # the statements that the last step has run, if they are recorded
         self._notes: SessionNotes | None = None
         self.seed = 0  # of a scheduled session
         self._session: Session | None = None
@@ -220,7 +221,9 @@ class SessionRun:
             record.begin(label, forbidden=forbidden)
         is_refused = False
         try:
+            record.begin_path()
             self._take(label, before, after, record)
+            self.path = record.path()
             if not forbidden:
                 record.note_allowed(before, after, self.result)
         except ReplayStopped as stopped:

@@ -23,7 +23,6 @@ class StopReason(Enum):
 
     DONE = "done"
     LATE = "late"
-    PAUSED = "paused"
     INTERRUPTED = "interrupted"
     STUCK = "stuck"
 

@@ -33,7 +33,8 @@ class HostDown(StepRefused, ConnectionRefusedError):
 
 async def called(function: Callable[[], Any]) -> Any:
     """The result of a function of the adapter. In threaded code, a plain one gets a thread."""
-    needs_thread = local.threads.service and not inspect.iscoroutinefunction(function)
+    service = local.threads.service
+    needs_thread = service and service.takes_steps and not inspect.iscoroutinefunction(function)
     within_step = partial(_within_step, KEY.get(), FIRINGS.get(), function)
     result = await in_thread(within_step) if needs_thread else function()
     return await result if inspect.iscoroutine(result) else result

@@ -25,6 +25,7 @@ from quorate.traces.trace import Setting
 from ..adapter import AttachedSpec, LayeredSession, StepRefused
 from ..assumptions import played_actions
 from ..event_loop.hosts import task_of
+from ..event_loop.resources import COSTLY
 from ..event_loop.scheduler import unscheduled
 from ..event_loop.sessions import SessionDriver, quick_copy
 from ..evidence.record import REBOOTS, impossible
@@ -120,6 +121,7 @@ class SystemSession(LayeredSession):
     def _new_folder(self, path: str) -> Path:
         """The run follows the files in it. Its making is no host's write, so no crash undoes it."""
         if self._folder is None:
+            COSTLY.note()
             parent = self.glue._quorate_scratch or memory_folder()
             self._folder = Path(tempfile.mkdtemp(prefix="quorate-", dir=parent))
         folder = self._folder / path

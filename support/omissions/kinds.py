@@ -94,6 +94,7 @@ class OmissionKind(BaseKind):
     UNGUARDED_OVERLAP = auto()
     SEQUENTIAL_FAILURE = auto()
     EARLY_STEP = auto()
+    POSSIBLE_RACE = auto()
     UNJUDGED_OVERLAP = auto()
     UNFINISHED_WORK = auto()
     UNSELECTED_STAGE = auto()

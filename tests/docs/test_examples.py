@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from quorate.benchmarks.mistakes.planting import EXAMPLES, lift_time_limit, planted
+from quorate.benchmarks.mistakes.planting import EXAMPLES, planted
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, sample
 from quorate.tests.harness.servers.fixtures import postgres
@@ -46,7 +46,6 @@ def server_of_the_example(name, request, monkeypatch):
 @pytest.mark.parametrize("name", [x for x in NAMES if any((EXAMPLES / x).rglob("*.py"))])
 def test_the_tests_of_an_example_pass(name, tmp_path, monkeypatch):
     copy = planted(EXAMPLES / name, None, tmp_path)
-    lift_time_limit(copy)
     short = SHORT_CAMPAIGN.format(OF_FREE_NODES.get(name, SAMPLED_STAGES))
     (copy / "conftest.py").write_text(by_depth(short, ""), encoding="utf-8")
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
@@ -62,7 +61,6 @@ def test_ci_finds_the_mistake_that_the_readme_suggests(name, quorate, tmp_path, 
     readme = (EXAMPLES / name / "README.md").read_text(encoding="utf-8")
     (mistake,) = re.findall(r"patch -p1 -i mistakes/(\w+)\.patch", readme)
     copy = planted(EXAMPLES / name, mistake, tmp_path)
-    lift_time_limit(copy)
     monkeypatch.chdir(copy)
     ran = quorate("ci", "--workers", 1, "--json", "-")
     assert ran.status == 1, ran

@@ -21,14 +21,11 @@ import shutil
 import sys
 import textwrap
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager, redirect_stdout
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import pytest
 
-from quorate.api.running import conform
-from quorate.api.running.nodes import campaign, replays
-from quorate.benchmarks.mistakes.planting import lift_time_limit
 from quorate.tests.cli import specs
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.cli.scaffolding.test_init_nodes import require
@@ -122,19 +119,6 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
     return 0, printed.getvalue()
 
 
-@contextmanager
-def ample_time() -> Iterator[None]:
-    """Let the campaigns of a command do all their work, however busy the machine is."""
-    project = PROJECT.absolute()
-    with pytest.MonkeyPatch.context() as patch, ExitStack() as repairs:
-        for module in (conform, campaign, replays):
-            patch.setattr(module, "SECONDS", 900.0)
-        if project.exists():
-            repairs.callback(project.write_bytes, project.read_bytes())
-            lift_time_limit(Path())
-        yield
-
-
 LEASE = ("language.md", "attach-your-code.md", "reference/adapters.md")
 PAGES = {  # each with the pages whose files it continues
     "../README.md": (),
@@ -207,8 +191,7 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> No
         for command, status, output in [*quick, *when_deep(*slow)]:
             if slow:
                 require(*TOOLS.get(page, ()))
-            with ample_time():
-                ended, printed = run(command, quorate)
+            ended, printed = run(command, quorate)
             if ended != status or not same(output, printed):
                 wrong.append(f"$ {command}  # exit status {ended}\n{printed}")
             executed += 1

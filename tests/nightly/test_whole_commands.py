@@ -30,12 +30,12 @@ def status_of(module, *arguments):
 
 @pytest.mark.parametrize("project", ALL_PROJECTS, ids=lambda one: one.name)
 def test_right_code_passes(project):
-    assert status_of("quorate.benchmarks.mistakes", "--patient", "--seeds=1", project) == 0
+    assert status_of("quorate.benchmarks.mistakes", "--seeds=1", project) == 0
 
 
 @pytest.mark.parametrize("patch", MISTAKES, ids=lambda one: f"{one.parents[1].name}/{one.stem}")
 def test_a_planted_mistake_is_found_unless_it_is_listed_as_missed(patch):
-    options = "--patient", "--expect-misses", f"--only={patch.stem}"
+    options = "--expect-misses", f"--only={patch.stem}"
     assert status_of("quorate.benchmarks.mistakes", *options, patch.parents[1]) == 0
 
 

@@ -38,9 +38,9 @@ def test_an_accepted_doubt_stops_nothing():
     assert statuses(*accepted, FAILURE) == (3, 3)
 
 
-def test_a_lack_of_time_excuses_nothing_that_was_seen():
+def test_work_that_a_time_limit_has_cut_never_passes():
     late = Variant.CUT_SHORT.of("guards")
-    assert statuses(late) == (0, 0)
+    assert statuses(late) == (3, 3)
     assert statuses(late, FAILURE) == (3, 3)
 
 

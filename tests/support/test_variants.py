@@ -63,8 +63,8 @@ def test_the_record_that_forks_share_keeps_the_variant():
     assert record.doubts() == doubts
 
 
-def test_a_lack_of_time_excuses_only_the_variants_that_more_runs_might_close():
+def test_a_lack_of_time_explains_only_the_variants_that_more_runs_might_close():
     lasting = Variant.BLOCKING_REQUEST.of("pay")
     doubts = [Variant.CUT_SHORT.of("guards"), Variant.UNINTERRUPTED.of(), lasting]
     assert lasting.kind is OmissionKind.UNTESTED_RACE
-    assert stopping_doubts(doubts, is_gate=True) == (lasting,)
+    assert stopping_doubts(doubts, is_gate=True) == (doubts[0], lasting)

@@ -143,6 +143,7 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         messages=tuple(messages),
         resource=resource,
         second_key=second_key,
+        threaded=item.get("threaded") is True,
     )
 
 

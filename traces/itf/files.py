@@ -104,8 +104,9 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         then = [_encode_label(label, ir, codec) for label in overlap.then]
         item["overlap"] = {**vars(overlap), "lanes": lanes, "then": then}
         item["overlap"]["messages"] = list(overlap.messages)
-        if not overlap.second_key:
-            del item["overlap"]["second_key"]
+        for key in "second_key", "threaded":
+            if not item["overlap"][key]:
+                del item["overlap"][key]
     if (keys := meta.keys) is not None:
         steps = [{"key": key, "step": _encode_label(label, ir, codec)} for key, label in keys.steps]
         item["keys"] = {"count": keys.count, "failing": keys.failing, "steps": steps}

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from quorate.checkers.code.nodes.batches import NodeCampaign
 from quorate.checkers.code.nodes.campaign import RUNS, NodeTester
 from quorate.checkers.code.nodes.results import NodeResult
-from quorate.checkers.code.stages import progress_line
+from quorate.checkers.code.stages import SOAK_SEEDS, progress_line
 from quorate.checkers.code.switches import node_switches
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
@@ -24,15 +24,13 @@ from quorate.traces.trace import Trace
 from ...arguments import option_words
 from ...folders import DEFAULT_TRACE_DIR
 from ...observer import ProgressMeter, progress_meter, running_user_code
-from ..conform import SECONDS, ConformRequest
+from ..conform import ConformRequest
 from .clusters import ClusterPlan
 from .failures import saved_failures
 from .guides import GuideTraces, add_searched, stored_guides
 from .lines import recorded_lines
 from .verdict import NodeReport, reported, unstarted
 
-_SEARCH_SECONDS = 20
-_GUIDE_SHARE = 1 / 3  # of the time
 _OTHER_SIZES_SHARE = 0.2  # of the runs
 _NAMED = 4  # unused guides
 _QUICK = 3  # The small pass has one in so many runs.
@@ -94,7 +92,8 @@ def run(
             left_out=_left_out(clusters.guides, total, asked),
             is_quick=asked.quick,
         )
-    summary = replace(report.summary, omissions=asked.advised(report.summary.omissions))
+    needed = clusters.deadline.elapsed * clusters.runs / max(total.runs, 1)
+    summary = replace(report.summary, omissions=asked.advised(report.summary.omissions, needed))
     return replace(report, summary=summary)
 
 
@@ -102,29 +101,28 @@ class _Clusters:
     """The `total` of the runs so far, and the `testers` of their clusters."""
 
     def __init__(self, plan: ClusterPlan, asked: ConformRequest, progress: ProgressMeter) -> None:
-        has_default_limit = asked.soak or (asked.by_itself and asked.runs is None)
         listed = (manifest.nodes.runs for manifest in (*plan.named.lineage, *plan.model.lineage))
         runs = asked.runs or next(filter(None, listed), RUNS)
-        self.deadline = Deadline(asked.seconds(SECONDS if has_default_limit else None))
+        self.deadline = Deadline(asked.seconds)
         self.total = NodeResult()
         self.testers: list[NodeTester] = []
         self.guides = GuideTraces()
         self.latest = self._plan = plan
         self._asked = asked
         self._progress = progress
-        self._runs = max(runs // _QUICK, min(runs, 2)) if asked.quick else runs
+        self.runs = max(runs // _QUICK, min(runs, 2)) if asked.quick else runs
 
     def run_all(self, folder: Path) -> None:
         """The guides are gathered only if the first runs have not ended the campaign."""
         seed = self._asked.seed
-        parts = [_CampaignPart({}, {}, self._runs)]
+        parts = [_CampaignPart({}, {}, self.runs)]
         with self._campaign({}, seed) as campaign:
             for saved in saved_failures(self._plan, campaign.tester, folder):
                 campaign.repeat(saved.name, saved.schedule)
-            campaign.open(self._runs)
+            campaign.open(self.runs)
             if not campaign.is_over:
                 self._gather_guides(campaign)
-                parts = _parts(self._plan, self.guides.traces, self._runs)
+                parts = _parts(self._plan, self.guides.traces, self.runs)
                 campaign.go_on(parts[0].runs, parts[0].guides)
         for part in parts[1:]:
             self._run_part(part, seed)
@@ -135,14 +133,15 @@ class _Clusters:
         self._progress.say("gathering traces")
         campaign.tester.system.close()  # Searches fork, and run without its interception.
         try:
-            self.guides = _guides(self._plan, self._runs, self.deadline)
+            self.guides = _guides(self._plan, self.runs, self.deadline)
         except KeyboardInterrupt:
             campaign.total.was_interrupted = True
 
     def _soak(self, parts: Sequence[_CampaignPart]) -> None:
-        """Repeat the parts with further seeds. Only the time limit ends that, and cuts nothing."""
+        """Repeat the parts with further seeds. A time limit ends that, and cuts nothing."""
         steered = self.total.steered
-        for seed, part in zip(count((self._asked.seed + 1) * _SOAK_SEEDS), cycle(parts)):
+        again = cycle(parts) if self.deadline.seconds else [*parts] * SOAK_SEEDS
+        for seed, part in zip(count((self._asked.seed + 1) * _SOAK_SEEDS), again):
             if self._is_over or self.deadline.is_over:
                 break
             self._run_part(part, seed)
@@ -178,17 +177,15 @@ class _Clusters:
     def _tell(self, result: NodeResult) -> None:
         failed = "".join(f"; {failure.name} fails" for failure in result.failures[:1])
         done = self.total.runs + result.runs
-        detail = f"{done:,} of {counted(max(self._runs, done), 'run')}{failed}"
-        share = 0 if self._asked.soak else done / self._runs
-        self._progress.say(progress_line("runs", share, self.deadline, detail))
+        detail = f"{done:,} of {counted(max(self.runs, done), 'run')}{failed}"
+        self._progress.say(progress_line("runs", detail, self.deadline))
 
 
 def _guides(plan: ClusterPlan, runs: int, deadline: Deadline) -> GuideTraces:
     """The guides. At most every second run follows one, so a short campaign needs few."""
-    limit = Deadline(deadline.remaining * _GUIDE_SHARE)
-    guides = stored_guides(plan.named, plan.model, limit, most=runs // 2)
+    guides = stored_guides(plan.named, plan.model, deadline, most=runs // 2)
     if len(guides.traces) < runs // 2:
-        add_searched(guides, plan.model, limit.within(_SEARCH_SECONDS))
+        add_searched(guides, plan.model, deadline)
     return guides
 
 

@@ -30,7 +30,6 @@ from quorate.traces.trace import Outcome, Trace, TraceError
 from ...catalog.model import Model
 from ...catalog.settings import assignments
 from ...observer import running_user_code
-from ..conform import SECONDS
 from ..instances import CORRECT
 from ..replay import LoadedTrace, correct_design, load
 from ..replay_verdict import ReplayedFile
@@ -118,7 +117,7 @@ def replayed(
     against: str,
     system: NodeSystem,
     *,
-    seconds: float = SECONDS,
+    seconds: float | None = None,
     folder: Path | None = None,
 ) -> NodeReplay:
     """Replay either kind of file. The failures along a spec's trace are saved in `folder`.
@@ -194,7 +193,7 @@ class _SteeredRuns(NamedTuple):
     result: NodeResult
 
 
-def _steered(name: str, trace: Trace, plan: ClusterPlan, seconds: float) -> _SteeredRuns:
+def _steered(name: str, trace: Trace, plan: ClusterPlan, seconds: float | None) -> _SteeredRuns:
     with plan.testing() as tester:
         result = _finished(replay_trace(tester, name, trace, deadline=Deadline(seconds)))
     return _SteeredRuns(plan, tester, result)

@@ -1,12 +1,13 @@
 """Conformance: an implementation compared with a spec, step by step.
 
 `campaign.py` runs five stages: `transitions/`, `crashes/`, `overlaps/`, `larger/` and `guards/`.
-None imports another. The `stage.py` of each has a `Search` of `campaign_work.py`, which can stop
-and go on, and `turns.py` shares the time among those. `campaign_plan.py` sets their amounts of
-work, by the cost of a run and the kinds of point that the code's resources have.
+None imports another. The `stage.py` of each has a `Search` of `campaign_work.py`, and `tasks.py`
+takes those in order. `campaign_plan.py` sets their amounts of work, by the cost of a step and the
+kinds of point that the code's resources have.
 
-A stage proposes runs, and `runner/` takes them. Crashes and overlaps choose theirs with `sampling/`
-and `probes/`. `../roles/` tells the network and the downtime of a spec from its behaviour.
+A stage proposes runs, and `runner/` takes them. The transitions note the code's paths in
+`sightings.py`, from which `plan/` lists the crashes and the overlaps. `probes/` finds their gaps.
+`../roles/` tells the network and the downtime of a spec from its behaviour.
 
 `conform`, `ci`, `report` and `check_code` all enter through `api/running/conform.py`.
 """

@@ -1,4 +1,4 @@
-"""The campaign: the stages of a conformance check over some instances, which share its time."""
+"""The campaign: the stages of a conformance check over some instances."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import stored
 
 from ..stages import CampaignStage
-from .campaign_plan import CampaignPlan, Work
-from .campaign_work import SECONDS, CampaignWork, Finding, Search, lack_of_time
+from .campaign_plan import TRANSITIONS, CampaignPlan, Work
+from .campaign_work import CampaignWork, Finding, Search, lack_of_time
 from .guards.misspelt import require_named_actions
 from .guards.stage import GuardSearch
 from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explore
@@ -37,12 +37,12 @@ from .larger.driving import CodeUnderTest
 from .larger.stage import LargerSearch
 from .result import Conformance, result_group
 from .saved_failures import first_failure
+from .tasks import Tasks
 from .totals import with_broken_claims, with_contacts
 from .transitions.agreed_claims import broken_in_agreement
 from .transitions.stage import TransitionSearch
-from .turns import Turns
 
-__all__ = ["SECONDS", "CampaignResult", "InstanceFamily", "run", "run_campaign"]
+__all__ = ["CampaignResult", "InstanceFamily", "run", "run_campaign"]
 
 
 @dataclass(frozen=True)
@@ -78,8 +78,7 @@ def run_campaign(
 ) -> CampaignResult:
     """Run the stages in instances that are given smallest first, until one finds a divergence.
 
-    The verdict needs every transition of the named instance, or else of the smallest, unless
-    runs are rationed. All other work that does not fit into the time limit is a doubt.
+    If a time limit cuts off some work, the result is inconclusive.
     Larger instances need a `family`.
 
     If a failure with several workers does not repeat, one worker runs the campaign again.
@@ -92,12 +91,7 @@ def run_campaign(
     if not campaign.may_be_disturbed(found):
         return found
     alone = replace(options, workers=1)
-    found = _Campaign(CampaignWork(instances, adapter, alone, family, deadline)).completed()
-    if found.conformance.is_cut_short and not found.conformance.divergences:
-        late = Stop("a failure did not repeat within the time limit")
-        reasons = *found.conformance.reasons, late
-        return replace(found, conformance=replace(found.conformance, reasons=reasons))
-    return found
+    return _Campaign(CampaignWork(instances, adapter, alone, family, deadline)).completed()
 
 
 def _search_class(plan: CampaignPlan, work: Work) -> type[Search]:
@@ -114,23 +108,25 @@ def _search_class(plan: CampaignPlan, work: Work) -> type[Search]:
 
         return ProgramOverlapSearch if work is Work.OVERLAPS else ProgramCrashSearch
     from .crashes.stage import CrashSearch, LostAnswerSearch
-    from .overlaps.stage import OverlapSearch
+    from .overlaps.stage import OverlapSearch, ThreadSearch
 
-    if work is Work.OVERLAPS:
-        return OverlapSearch
-    return CrashSearch if work is Work.CRASHES else LostAnswerSearch
+    within_steps: dict[Work, type[Search]] = {
+        Work.CRASHES: CrashSearch,
+        Work.LOST_ANSWERS: LostAnswerSearch,
+        Work.OVERLAPS: OverlapSearch,
+        Work.THREADS: ThreadSearch,
+    }
+    return within_steps[work]
 
 
 class _Campaign:
-    """Gives the parts their turns, and adds up their results."""
+    """Takes the parts, and adds up their results."""
 
     def __init__(self, work: CampaignWork) -> None:
         self._work = work
-        self._turns = Turns(work, partial(_search_class, work.plan))
-        work.options = replace(work.options, progress=self._turns.tell)
-        self._transitions = TransitionSearch(work, work.whole, amount=1)
-        self._turns.tasks[0].searches[work.whole] = self._transitions
-        self._turns.tasks[0].small.add(work.whole)
+        self._tasks = Tasks(work, partial(_search_class, work.plan))
+        work.options = replace(work.options, progress=self._tasks.tell)
+        self._transitions = TransitionSearch(work, work.whole, 1, TRANSITIONS)
         self._saved: Finding | None = None
 
     def completed(self) -> CampaignResult:
@@ -144,7 +140,7 @@ class _Campaign:
             try:
                 with strict_awaiting(work.adapter) if is_scheduled else nullcontext():
                     self._run()
-                late += () if self._turns.has_failure or self._saved else self._late_work()
+                late += () if self._tasks.has_failure or self._saved else self._late_work()
             except KeyboardInterrupt:
                 work.reasons.append(INTERRUPTED)
             except WorkerStalled as stall:
@@ -159,26 +155,27 @@ class _Campaign:
         return replace(found, conformance=with_contacts(result, record))
 
     def _run(self) -> None:
-        """Forbidden steps come last. Other work follows them only if they have left no damage."""
-        turns = self._turns
-        options = self._work.options
-        self._saved = first_failure(self._work)
+        """Forbidden steps come last. A soak follows them only if they have left no damage."""
+        work = self._work
+        tasks = self._tasks
+        options = work.options
+        self._saved = first_failure(work)
         if self._saved and (options.fail_fast or options.quick):
-            turns.ran.append(self._saved.stage)
+            tasks.ran.append(self._saved.stage)
             return
-        turns.begin()
-        turns.use_spare_time()
-        if self._can_run_again_alone() and not turns.has_failure and self._is_hindered():
+        tasks.take_first(self._transitions)
+        parts = list(work.plan.later_parts())
+        tasks.take_each(part for part in parts if not part.is_final)
+        if self._can_run_again_alone() and not tasks.has_failure and self._is_hindered():
             return
-        turns.take_final()
-        if turns.can_go_on and self._transitions.still_agrees():
-            turns.use_spare_time()
-        if options.soak and turns.is_complete and self._transitions.still_agrees():
-            turns.soak()
+        tasks.take_each(part for part in parts if part.is_final)
+        may_soak = options.soak and not (tasks.has_failure or tasks.is_late)
+        if may_soak and self._transitions.still_agrees():
+            tasks.soak()
 
     def _is_hindered(self) -> bool:
         may_pass = not all(map(is_lasting, self._work.reasons))
-        return may_pass or any(x.hindrances() for x in self._turns.searches)
+        return may_pass or any(x.hindrances() for x in self._tasks.searches)
 
     def _can_run_again_alone(self) -> bool:
         work = self._work
@@ -210,21 +207,20 @@ class _Campaign:
     # -- the result --------------------------------------------------------------------------------
 
     def _begun(self) -> dict[Work, list[Search]]:
-        """The searches of each kind of work after the transitions that has had a turn."""
+        """The searches of each kind of work after the transitions that has begun."""
         found: dict[Work, list[Search]] = {}
-        for task in self._turns.tasks[1:]:
+        for task in self._tasks.all[1:]:
             if task.has_begun:
-                found.setdefault(task.part.work, []).extend(task.searches.values())
+                found.setdefault(task.part.work, []).extend(task.searches)
         return found
 
     def _late_work(self) -> Iterator[Omission]:
         """Name each kind of unfinished work once, by what it has done in all instances."""
         begun = self._begun()
-        for task in self._turns.tasks[1:]:
-            searches = begun.get(task.part.work, ())
-            is_cut_short = any(search.is_cut_short for search in task.searches.values())
-            if not task.is_extra and (not task.is_done or is_cut_short or task.is_cancelled):
-                yield lack_of_time(task.part.work.value, sum(x.tested for x in searches))
+        for task in self._tasks.all[1:]:
+            if task.is_late and not task.is_extra:
+                tested = sum(search.tested for search in begun.get(task.part.work, ()))
+                yield lack_of_time(task.part.work.value, tested)
 
     def _unrun_stages(self, result: Conformance) -> list[Omission]:
         """The stages that the user has named, and that the adapter does not allow."""
@@ -240,7 +236,7 @@ class _Campaign:
         group = result_group(wrong, work.whole.instance)
         for small in work.small:
             if stored(small.instance.parameters) == wrong.run.parameters:
-                stage = CampaignStage.LARGER if group.trace.meta.keys else self._turns.ran[0]
+                stage = CampaignStage.LARGER if group.trace.meta.keys else self._tasks.ran[0]
                 return Finding(stage, small.about, small.instance, group)
         assert work.family is not None
         instance = work.family.make(wrong.run.parameters)
@@ -252,14 +248,14 @@ class _Campaign:
         transitions = self._transitions
         result = transitions.result()
         wrong = list(work.compared.results.wrong())
-        findings = filter(None, (search.finding for search in self._turns.searches))
+        findings = filter(None, (search.finding for search in self._tasks.searches))
         found = next((x for x in findings if not transitions.has_failed_before(x.stage)), None)
         if not (found or result.divergences):
             found = self._saved
         if wrong and not (found or result.divergences):
             found = self._wrong_result(wrong.pop(0))
         groups = (replace(result_group(x, work.whole.instance), doubt=x.doubt) for x in wrong)
-        result = replace(result, doubted=(*result.doubted, *groups))
+        result = replace(result, doubted=(*result.doubted, *groups, *work.possible_races.values()))
         if found is None:
             named = [tester for tester in transitions.testers if tester.explored.is_named]
             main = (transitions.failed or named or transitions.testers)[-1]
@@ -280,21 +276,21 @@ class _Campaign:
         for kind, searches in self._begun().items():
             result = _search_class(work.plan, kind).summed(work, searches, result)
         reasons = [*result.reasons, *work.reasons]
-        reasons += (reason for search in self._turns.searches for reason in search.hindrances())
+        reasons += (reason for search in self._tasks.searches for reason in search.hindrances())
+        is_late = self._tasks.is_late and not result.groups
+        reasons += [Stop.at(Limit.TIME, work.options.time_limit)] if is_late else []
         uncompared = *work.compared.results.uncompared(), *work.compared.readings.doubts()
         omissions = *result.left_out, *uncompared, *late, *self._unrun_stages(result)
         result = replace(
             result,
             reasons=tuple(dict.fromkeys(reasons)),
-            stages=tuple(self._turns.ran),
+            stages=tuple(self._tasks.ran),
             is_program=work.plan.is_program,
             saved_failures=work.repeated,
-            further_seeds=self._turns.further_seeds,
+            further_seeds=self._tasks.further_seeds,
+            seconds_needed=self._tasks.seconds_needed() if is_late else 0.0,
             left_out=tuple(dict.fromkeys(omissions)),
         )
         if result.is_untried and not (result.groups or result.reasons):
-            reason = "the selected stages have nothing to try"
-            if result.is_cut_short:
-                reason = Stop("time ran out before anything was tried")
-            result = replace(result, reasons=(reason,))
+            result = replace(result, reasons=("the selected stages have nothing to try",))
         return replace(found, conformance=result)

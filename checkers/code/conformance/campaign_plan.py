@@ -1,4 +1,4 @@
-"""The plan of a campaign: its parts, their amounts of work and weights, and how they search.
+"""The plan of a campaign: its parts, and their amounts of work.
 
 It follows from the options, and from the resources that the code has been seen to use.
 """
@@ -6,15 +6,18 @@ It follows from the options, and from the resources that the code has been seen 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from quorate.harness.event_loop.resources import PointKind, RunProfile
 
-from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, CampaignCounts, CampaignStage
+from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, STEPS, CampaignCounts, CampaignStage
 
-_IN_LARGER = 4
-"""One in so many crashes and schedules runs in larger instances: beyond a count that is given."""
+_IN_LARGER = 3
+"""For so many crashes and schedules of an amount, one more runs in larger instances."""
+_QUICK = 4
+"""A quick campaign takes one in so many of them."""
+_QUICK_GUARD_STEPS = 2000
 _LOSING_STEPS = 60
 """The steps whose commits lose their answers, unless fewer crashes are asked for."""
 
@@ -25,6 +28,7 @@ class Work(Enum):
     TRANSITIONS = "transitions"
     CRASHES = "crashes inside steps"
     OVERLAPS = "overlapping steps"
+    THREADS = "switches between threads"
     LOST_ANSWERS = "lost answers to commits"
     LARGER = "runs in larger instances"
     GUARDS = "guards"
@@ -32,29 +36,28 @@ class Work(Enum):
     @property
     def stage(self) -> CampaignStage:
         """The stage that it belongs to."""
-        return CampaignStage.CRASHES if self is Work.LOST_ANSWERS else CampaignStage[self.name]
+        whole = {Work.LOST_ANSWERS: Work.CRASHES, Work.THREADS: Work.OVERLAPS}.get(self, self)
+        return CampaignStage[whole.name]
 
 
-_SMALL = {Work.CRASHES: 200, Work.OVERLAPS: 220, Work.GUARDS: 2000}
+_SHARES = {Work.TRANSITIONS: 4, Work.LARGER: 4, Work.CRASHES: 2, Work.OVERLAPS: 3}
 
 
 @dataclass(frozen=True)
 class Part:
-    """Some work, with its weight in the division of time. Its `amount` is for all its instances."""
+    """Some work. Its `amount` is for all its instances."""
 
     work: Work
-    weight: float
     amount: int = 0
     is_in_larger: bool = False
     """True if it begins in the states that the runs in larger instances have reached."""
+    is_whole: bool = False
+    """True if each case of the plan runs, and the amount comes on top."""
 
     @property
-    def small_amount(self) -> int:
-        """Its amount in the small pass, which has only the first of two larger instances."""
-        most = _SMALL.get(self.work, self.amount)
-        if self.is_in_larger:
-            return min(self.amount // 2, most // _IN_LARGER)
-        return min(self.amount, most)
+    def share(self) -> int:
+        """Its usual share of a campaign's time, relative to other parts."""
+        return 1 if self.is_in_larger else _SHARES.get(self.work, 1)
 
     @property
     def is_final(self) -> bool:
@@ -62,8 +65,8 @@ class Part:
         return self.work is Work.GUARDS
 
 
-TRANSITIONS = Part(Work.TRANSITIONS, weight=4)
-"""The first part of every campaign. Its runs show which resources the code uses."""
+TRANSITIONS = Part(Work.TRANSITIONS)
+"""The first part of every campaign. Its runs show the code's paths, and the resources it uses."""
 
 
 @dataclass(frozen=True)
@@ -75,6 +78,8 @@ class CampaignPlan:
        its steps overlap only if it `is_concurrent`.
     3. `can_grow` is true if there are larger instances.
     4. With `fail_fast`, a search ends at its first sure failure.
+    5. A campaign that `is_quick` has the plan, and a small part of the amounts.
+    6. Code `has_free_threads` if it has run in a thread, and its adapter lacks `threaded`.
     """
 
     resources: RunProfile = field(default_factory=RunProfile)
@@ -85,6 +90,8 @@ class CampaignPlan:
     fail_fast: bool = False
     is_program: bool = False
     is_concurrent: bool = False
+    is_quick: bool = False
+    has_free_threads: bool = False
 
     def allows(self, work: Work) -> bool:
         """True if Quorate has the control over the code that some work within steps needs."""
@@ -92,9 +99,9 @@ class CampaignPlan:
         return self.is_scheduled or of_program.get(work, False)
 
     @property
-    def is_rationed(self) -> bool:
-        """True if runs cost so much that a stage gets few, and tries the most promising first."""
-        return self.resources.cost > 1
+    def steps(self) -> int:
+        """The amount for the transitions. A costly step counts for several."""
+        return self.counts.steps or STEPS // self.resources.cost
 
     @property
     def has_round_trips(self) -> bool:
@@ -112,40 +119,38 @@ class CampaignPlan:
         has_larger = self.can_grow and CampaignStage.LARGER in chosen
         searches = [
             pair
-            for pair in self._searches(has_larger=has_larger)
+            for pair in self._searches()
             if self.allows(pair[0].work) and pair[0].work.stage in chosen
         ]
         yield from (in_small for in_small, _ in searches)
+        for part, _ in searches if self.has_free_threads else ():
+            if part.work is Work.OVERLAPS:
+                yield replace(part, work=Work.THREADS, amount=1 + part.amount // _QUICK)
         if has_larger:
-            yield Part(Work.LARGER, weight=3)
+            yield Part(Work.LARGER)
             yield from (in_larger for _, in_larger in searches)
         if CampaignStage.GUARDS in chosen:
-            usual = GUARD_STEPS // 10 if self.is_rationed else GUARD_STEPS
-            yield Part(Work.GUARDS, weight=2, amount=self.counts.guard_steps or usual)
+            usual = max(GUARD_STEPS // self.resources.cost, GUARD_STEPS // 10)
+            amount = self.counts.guard_steps or usual
+            yield Part(Work.GUARDS, min(amount, _QUICK_GUARD_STEPS) if self.is_quick else amount)
 
-    def _searches(self, *, has_larger: bool) -> Iterator[tuple[Part, Part]]:
+    def _searches(self) -> Iterator[tuple[Part, Part]]:
         """Each search within steps: in the small instances, and in the larger ones."""
 
-        def divided(work: Work, weight: int, given: int | None, usual: int) -> tuple[Part, Part]:
-            in_larger = (given or usual) // _IN_LARGER
-            in_small = given or (usual - in_larger if has_larger else usual)
-            larger = Part(work, weight * 2 / _IN_LARGER, in_larger, is_in_larger=True)
-            return Part(work, weight, in_small), larger
+        def divided(work: Work, given: int | None, usual: int) -> tuple[Part, Part]:
+            amount = given or usual // (_QUICK if self.is_quick else 1)
+            is_whole = not (given or self.is_program)
+            larger = Part(work, amount // _IN_LARGER, is_in_larger=True)
+            return Part(work, amount, is_whole=is_whole), larger
 
         counts = self.counts
-        if self.is_program:  # Each line and each file call is a round trip.
-            yield divided(Work.CRASHES, 3, counts.crashes, CRASHES // 3)
-            yield divided(Work.OVERLAPS, 2, counts.schedules, SCHEDULES // 3)
-        elif self.is_rationed:  # Transactions leave few ways to crash.
-            yield divided(Work.CRASHES, 2, counts.crashes, CRASHES // 6)
-            yield divided(Work.OVERLAPS, 3, counts.schedules, SCHEDULES // 2)
-        else:
-            yield divided(Work.CRASHES, 2, counts.crashes, CRASHES)
-            yield divided(Work.OVERLAPS, 2, counts.schedules, SCHEDULES)
+        dearness = 2 if self.resources.cost > 1 else 1
+        yield divided(Work.CRASHES, counts.crashes, CRASHES // dearness)
+        yield divided(Work.OVERLAPS, counts.schedules, SCHEDULES // dearness)
         # Without the transitions, the resources are not yet known.
         if self.can_lose_answers or CampaignStage.TRANSITIONS not in self.stages:
             steps = min(counts.crashes or _LOSING_STEPS, _LOSING_STEPS)
-            yield divided(Work.LOST_ANSWERS, 1, steps, steps)
+            yield divided(Work.LOST_ANSWERS, steps, steps)
 
 
 IN_MEMORY = CampaignPlan()

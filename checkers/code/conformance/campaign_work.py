@@ -3,60 +3,36 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, ClassVar, NamedTuple, Self
+from typing import TYPE_CHECKING, ClassVar, Self
 
 from quorate.harness import outside
-from quorate.harness.adapter import Adapter, Control
+from quorate.harness.adapter import Adapter, Control, ThreadedAdapter
 from quorate.harness.event_loop.resources import RunProfile
+from quorate.harness.evidence.record import Fact, current_record
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.external import ExternalAdapter
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
 from quorate.language.roles.switches import loss_switches
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.trace import stored
 
+from ..result_parts import PlannedCases
 from ..stages import CampaignCounts, CampaignStage
 from .campaign_plan import CampaignPlan, Part, Work
 from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily
 from .result import Conformance, DivergenceGroup
+from .sightings import Sightings
 
 if TYPE_CHECKING:
     from quorate.traces.spec_run import SpecRun
 
     from .graph import SpecGraph
-    from .sampling.states import SampledStates
-
-SECONDS = 120.0
-"""The time of a search through schedules, if the campaign has no limit."""
-
-
-class Turn(NamedTuple):
-    """Some time for a search.
-
-    The search pauses between two runs after a `share` of that time. The `deadline` may cut a run.
-    A search that needs a little longer to get anywhere may go on until the `end`.
-    """
-
-    deadline: Deadline
-    share: float = 1.0
-    end: Deadline = NO_DEADLINE
-
-    @property
-    def may_pause(self) -> bool:
-        """True if another turn is sure to come."""
-        return self.share < 1
-
-    def pause(self) -> Deadline:
-        """The time at which work that begins now pauses."""
-        return Deadline(self.deadline.remaining * self.share) if self.may_pause else NO_DEADLINE
-
-    def divided(self, parts: int) -> Turn:
-        """The first of so many equal parts of what is left."""
-        return self._replace(deadline=Deadline(self.deadline.remaining / parts))
+    from .plan.rounds import Progress
+    from .plan.states import SampledStates
 
 
 @dataclass(frozen=True)
@@ -73,13 +49,16 @@ class Finding:
 class StartStates:
     """The states of an instance in which a search begins: those of its graph, or of some runs.
 
-    All searches share one `sample` of them, with the steps that it knows.
+    `paths` has the code's path in each step of the `runs`, and `sightings` that in the moves of
+    the graph. All searches share one `sample` of the states, with the steps that it knows.
     """
 
     about: ExploredInstance
     instance: Instance
     graph: SpecGraph | None = None
     runs: Sequence[SpecRun] = ()
+    paths: Sequence[Sequence[Hashable]] = ()
+    sightings: Sightings = field(default_factory=Sightings)
     sample: SampledStates | None = None
 
     @property
@@ -110,8 +89,11 @@ class CampaignWork:
     reasons: list[str] = field(default_factory=list)
     repeated: int = 0
     """The saved failures that have run."""
-    is_small: bool = True
-    """True during the small pass, in which each search does a part of its work."""
+    progress: dict[Work, Progress] = field(default_factory=dict)
+    possible_races: dict[str, DivergenceGroup] = field(default_factory=dict)
+    """For each option that the adapter lacks, the first failure that needs it."""
+    usual_paths: dict[Hashable, Hashable] = field(default_factory=dict)
+    """The path that is assumed for a step which the code has not taken, by its effect."""
 
     def __post_init__(self) -> None:
         options = self.options
@@ -127,15 +109,26 @@ class CampaignWork:
             is_concurrent=is_program and bool(getattr(self.adapter, "concurrent", False)),
             can_grow=self.family is not None,
             fail_fast=options.fail_fast,
+            is_quick=options.quick,
         )
         self.whole = StartStates(self.instances[0], self.instances[0].graph.instance)
         """Stands for all instances, in a stage that has a single search."""
 
     def revise_plan(self) -> None:
         """Take into account what the runs so far have shown about the code."""
-        self.plan = replace(self.plan, resources=RunProfile.noted())
+        record = current_record()
+        has_threads = record is not None and record.table.has(Fact.IN_THREAD)
+        are_free = has_threads and not isinstance(self.adapter, ThreadedAdapter)
+        self.plan = replace(self.plan, resources=RunProfile.noted(), has_free_threads=are_free)
         if outside.has_connected():  # Workers would disturb each other on that server.
             self.options = replace(self.options, workers=1)
+
+    def planned(self, work: Work) -> PlannedCases:
+        """The cases of the plan for some work, and how many of them have run."""
+        progress = self.progress.get(work)
+        return (
+            PlannedCases(len(progress.done), len(progress.planned)) if progress else PlannedCases()
+        )
 
     def nearest(self, instance: Instance) -> ExploredInstance:
         """The small instance that has the most parameters in common with some instance."""
@@ -144,55 +137,36 @@ class CampaignWork:
             self.small, key=lambda x: len(stored(x.instance.parameters).items() & given)
         ).about
 
-    def seconds_of(self, turn: Turn) -> float:
-        """The time of a search that needs an end even if the campaign has none."""
-        if self.deadline.seconds is None:
-            return 1e9 if self.options.schedules else SECONDS
-        return min(max(turn.deadline.remaining, 1), turn.end.remaining)
-
 
 @dataclass(eq=False)
 class Search(ABC):
-    """An `amount` of one kind of work, in one instance. It can stop, and go on in a later turn."""
+    """An `amount` of the work of a `part`, in one instance."""
 
     can_be_cancelled: ClassVar[bool] = False
-    """True if it announces its failures, and a turn without one may be dropped at any point."""
+    """True if it announces its failures, and without one may be dropped at any point."""
 
     work: CampaignWork
     start: StartStates
     amount: int
+    part: Part
 
-    full_amount: int = 0
-    """The amount of its part in all instances, after the small pass."""
-    is_done: bool = False
     finding: Finding | None = None
     omissions: Sequence[Omission] = ()
     tested: int = 0
     """The steps or runs that were judged, in the unit of the amount."""
-    effort: int = 0
-    """A count that grows with any work, also with that which only prepares runs."""
-    is_needed: bool = False
-    """True if the campaign has no verdict without the work that is left."""
-    is_cut_short: bool = False
-    """True if time has cut off some work that cannot be made up for."""
+    is_late: bool = False
+    """True if the time limit has ended it early."""
 
     @classmethod
     def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
         """The instances in which a part has something to do."""
         if part.work in (Work.TRANSITIONS, Work.LARGER):
             return [work.whole]
-        if part.is_in_larger:  # It takes long to sample each.
-            return work.larger[:1] if work.is_small else work.larger
-        return work.small
+        return work.larger if part.is_in_larger else work.small
 
     @abstractmethod
-    def advance(self, turn: Turn) -> None:
-        """Go on where the last turn has stopped. A KeyboardInterrupt loses no finding."""
-
-    def grow(self, amount: int) -> None:
-        """Take up the full amount after the small pass."""
-        self.is_done &= amount <= self.amount or self.finding is not None
-        self.amount = amount
+    def run(self) -> None:
+        """Do the work. A KeyboardInterrupt loses no finding."""
 
     @classmethod
     def summed(
@@ -204,7 +178,7 @@ class Search(ABC):
     @property
     def spent(self) -> int:
         """The amount that is no longer there for later instances."""
-        return min(self.tested, self.amount) if self.is_done else self.amount
+        return min(self.tested, self.amount)
 
     @property
     def fraction(self) -> float:

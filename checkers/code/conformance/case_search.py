@@ -3,87 +3,71 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Hashable
-from functools import cached_property
-from typing import Any, Generic, TypeVar
+from copy import deepcopy
+from typing import Generic, TypeVar
 
 from quorate.harness.assumptions import Assumptions
-from quorate.harness.event_loop.sessions import SessionDriver
-from quorate.support.limits import Deadline
-from quorate.traces.spec_run import SpecRun
 
-from .campaign_work import Search, Turn
-from .probes.probing import awaits_of
-from .runner.cases import LabelFollower, OverlapCase
+from .campaign_work import Search
+from .plan.rounds import Amount, Progress
+from .plan.states import GraphStates, RunStates, SampledStates
 from .runner.scheduled import CaseRunner
-from .sampling.states import GraphStates, RunStates, SampledStates, steered_actions
 
 Tester = TypeVar("Tester", bound=CaseRunner)
 
-_BEGINNING = 10  # steps of a run in which cases begin, if rationed: each trial repeats them
+CONCURRENT = "concurrent"
+_BEGINNING = 10  # steps of a run in which cases begin on a server: each case repeats them
 
 
 class CaseSearch(Search, Generic[Tester]):
-    """Each turn begins the search anew, and the runner recalls the cases that it has taken."""
+    """Takes the cases of the plan that no earlier instance has had, and an amount of others."""
 
     can_be_cancelled = True
     tester_class: type[Tester]
-
-    @cached_property
-    def tester(self) -> Tester:
-        """The tester, which all turns share."""
-        work = self.work
-        options = work.options
-        return self.tester_class(
-            self.start.instance, work.adapter, options.flaws, plan=work.plan, tell=options.progress
-        )
+    assumed_option = CONCURRENT
+    """The option whose lack makes a failure of the tester a possible race."""
 
     @abstractmethod
-    def search(self, states: SampledStates, seconds: float, **options: Any) -> None:
-        """Search for some time, and note the outcome. The options are `seed` and `workers`."""
+    def search(self, tester: Tester, states: SampledStates, amount: Amount) -> None:
+        """Search, and note the outcome."""
 
-    def advance(self, turn: Turn) -> None:
-        """After an interrupt, the cases so far are judged if one of them may have failed."""
-        tester = self.tester
-        options = {"seed": self.work.options.seed, "workers": self.work.options.workers}
-        states = self.start.sample = self.start.sample or self._sample(turn.end)
-        self.is_cut_short = isinstance(states, RunStates) and states.is_partial
-        tester.resume(turn.share, turn.end)
-        try:
-            self.search(states, self.work.seconds_of(turn), **options)
-        except KeyboardInterrupt:
-            if tester.has_failed_run and self.finding is None:
-                tester.was_interrupted = True
-                self.search(states, self.work.seconds_of(turn), **options)
-            raise
-        self.effort = len(tester.finished) + self.tested
-
-    def _sample(self, end: Deadline) -> SampledStates:
-        """Sample a graph, or else the states of runs by the code's awaits in the next step."""
+    def run(self) -> None:
+        """See `Search`."""
         work = self.work
-        seed = work.options.seed
-        if self.start.graph is not None:
-            return GraphStates(self.start.graph, seed)
-        runs = self.start.runs
-        if work.plan.is_rationed:
-            runs = [run.until(_BEGINNING) for run in runs]
-        deadline = work.deadline.within(end.remaining)
-        awaits = self.tester.in_workers(
-            lambda at: self._awaits(runs[at]), range(len(runs)), work.options.workers, deadline
+        options = work.options
+        tester = self.tester_class(
+            self.start.instance,
+            work.adapter,
+            options.flaws,
+            plan=work.plan,
+            deadline=work.deadline,
+            workers=options.workers,
+            seed=options.seed,
+            tell=options.progress,
         )
-        return RunStates(self.start.instance, runs, awaits, seed, Assumptions.of(work.adapter))
+        if CONCURRENT in work.possible_races:  # One such failure is enough.
+            tester.concurrent = bool(tester.concurrent)
+        progress = work.progress.setdefault(self.part.work, Progress())
+        states = self.start.sample = self.start.sample or self._sample()
+        own = deepcopy(progress) if self.part.is_in_larger else progress
+        self.search(tester, states, Amount(self.amount, self.part.is_whole, own))
+        self.is_late = tester.is_late
+        if tester.possible_race is not None:
+            work.possible_races.setdefault(self.assumed_option, tester.possible_race)
+        if tester.was_interrupted:
+            raise KeyboardInterrupt
 
-    def _awaits(self, run: SpecRun) -> list[frozenset[Hashable]]:
-        """The awaits of each step of a run, up to the first step of a process."""
-        found = list[frozenset[Hashable]]()
-        steered = steered_actions(self.start.instance)
-        paths = LabelFollower(self.start.instance)
-
-        async def probe(driver: SessionDriver) -> None:
-            for step in paths.steps(*run):
-                if step.label.action in steered:
-                    return
-                found.append(await awaits_of(driver, step))
-
-        self.tester.run_case(OverlapCase(run.states[:1], (), ()), probe)
-        return found
+    def _sample(self) -> SampledStates:
+        work = self.work
+        start = self.start
+        seed = work.options.seed
+        if start.graph is not None:
+            return GraphStates(start.graph, seed, start.sightings, work.usual_paths)
+        paths = (
+            [own[:_BEGINNING] for own in start.paths] if work.plan.has_round_trips else start.paths
+        )
+        known = {kind for small in work.small for kind in small.sightings.of_paths}
+        assumptions = Assumptions.of(work.adapter)
+        return RunStates(
+            start.instance, start.runs, paths, seed, assumptions, work.usual_paths, known
+        )

@@ -37,9 +37,11 @@ class ConformanceOptions:
     fail_fast: bool = False
     """True if a stage ends at its first failure, and looks for no other or shorter one."""
     quick: bool = False
-    """True if the campaign ends after its small pass."""
+    """True if the campaign has only the plan, and a small part of the amounts."""
+    may_sample: bool = False
+    """True if the transitions end after their amount."""
     soak: bool = False
-    """True if it goes on with further seeds until its time limit."""
+    """True if it goes on with further seeds."""
     saved: Sequence[tuple[Instance, Trace]] = ()
     """Earlier failures, each with its instance, which run first."""
     spent: float = 0.0

@@ -1,4 +1,4 @@
-"""Cancels a turn that overruns in work without a deadline, such as sampling or compiling."""
+"""Cancels a search that overruns the time limit in work such as planning or compiling."""
 
 from __future__ import annotations
 

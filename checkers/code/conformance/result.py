@@ -31,6 +31,7 @@ from quorate.traces.trace import Outcome, Trace, TraceMeta, stored
 from ..result_parts import (
     FaultCoverage,
     ForbiddenSteps,
+    PlannedCases,
     StateComparison,
     TransitionCoverage,
 )
@@ -164,6 +165,8 @@ class OverlapCoverage:
     doubts: tuple[Omission, ...] = ()
     blind_actions: tuple[str, ...] = ()
     on_two_keys: int = 0
+    pairs: PlannedCases = field(default_factory=PlannedCases)
+    """The pairs of kinds of step that can meet."""
 
 
 @dataclass(frozen=True)
@@ -263,6 +266,8 @@ class Conformance:
     """The failures of earlier campaigns that were repeated first."""
     further_seeds: int = 0
     """The seeds with which a soak has gone on."""
+    seconds_needed: float = field(default=0.0, compare=False)
+    """A guess at the time for the whole campaign, if its limit has cut it short."""
 
     @property
     def tried(self) -> str:
@@ -273,13 +278,15 @@ class Conformance:
         driven = self.transitions.driven
         faults = self.faults
         crashes = counted(faults.crashes, "crash inside a step", "crashes inside steps")
+        crashes += faults.cases.words("case", "cases")
+        pairs = self.overlaps.pairs.words("pair", "pairs") if self.overlaps else ""
         parts = [
-            (driven, counted(driven, "transition")),
+            (driven, f"{driven:,} of {counted(self.transitions.edges, 'transition')}"),
             (self.larger and self.larger.runs, str(self.larger)),
             (faults.crashes, crashes),
             (faults.cancellations, counted(faults.cancellations, "cancellation")),
             (faults.lost_answers, counted(faults.lost_answers, "lost answer")),
-            (schedules, counted(schedules, "schedule")),
+            (schedules, counted(schedules, "schedule") + pairs),
             (keyed, f"{keyed:,} of them on two keys"),
             (needed or (self.guard_steps and not driven), counted(needed, "needed guard")),
             (self.saved_failures, counted(self.saved_failures, "saved failure")),
@@ -319,7 +326,7 @@ class Conformance:
 
     @property
     def is_cut_short(self) -> bool:
-        """True if time ran out for work that the verdict can do without."""
+        """True if time ran out for some work."""
         return any(omission.kind is OmissionKind.UNFINISHED_WORK for omission in self.left_out)
 
     @property
@@ -424,7 +431,7 @@ class Conformance:
         if outcomes - {Outcome.INCONCLUSIVE}:
             return ConformanceVerdict.DIVERGED
         is_partial = self.transitions.covered < self.transitions.wanted
-        if outcomes or self.reasons or (is_partial and not self.is_cut_short):
+        if outcomes or self.reasons or is_partial:
             return ConformanceVerdict.INCONCLUSIVE
         return ConformanceVerdict.CONFORMS
 

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+from quorate.harness.adapter import concurrency
 from quorate.language.instance import Instance
 from quorate.support.limits import NO_DEADLINE, Cause, Reason
 from quorate.support.processes import CannotFork
@@ -12,7 +15,7 @@ from ..stages import CampaignStage
 from .campaign_work import CampaignWork, Finding
 from .larger.driving import CodeUnderTest
 from .result import DivergenceGroup, campaign_trace
-from .runner.cases import LabelFollower
+from .runner.cases import LabelFollower, OverlapCase
 
 _UNDECIDED = Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR
 
@@ -28,7 +31,7 @@ def first_failure(work: CampaignWork) -> Finding | None:
         needed = {stage} if is_small else {stage, CampaignStage.LARGER}
         if not (needed.issubset(work.options.stages) and _is_of_spec(instance, trace)):
             continue
-        if trace.meta.forbidden or (overlap and not work.plan.is_scheduled):
+        if trace.meta.forbidden or (overlap and not _is_sure(work, instance, trace)):
             continue
         if not is_small and {"--set", "--instance"} & {*trace.meta.command.split()}:
             continue  # The user chose those parameters, and no stage would.
@@ -46,6 +49,14 @@ def first_failure(work: CampaignWork) -> Finding | None:
     return None
 
 
+def _is_sure(work: CampaignWork, instance: Instance, trace: Trace) -> bool:
+    """True if a saved case can run, and needs nothing of which the adapter does not speak."""
+    case = replace(OverlapCase.of(trace), roles=instance.roles)
+    is_assumed = trace.meta.overlap is not None and trace.meta.overlap.threaded
+    is_tentative = case.is_within_a_node and not concurrency(work.adapter)
+    return work.plan.is_scheduled and not (is_assumed or is_tentative)
+
+
 def _is_of_spec(instance: Instance, trace: Trace) -> bool:
     paths = LabelFollower(instance)
     steps = zip(trace.states, trace.labels, trace.states[1:], strict=False)
@@ -57,10 +68,9 @@ def _repeated(work: CampaignWork, instance: Instance, trace: Trace) -> Divergenc
     options = work.options
     code = CodeUnderTest(work.adapter, options.flaws, options.step_limit, NO_DEADLINE)
     if meta.overlap is not None:
-        from .saved_cases import tester_of  # The scheduled loop takes long to import.
+        from .saved_cases import repeated_case  # The scheduled loop takes long to import.
 
-        tester = tester_of(trace, instance, work.adapter, options.flaws)
-        return tester.repeated(trace)[1]
+        return repeated_case(instance, work.adapter, options.flaws, trace)[1]
     if meta.keys is not None:
         from .larger.keys.search import KeyTester
 

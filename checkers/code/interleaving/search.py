@@ -103,7 +103,6 @@ def interleave(
     preemptions: int | None = None,
     preemptive: bool = True,
     share: float | None = None,
-    skipped: int = 0,
     progress: Callable[[str], None] = lambda _: None,
 ) -> Interleaving:
     """Run a function without arguments under many schedules, or under a `saved` one.
@@ -115,8 +114,7 @@ def interleave(
     The lines of the `libraries` count as the program's.
     Unless it is `preemptive`, a thread runs until it blocks. With a `share` of a larger budget, the
     search and the shrinking get that many seconds each, and `time_limit` bounds only a single run.
-    With `fixed_clocks`, the runs are those of `Schedule.fixed`. A search that resumes
-    another leaves out the first `skipped` of its `schedules`. Raises UsageError.
+    With `fixed_clocks`, the runs are those of `Schedule.fixed`. Raises UsageError.
     """
     faults = [faults] if isinstance(faults, str) else faults
     require_options(
@@ -152,7 +150,6 @@ def interleave(
                 shared=shared,
                 preemptions=preemptions,
                 preemptive=preemptive,
-                skipped=skipped,
                 share=share,
             )
             return search.concluded(saved)
@@ -185,7 +182,6 @@ class _ScheduleSearch:
     shared: Any
     preemptions: int | None = None
     preemptive: bool = True
-    skipped: int = 0
     share: float | None = None
     """The part of a budget to which the search, and the shrinking, are limited."""
     patience: float = math.inf
@@ -368,16 +364,15 @@ class _ScheduleSearch:
 
     def _searched(self) -> Interleaving:
         first = self._plain_run()
-        if not self.skipped:
-            self._count(self.tally, first)
+        self._count(self.tally, first)
         self.patience = 5000 + 20 * first.shape.turns
         if first.ending is not None:
             return self._at_once(self._without_collision(first), first.ending)
         self.limit = max(min(self.time_limit / 2, _LONG_RUN), 2, 50 * first.seconds)
         if self.most > 1 and not self.deadline.is_over:
             self._try_reuse()
-        start = self.skipped or 1
-        failed = None if self.skipped else self._enumerated()
+        start = 1
+        failed = self._enumerated()
         while (failed := failed or self._next_failure(start)) is not None:
             failed = self._without_collision(failed)
             if self._fresh(self.plain).ending is not None:

@@ -8,7 +8,6 @@ from itertools import islice
 from quorate.language.base.kinds import PropertyKind
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap, Trapped
-from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.traces.differences import filled, state_differences
 from quorate.traces.partial_states import Named
 
@@ -50,20 +49,16 @@ def finds_harm(
     spec: SpecSteps,
     halves: Sequence[State],
     known: dict[State, list[State]],
-    deadline: Deadline = NO_DEADLINE,
 ) -> bool:
     """True if a property fails near one of the states, or the spec cannot go on there.
 
     Retries soon lead all halves to the same states. So `known` keeps the successors of safe ones.
-    The search ends at the `deadline`.
     """
     if len(known) > _KEPT:
         known.clear()
     states = list(dict.fromkeys(halves))
     seen = {state: state for state in states}
     for state in islice(states, _ONWARD):
-        if deadline.is_over:
-            break
         targets = known[state] if state in known else _safe_successors(spec, state)
         if targets is None:
             return True

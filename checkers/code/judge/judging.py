@@ -15,7 +15,6 @@ from quorate.language.base.kinds import Kind
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
-from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.traces.differences import (
     FieldDiff,
     changed_values,
@@ -199,11 +198,11 @@ class Judge:
                     return half_of(self._spec, struck.label, ending.state, last.state, written)
         return None
 
-    def are_harmful(self, halves: Sequence[History], deadline: Deadline = NO_DEADLINE) -> bool:
+    def are_harmful(self, halves: Sequence[History]) -> bool:
         """True if the spec can violate a property after one of these halves of a step."""
         states = [self._half(history) for history in halves]
         found = [state for state in states if state is not None]
-        return None in states or finds_harm(self._spec, found, self._harmless, deadline)
+        return None in states or finds_harm(self._spec, found, self._harmless)
 
     def _judged(self, history: History, search: OrderSearch) -> Judgement:
         explanations = list(map(Explanation, search.starts))

@@ -18,9 +18,9 @@ from quorate.api.running import replay
 from quorate.checkers.code.conformance.graph import SpecGraph
 from quorate.checkers.code.conformance.inputs import explore
 from quorate.checkers.code.conformance.moves import edge_coverage
+from quorate.checkers.code.conformance.plan.states import spread
 from quorate.checkers.code.conformance.planning import ShortestPathTree, plan_walks
 from quorate.checkers.code.conformance.runner.cases import LabelFollower
-from quorate.checkers.code.conformance.sampling.states import spread
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.programs.channel import encode
 from quorate.harness.programs.values import json_values

@@ -117,7 +117,7 @@ class ServerConnections(Resource):
 
     name = SERVERS
     profile = RunProfile(
-        cost=5,
+        cost=20,
         points=frozenset(
             {PointKind.WRITE, PointKind.COMMIT, PointKind.ROUND_TRIP, PointKind.ANSWER}
         ),

@@ -36,6 +36,7 @@ from ..frames import (
     line_and_library,
     thread_stack,
 )
+from ..resources import COSTLY
 from ..schedule import LATE, ScheduleDecision
 from ..scheduler import (
     TASK_GROUP,
@@ -86,6 +87,8 @@ class ThreadedService:
     """The threads of a session with `threaded = True`. Their time-outs are timers of the `loop`."""
 
     loop: asyncio.AbstractEventLoop
+    takes_steps: bool = True
+    """False if the adapter's plain methods stay on the loop, and only the code's threads count."""
     atomic: tuple[str, ...] = ()
     """The prefixes of the session's own functions, whose lines are no points."""
     at_moment: Callable[[ScheduledThread], None] | None = None
@@ -685,6 +688,7 @@ def start(scheduler: Scheduler, real: threading.Thread) -> None:
     """`Thread.start`."""
     threads = local.threads
     name = ""
+    COSTLY.note()
     if not threads.pooling:
         target = getattr(real, "_target", None) or type(real)
         name = function_name(getattr(target, "__qualname__", "thread"))

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.conformance.turns import Turns
+from quorate.checkers.code.conformance.campaign import _Campaign
 from quorate.harness.lockstep.runner import Runner
 from quorate.support import processes
 from quorate.support.processes import PoolInterrupted, ProcessPool, announce_finding
@@ -22,9 +22,15 @@ def interrupt_parent():
     time.sleep(60)
 
 
+def once(call):
+    """A stand-in for the method that a campaign calls before its last stage."""
+    calls = [call]
+    return lambda _: calls and calls.pop()()
+
+
 def test_a_failure_is_reported_with_its_trace(quorate, monkeypatch):
     write({"redeem": "self.till.redeem(); self.disk['paid'] = 0"})
-    monkeypatch.setattr(Turns, "take_final", lambda _: interrupt_parent())
+    monkeypatch.setattr(_Campaign, "_can_run_again_alone", once(interrupt_parent))
     monkeypatch.setattr(processes, "_GRACE", 0)
     ran = quorate("ci")
     assert (ran.status, "interrupted after a failure" in ran.err) == (1, True), ran
@@ -33,12 +39,12 @@ def test_a_failure_is_reported_with_its_trace(quorate, monkeypatch):
 
 @pytest.mark.slow
 def test_a_pass_is_neither_reported_nor_cached(quorate, monkeypatch):
-    def swallow(_):
+    def swallow():
         with suppress(KeyboardInterrupt):
             interrupt_parent()
 
     write({})
-    monkeypatch.setattr(Turns, "take_final", swallow)
+    monkeypatch.setattr(_Campaign, "_can_run_again_alone", once(swallow))
     monkeypatch.setattr(processes, "_GRACE", 60)
     assert [quorate("ci").status, quorate("ci").status] == [3, 3]
 

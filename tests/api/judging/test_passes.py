@@ -9,8 +9,8 @@ import pytest
 
 from quorate.checkers.code.conformance import campaign_plan
 from quorate.checkers.code.conformance.larger.drawing import RunDrawer
+from quorate.checkers.code.conformance.tasks import Tasks
 from quorate.checkers.code.conformance.transitions import search
-from quorate.checkers.code.conformance.turns import Turns
 
 pytestmark = pytest.mark.slow
 
@@ -150,22 +150,22 @@ def test_drawn_runs_outlast_an_edit_of_the_code_but_not_of_the_spec(conform, mon
 
 def test_a_soak_goes_on_until_its_time_has_ended(conform, manual_clock, monkeypatch):
     usual = conform("--json", "-").json["overlaps"]["schedules"]
-    take = Turns.take
+    take = Tasks._take
 
-    def timed(turns, task, turn):
-        take(turns, task, turn)
+    def timed(tasks, task, run):
+        take(tasks, task, run)
         manual_clock.advance(100 * task.is_extra)
 
-    monkeypatch.setattr(Turns, "take", timed)
+    monkeypatch.setattr(Tasks, "_take", timed)
     ran = conform("--soak", "--time-limit", 650, "--json", "-")
     assert (ran.status, ran.json["doubts"]) == (0, [])
     assert ran.json["overlaps"]["schedules"] > 3 * usual
 
 
-@pytest.mark.parametrize(
-    ("words", "error"),
-    [(["--quick"], "give only one"), (["--instance", "four"], "--soak needs an end")],
-)
-def test_a_soak_needs_a_time_limit_and_no_early_end(conform, words, error):
-    ran = conform("--soak", *words)
-    assert (ran.status, error in ran.err) == (2, True)
+def test_a_soak_without_a_time_limit_takes_a_few_seeds(conform):
+    assert "a soak with 3 further seeds" in conform("--soak", "--json", "-").json["tried"]
+
+
+def test_a_soak_has_no_early_end(conform):
+    ran = conform("--soak", "--quick")
+    assert (ran.status, "give only one" in ran.err) == (2, True)

@@ -334,14 +334,14 @@ def test_code_that_dies_on_a_saved_trace_is_not_cleared(quorate):
     assert "exit status 7" in doubt["text"]
 
 
-def test_a_saved_trace_for_which_no_time_is_left_stops_no_pass(quorate, monkeypatch):
+def test_a_saved_trace_for_which_no_time_is_left_is_undone_work(quorate, monkeypatch):
     saved(quorate, GUARD)
     server(IGNORES)
     with Path("pyproject.toml").open("a") as file:
         file.write("total_time = 9000\n")
     monkeypatch.setattr("quorate.api.judging.project.Deadline", lambda _: Deadline(0))
     ran = quorate("ci", "--stages", "transitions", "--json", "-")
-    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, ["unfinished_work"])
+    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (3, ["unfinished_work"])
 
 
 @pytest.mark.slow

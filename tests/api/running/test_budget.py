@@ -27,7 +27,7 @@ def no_doubts_in_our_summary(monkeypatch):
 
 @pytest.fixture
 def limits(monkeypatch):
-    """The time limits of the campaigns so far, in any process. Each campaign is cut short."""
+    """The time limits of the campaigns so far, in any process."""
     run = running.run_campaign
     file = Path("limits.txt").resolve()
 
@@ -38,13 +38,20 @@ def limits(monkeypatch):
 
     monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=0")
     monkeypatch.setattr(running, "run_campaign", noted)
-    monkeypatch.setattr(larger, "run_larger", lambda *_, **__: larger.LargerRuns(is_complete=False))
+    monkeypatch.setattr(larger, "run_larger", lambda *_, **__: larger.LargerRuns())
     return lambda: file.read_text().split()
+
+
+@pytest.fixture
+def cut_short(limits, monkeypatch):
+    monkeypatch.setattr(larger, "run_larger", lambda *_, **__: larger.LargerRuns(is_complete=False))
 
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
-@pytest.mark.parametrize(("setting", "limit"), [("code_time = 777", 777), ("code_time = 0", None)])
+@pytest.mark.parametrize(
+    ("setting", "limit"), [("code_time = 777", 777), ("code_time = 0", None), ("", None)]
+)
 def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limit):
     put("clearing", settings=setting)
     assert quorate("ci").status == 0
@@ -82,15 +89,16 @@ def test_code_time_gives_a_fixture_no_limit_on_states(check_code, limits, monkey
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*were not compared")
 @pytest.mark.parametrize(
-    ("given", "advice"), [(None, "raise `code_time`"), (888, "give a higher --time-limit")]
+    ("given", "advice"), [(None, "remove `code_time`"), (888, "give a higher --time-limit")]
 )
 def test_a_fixture_advises_the_setting_that_has_applied(
-    check_code, limits, monkeypatch, given, advice
+    check_code, cut_short, monkeypatch, given, advice
 ):
     put("clearing", settings="code_time = 777")
     doubts = []
     monkeypatch.setattr(plugin, "_record", lambda _, omissions: doubts.extend(omissions))
-    check_code("shelf", instance="clearing", stages=["transitions", "larger"], time_limit=given)
+    with pytest.raises(pytest.fail.Exception, match="limit"):
+        check_code("shelf", instance="clearing", stages=["transitions", "larger"], time_limit=given)
     (late,) = (doubt for doubt in doubts if doubt.variant is Variant.UNTESTED_WORK)
     assert late.remedy.startswith(advice)
 
@@ -109,14 +117,17 @@ def test_a_fixture_does_not_keep_the_class_whose_project_it_looks_up(check_code)
 @pytest.mark.parametrize(
     ("setting", "given", "limit", "advice"),
     [
-        ("code_time = 777", None, "777", "raise `code_time` in [tool.quorate], now 777 seconds"),
-        ("", None, "60.0", "raise `code_time` in [tool.quorate], now 60 seconds"),
+        (
+            "code_time = 777",
+            None,
+            "777",
+            "remove `code_time` from [tool.quorate], or raise it from 777",
+        ),
         ("code_time = 777", 888, "888", "give a higher --time-limit, or a higher `time_limit`"),
-        ("code_time = 777", math.inf, "None", "give a high --time-limit"),
     ],
 )
 def test_a_doubt_advises_the_setting_that_has_applied(
-    limits, manual_clock, setting, given, limit, advice
+    limits, cut_short, manual_clock, setting, given, limit, advice
 ):
     put("clearing", settings=setting)
     doubts = api.conform("shelf", time_limit=given).document()["doubts"]

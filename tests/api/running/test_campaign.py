@@ -11,16 +11,11 @@ from uuid import uuid4
 
 import pytest
 
-from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.larger import stage as larger
-from quorate.checkers.code.conformance.overlaps.search import OverlapTester
-from quorate.checkers.code.conformance.sampling.sampler import OverlapSampler
-from quorate.checkers.code.conformance.turns import Turns
+from quorate.checkers.code.conformance.tasks import Tasks
 from quorate.cli.terminal.progress import ProgressDisplay
 from quorate.cli.testing import UnexpectedResult, conformed
-from quorate.harness.lockstep.runner import Runner
-from quorate.harness.lockstep.timeouts import StopReason
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import Deadline
 from quorate.support.omissions.kinds import BY_NAME
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.specs import write
@@ -305,49 +300,6 @@ def test_wrong_options(quorate, settings, words, message):
     assert (ran.status, message in ran.err) == (2, True), ran.err
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("names", "seconds", "verdict", "cut_short"),
-    [
-        (["clearing", "large"], 100, "conforms", ["transitions of large"]),
-        (["large"], 100, "inconclusive", []),
-        (["large"], 60, "conforms", []),
-        (["large"], 42, "conforms", ["transitions of large"]),
-    ],
-)
-def test_the_stages_share_the_time(
-    quorate, monkeypatch, manual_clock, names, seconds, verdict, cut_short
-):
-    """The 41 walks of `large` take a second each, or ten; the larger instances take five."""
-
-    def watch(runner, work, deadline=NO_DEADLINE, tell=None):
-        runner.deadline = deadline
-        work()
-        return StopReason.LATE if runner.given_up else StopReason.DONE
-
-    def take(runner, *run, real=Runner.take, **options):
-        stops = real(runner, *run, **options)
-        is_large = runner.parameters["max_items"] == 40
-        manual_clock.advance((10 if seconds == 100 else 1) * is_large)
-        runner.given_up = runner.deadline.is_over
-        return stops
-
-    def run_larger(*_, deadline, **__):
-        assert deadline.remaining > 5
-        manual_clock.advance(5)
-        return larger.LargerRuns(runs=3)
-
-    monkeypatch.setenv("QUORATE_COUNTS", "")
-    monkeypatch.setattr(Runner, "watch", watch)
-    monkeypatch.setattr(Runner, "take", take)
-    monkeypatch.setattr(larger, "run_larger", run_larger)
-    put(*names)
-    found = conform(quorate, "--time-limit", seconds)
-    assert (found["verdict"], said(found, "cut_short")) == (verdict, cut_short)
-    assert found["larger"]["runs"] == 3
-    assert (found["covered"] == found["wanted"]) is (seconds == 60)
-
-
 TILL = """
 from dataclasses import dataclass
 from typing import Annotated
@@ -460,40 +412,16 @@ def test_ci_reports_a_finding_inside_steps_that_has_values_of_the_spec(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("owner", "slow"),
-    [(OverlapSampler, "_pairs"), (OverlapTester, "_meetings"), (CrashTester, "searched")],
-    ids=["pairing", "probing", "the stage before"],
-)
-def test_a_race_is_found_although_other_work_overruns_its_turn(
-    quorate, monkeypatch, manual_clock, owner, slow
-):
-    work = getattr(owner, slow)
-    clock = Deadline()
-
-    def slowly(*given, **options):
-        manual_clock.advance(max(40 - clock.elapsed, 0))  # of the campaign's 60 seconds
-        return work(*given, **options)
-
-    put_till(monkeypatch, RACING, 1)
-    monkeypatch.setattr(owner, slow, slowly)
-    found = conform(quorate, "--workers", 1)
-    assert (found["verdict"], found["stage"]) == ("diverged", "overlaps")
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize(("steps", "kind"), [(0, "untested_work"), (7, "cut_short")])
-def test_a_stage_that_has_tested_nothing_tries_one_run_or_says_so(
-    quorate, monkeypatch, steps, kind
-):
-    def run_larger(*_, runs, **__):
-        return larger.LargerRuns(steps=steps * (runs == 1), is_complete=False)
+def test_a_late_stage_says_whether_it_has_tested_anything(quorate, monkeypatch, steps, kind):
+    def run_larger(*_, **__):
+        return larger.LargerRuns(steps=steps, is_complete=False)
 
     monkeypatch.setenv("QUORATE_COUNTS", "")
     monkeypatch.setattr(larger, "run_larger", run_larger)
     put("clearing")
-    found = conform(quorate)
-    assert (found["verdict"], said(found, kind)) == ("conforms", ["runs in larger instances"])
+    found = conform(quorate, "--time-limit", 1000)
+    assert (found["verdict"], said(found, kind)) == ("inconclusive", ["runs in larger instances"])
 
 
 @pytest.mark.slow
@@ -510,24 +438,24 @@ def test_the_progress_of_ci_names_the_work_that_is_running(quorate, monkeypatch)
 
 
 @pytest.mark.slow
-def test_the_progress_of_ci_has_the_stage_the_share_and_the_time_left(quorate, monkeypatch):
-    def tell(turns, detail=""):
-        told(turns, detail)
+def test_the_progress_of_ci_has_the_stage(quorate, monkeypatch):
+    def tell(tasks, detail=""):
+        told(tasks, detail)
         while not Path("shown").exists():  # The worker waits for the process that shows it.
             time.sleep(0.01)
             assert not patience.is_over
 
     def say(_, text):
-        if "% done" in text and not Path("shown").exists():
+        if "transitions" in text and not Path("shown").exists():
             Path("shown").write_text(text)
 
-    told = Turns.tell
+    told = Tasks.tell
     patience = Deadline(100)
-    monkeypatch.setattr(Turns, "tell", tell)
+    monkeypatch.setattr(Tasks, "tell", tell)
     monkeypatch.setattr(ProgressDisplay, "say", say)
     put("clearing")
     assert quorate("ci", "--workers", 1).status == 0
-    line = r"testing code against shelf, transitions: \d+% done, \d+ s to the time limit"
+    line = r"testing code against shelf, transitions"
     assert re.fullmatch(line, Path("shown").read_text())
 
 
@@ -541,7 +469,7 @@ def test_the_number_of_workers_changes_nothing(quorate, monkeypatch):
     )
     one, two = (conform(quorate, "--workers", number) for number in (1, 2))
     assert (one["verdict"], one["tried"]) == ("conforms", two["tried"])
-    assert re.fullmatch(r"12 transitions, \d+ crashes inside steps, 8 schedules", one["tried"])
+    assert re.match(r"12 of 12 transitions, \d+ crashes inside steps .* 1 pair\)", one["tried"])
 
 
 @pytest.mark.slow

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.benchmarks.mistakes.planting import EXAMPLES, apply_patch, lift_time_limit
+from quorate.benchmarks.mistakes.planting import EXAMPLES, apply_patch
 from quorate.cli.scaffolding.native.plan import LANGUAGES
 from quorate.tests.cli.scaffolding.test_init_nodes import require
 from quorate.tests.cli.specs import write
@@ -108,7 +108,6 @@ def command(quorate, service, language):
     manifest = Path("spec/Names.manifest.toml")
     text = re.sub("# no_value.*", 'no_value = ["Nobody"]', manifest.read_text())
     manifest.write_text(text.replace("# grow", "grow"))
-    lift_time_limit(Path())
     return re.search(r"run the campaign:\n +(.*)", ran.out)[1]
 
 

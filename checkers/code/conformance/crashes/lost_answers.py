@@ -33,12 +33,12 @@ from quorate.traces.trace import Trace
 from ...interleaving import Interleaving
 from ...judge.halfway import is_halfway
 from ..graph import SpecGraph
+from ..plan.cases import CasePlanner
+from ..plan.states import SampledStates, sampled
 from ..result import DivergenceGroup
 from ..runner.cases import OverlapCase
 from ..runner.scheduled import CaseRunner, ClosestOrder, TrialSubjects, fields_of, observed
 from ..runner.watching import CaseDriver
-from ..sampling.sampler import OverlapSampler
-from ..sampling.states import SampledStates, sampled
 
 _POLLS = 400  # requests after the loss, beyond which the code waits for a lock that it has itself
 
@@ -50,7 +50,6 @@ class LostAnswers:
     count: int = 0
     failed: list[OverlapCase] = field(default_factory=list)
     omissions: list[Omission] = field(default_factory=list)
-    is_late: bool = False
 
 
 @dataclass
@@ -220,23 +219,17 @@ class LostAnswerTester(CaseRunner):
     """Loses the answers to the commits of steps."""
 
     def searched(
-        self,
-        spec: SpecGraph | SampledStates,
-        most: int,
-        seconds: float,
-        *,
-        seed: int = 0,
-        workers: int = 1,
+        self, spec: SpecGraph | SampledStates, most: int
     ) -> tuple[LostAnswers, DivergenceGroup | None]:
-        """Try each commit in a sample of `most` steps out of some states."""
-        states = sampled(spec, seed)
-        cases = OverlapSampler(states, seed, self._trusted).lone_steps(most, LOST_ANSWER)
+        """Try each commit in `most` steps out of some states, each kind of step in turn."""
+        states = sampled(spec, self.seed)
+        cases = CasePlanner(states, self.seed, self._trusted).lone_steps(most, LOST_ANSWER)
 
         def is_last(found: LostAnswers) -> bool:
             return self.plan.fail_fast and bool(found.failed)
 
-        results = self.in_workers(self._struck, cases, workers, self.end.within(seconds), is_last)
-        total = LostAnswers(is_late=len(results) < len(cases) and not is_last(results[-1]))
+        results = self.in_workers(self._struck, cases, is_last)
+        total = LostAnswers()
         for case, found in zip(cases, results, strict=False):
             total.count += found.count
             total.omissions += found.omissions
@@ -247,7 +240,7 @@ class LostAnswerTester(CaseRunner):
         if not total.failed:
             return total, None
         case = min(total.failed, key=lambda failed: len(failed.labels))
-        if not states.has_shortest_ways:
+        if not states.is_shortest(case.labels):
             case = self._shortened(case, lambda moved: moved in self._struck(moved).failed)
         if (group := self._group(self._shown_again(case))) is None:
             text = f"a lost answer within {step_text(case.steps[0])} failed, but not a second time"

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cached_property, lru_cache, partial
-from itertools import chain, count, islice
+from functools import cached_property, partial
+from itertools import chain, count
 from typing import NamedTuple
 
 from quorate.harness.adapter import CancellableAdapter, StepRefused
@@ -20,11 +20,9 @@ from quorate.harness.outside import note_limit
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
 from quorate.language.observable import unguarded
-from quorate.language.values.core import Node
-from quorate.support.limits import NO_DEADLINE, Deadline
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.differences import state_differences
-from quorate.traces.formatting import show, step_text
+from quorate.traces.formatting import step_text
 from quorate.traces.participants.actors import declared_actors, steps_of_roles
 from quorate.traces.participants.nodes import guess_behind, node_doubt
 from quorate.traces.trace import Trace
@@ -32,9 +30,12 @@ from quorate.traces.trace import Trace
 from ...interleaving import Interleaving
 from ...interleaving.alarm import BLOCKS
 from ...judge import Judge
-from ...stages import CRASHES
 from ..campaign_plan import CampaignPlan
 from ..graph import SpecGraph
+from ..plan.cases import CasePlanner
+from ..plan.gaps import distinct
+from ..plan.rounds import Amount, weight, work_through
+from ..plan.states import SampledStates, sampled
 from ..probes.probes import InferredNode, StepMoment, StepProbe
 from ..probes.probing import StepProber
 from ..result import CrashCoverage, DivergenceGroup
@@ -43,21 +44,9 @@ from ..runner.scheduled import CaseRunner, TrialSubjects
 from ..runner.second_key import keyed_cases
 from ..runner.skipped import note_past_bound
 from ..runner.watching import CaseDriver
-from ..sampling.priorities import (
-    CrashPlaces,
-    CrashTrial,
-    Likeness,
-    ranked,
-    related_first,
-    step_rank,
-)
-from ..sampling.sampler import GuessedNodeSampler, OverlapSampler
-from ..sampling.states import SampledStates, in_turn, sampled
 from .declared import HostProber
 from .trials import CrashInStep, FaultTrial
 
-_WEIGHING = 10.0  # seconds, at least, to search the spec for the harm of half a step
-_IN_GROUP = 4  # crashes in a group of moments, roughly
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
 _CUT_SHORT = OmissionKind.STOPPED.of("some faults within a step, for lack of time")
 
@@ -92,8 +81,6 @@ class _StruckStep(NamedTuple):
     doubts: list[Omission]
     decisive: Sequence[_FaultRun] = ()
     """The failures that no other case can show to be harmless, or a wrong guess."""
-    is_sign: bool = False
-    """True if it is the first case of its action that leaves half a step."""
 
     @property
     def node(self) -> InferredNode:
@@ -110,65 +97,36 @@ class CrashTester(CaseRunner):
 
     _probe: StepProbe = field(default_factory=StepProbe)
     _harmless_so_far: list[Event] = field(default_factory=list, init=False)
-    _waiting: list[CrashTrial] = field(default_factory=list, init=False)
     _tried: list[tuple[OverlapCase, _StruckStep]] = field(default_factory=list, init=False)
 
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        self._cases = lru_cache(1)(self._sample)
-
     def searched(
-        self,
-        spec: SpecGraph | SampledStates,
-        most: int,
-        seconds: float,
-        *,
-        seed: int = 0,
-        workers: int = 1,
+        self, spec: SpecGraph | SampledStates, amount: Amount
     ) -> tuple[CrashCoverage, DivergenceGroup | None]:
-        """Try about `most` faults of each kind, in a sample of the steps out of some states.
-
-        If runs are rationed, a further call goes on where time ran out, and reports on both.
-        """
-        states = sampled(spec, seed)
-        if self.plan.is_rationed:
-            if not self._tried:
-                cases = self._sample(states, max(most, CRASHES), seed)
-                self._waiting = ranked(self._trials(cases))
-            untried = self._strike_by_rank(-(-most // _IN_GROUP), workers, self.end.within(seconds))
-        else:
-            cases = self._cases(states, most, seed)
-            strike = self._struck_and_weighed if self.plan.fail_fast else self._struck
-            found = self.in_workers(strike, cases, workers, self.end.within(seconds), _is_decisive)
-            self._tried = list(zip(cases, found, strict=False))
-            untried = 0 if any(map(_is_decisive, found)) else len(cases) - len(found)
-        counting = [(case, x) for case, x in self._tried if not (case.is_forced or case.guess)]
+        """Strike each kind of step at each of its moments, and then an amount of further cases."""
+        states = sampled(spec, self.seed)
+        self._strike_all(states, amount)
+        counting = [
+            (case, x) for case, x in self._tried if not (case.is_forced or case.is_tentative)
+        ]
         results = _without_wrong_guesses(counting)
         runs = [(run.placed(case), run) for case, struck in results for run in struck.runs]
         decisive = [(run.placed(case), run) for case, x in self._tried for run in x.decisive]
         harmful = {case.actions for case, _ in decisive}
-        weighing = Deadline(max(seconds, _WEIGHING))
         undecided = [pair for pair in runs if pair[0].steps[0].action not in harmful]
-        harmless = self._harmless(undecided, weighing)
+        harmless = self._harmless(undecided)
         omissions = [*_doubts(results, runs), *_unstruck(results, runs, self.instance)]
         omissions += (doubt for case, x in self._tried if case.is_forced for doubt in x.doubts)
         omissions += OmissionKind.HALF_STEP.each(harmless)
-        omissions += self._excusing_guesses(harmless)
-        if harmless and weighing.is_over:
-            omissions.append(OmissionKind.STOPPED.of("what follows half a step, for lack of time"))
-        if untried:
-            late = f"faults within {untried:,} more steps, for lack of time"
-            omissions.append(OmissionKind.STOPPED.of(late))
+        omissions += self._of_tentative(harmless)
+        self.is_late |= _CUT_SHORT in omissions
         group = None
         if failed := decisive or [pair for pair in runs if _has_failed(*pair, harmless)]:
             case, run = min(failed, key=lambda pair: _plainness(pair[0]))
-            if not states.has_shortest_ways:
+            if not states.is_shortest(case.labels):
                 case = self._shortened(case, partial(self._fails_alike, run))
             self._probe = self._probed_apart(case)
             if (group := self._group(self._shown_again(case))) is None:
-                step = step_text(case.steps[0])
-                text = f"a {case.fault} within {step} failed, but not a second time"
-                omissions.append(OmissionKind.UNREPEATED_FAILURE.of(text))
+                omissions.append(_unrepeated(case))
         judged = [(case.fault, run.point) for case, run in runs if run.ending not in _UNJUDGED]
         faults = Counter(fault for fault, _ in judged)
         sent = {name for x, _ in runs if x.fault == CRASH and x.moment for name in self._sends(x)}
@@ -185,29 +143,53 @@ class CrashTester(CaseRunner):
         )
         return coverage, group
 
-    def _excusing_guesses(self, harmless: Container[str]) -> Iterator[Omission]:
-        """The doubts about failures that cannot happen if their steps are really of one node."""
+    def _of_tentative(self, harmless: Container[str]) -> Iterator[Omission]:
+        """The doubts about failures that cannot happen if a node takes its steps in turn."""
         effect = "the code fails if it crashes while steps of one node overlap"
-        for case, struck in self._tried:
-            if case.guess and any(_has_failed(case, run, harmless) for run in struck.runs):
-                yield node_doubt(self.instance, case.guess, effect)
+        for case, struck in (tried for tried in self._tried if tried[0].is_tentative):
+            failed = next((run for run in struck.runs if _has_failed(case, run, harmless)), None)
+            if failed and self.concurrent is False and (guess := self._guess_behind(case)):
+                yield node_doubt(self.instance, guess, effect)
+            elif failed and self.possible_race is None:
+                self._probe = self._probed_apart(failed.placed(case))
+                self._note_possible_race(self._group(self._shown_again(failed.placed(case))))
+                yield from [] if self.possible_race else [_unrepeated(case)]
 
-    def _sample(self, states: SampledStates, most: int, seed: int) -> list[OverlapCase]:
-        steps = -(-most // 3)
-        sampler = OverlapSampler(states, seed, self._trusted, concurrent=self._concurrent)
-        cases = sampler.crashes(steps - steps // 8)
-        overlaps = sampler.crashes_in_overlaps(steps // 8 + 1)
-        readers = sampler.crashes_after_reads(steps // 8 + 1, self._subjects.sways)
-        later = [case for case in overlaps if case not in readers]
-        cases = [*in_turn([cases[: len(readers)], readers]), *cases[len(readers) :], *later]
-        keyed = (keyed_cases(case, self.adapter, self._paths) for case in list(cases))
-        cases += islice(chain.from_iterable(keyed), steps // 4 + 1)
-        if sampler.guesses:
-            guessing = GuessedNodeSampler(states, seed, self._trusted)
-            cases += guessing.crashes_in_overlaps(steps // 16 + 1)
+    def _strike_all(self, states: SampledStates, amount: Amount) -> None:
+        """Take the plan. A crash that comes during an overlap, or beside a key, is on top of it."""
+        known = amount.progress.done
+        planner = CasePlanner(
+            states, self.seed, self._trusted, concurrent=self.concurrent, known=known
+        )
+        take = partial(self._strike, amount)
+        units = amount.units
+        amount.take(planner.crashes(), units, take)
+        alone = [case for case, _ in self._tried]
+        keyed = chain.from_iterable(keyed_cases(x, self.adapter, self._paths) for x in alone)
+        waits = {case.kinds[0] for case, x in self._tried if x.probe and x.probe.moments}
+        if waits:
+            work_through(planner.crashes_after_reads(self._subjects.sways, waits), units // 3, take)
+            work_through(planner.crashes_in_overlaps(waits), units // 3, take)
+        work_through(keyed, units // 3, take)
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
-            cases += sampler.cancellations(steps)
-        return [*cases, *filter(self._can_force, sampler.forced_crashes())]
+            amount.take(planner.cancellations(), units, take)
+        take(list(filter(self._can_force, planner.forced_crashes())))
+
+    def _strike(self, amount: Amount, cases: list[OverlapCase]) -> int | None:
+        """See `Taker`."""
+        if any(struck.decisive for _, struck in self._tried):
+            return None
+        if not self.concurrent:
+            cases = [replace(case, is_tentative=case.is_within_a_node) for case in cases]
+        is_hasty = self.plan.fail_fast or self.plan.has_round_trips
+        found = self.in_workers(
+            self._struck_and_weighed, cases, lambda x: is_hasty and bool(x.decisive)
+        )
+        tried = list(zip(cases, found, strict=False))
+        self._tried += tried
+        amount.progress.done.update(amount.progress.planned.intersection(x.kinds for x, _ in tried))
+        cost = sum(weight(case) * len(struck.runs) for case, struck in tried)
+        return None if self.has_stopped else cost
 
     @cached_property
     def _forcing(self) -> TrialSubjects:
@@ -223,37 +205,6 @@ class CrashTester(CaseRunner):
         note_limit(OmissionKind.UNJUDGED_STATE, [case.actions])
         return False
 
-    def _strike_by_rank(self, most: int, workers: int, deadline: Deadline) -> int:
-        """Run `most` trials in all, up to a decisive one. Return the number that time has cut off.
-
-        The order changes only between rounds, so it does not depend on the number of workers.
-        """
-
-        def ends_round(struck: _StruckStep) -> bool:
-            return struck.is_sign or bool(struck.decisive)
-
-        while trials := self._waiting[: most - len(self._tried)]:
-            if self._tried and (deadline.is_over or self.has_paused):
-                return len(trials)
-            found = self.in_workers(self._struck_at, trials, workers, deadline, ends_round)
-            self._tried += zip((case for case, _ in trials), found, strict=False)
-            del self._waiting[: len(found)]
-            if found[-1].decisive:
-                break
-            if found[-1].is_sign:
-                self._waiting = related_first(trials[len(found) - 1], self._waiting)
-        return 0
-
-    def _trials(self, cases: Sequence[OverlapCase]) -> Iterator[tuple[float, Likeness, CrashTrial]]:
-        """Each case with each group of moments, for `ranked`."""
-        for case in cases:
-            step = self._paths.lane(case.states[-1], case.steps[:1])[0]
-            rank = step_rank(len(step.changes)) * (4 if case.lanes[1:] or case.is_forced else 1)
-            plain = [show(x) for _, x in step.label.parameters if not isinstance(x, Node)]
-            for places in CrashPlaces:
-                kind = places, case.fault, case.actions, *(x.action for x in case.recovery)
-                yield rank * places, (kind, frozenset(step.changes), (*plain,)), (case, places)
-
     def _sends(self, case: OverlapCase) -> Iterator[str]:
         """Yield the variables to which the first step of a case adds a message."""
         (step,) = self._paths.lane(case.states[-1], case.steps[:1])
@@ -261,15 +212,13 @@ class CrashTester(CaseRunner):
             if any(x.right for x in state_differences({name: step.before[name]}, step.after)):
                 yield name
 
-    def _harmless(self, runs: Runs, deadline: Deadline = NO_DEADLINE) -> list[str]:
+    def _harmless(self, runs: Runs) -> list[str]:
         """The actions whose half steps, which a retry completes, lead to no violation."""
         halves: dict[str, list[History]] = {}
         for case, run in runs:
             if run.half is not None:
                 halves.setdefault(case.steps[0].action, []).append(run.half)
-        return [
-            name for name, some in halves.items() if not self._judge.are_harmful(some, deadline)
-        ]
+        return [name for name, some in halves.items() if not self._judge.are_harmful(some)]
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Run the saved fault, and then the step's others. A harmless half step is no failure."""
@@ -350,23 +299,13 @@ class CrashTester(CaseRunner):
         found = self.run_case(case, probe)
         return self.run_case(case, probe) if has_hosts else found
 
-    def _struck_at(self, trial: CrashTrial) -> _StruckStep:
-        case, places = trial
-        return self._struck_and_weighed(case, places.among)
-
-    def _struck_and_weighed(
-        self, case: OverlapCase, chosen: Callable[[list[StepMoment]], list[StepMoment]] = list
-    ) -> _StruckStep:
-        """Also find out if the case is decisive, or a sign."""
-        struck = self._struck(case, chosen)
+    def _struck_and_weighed(self, case: OverlapCase) -> _StruckStep:
+        """Also find out if the case is decisive."""
+        struck = self._struck(case, distinct)
         failed = [run for run in struck.runs if _has_failed(case, run, ())]
-        if case.lanes[1:] or struck.node.is_holder:
+        if case.lanes[1:] or case.is_forced or struck.node.is_holder:
             return struck
-        followed = {earlier.actions for earlier, found in self._tried if found.is_sign}
-        return struck._replace(
-            decisive=[run for run in failed if not run.callees and self._does_harm(run)],
-            is_sign=case.actions not in followed and any(run.half is not None for run in failed),
-        )
+        return struck._replace(decisive=[x for x in failed if not x.callees and self._does_harm(x)])
 
     def _does_harm(self, failed: _FaultRun) -> bool:
         """False for a harmless half step. To find that out is a search, once for each state."""
@@ -487,8 +426,9 @@ def _has_failed(case: OverlapCase, run: _FaultRun, harmless: Container[str]) -> 
     return not (may_be_half and case.steps[0].action in harmless)
 
 
-def _is_decisive(struck: _StruckStep) -> bool:
-    return bool(struck.decisive)
+def _unrepeated(case: OverlapCase) -> Omission:
+    text = f"a {case.fault} within {step_text(case.steps[0])} failed, but not a second time"
+    return OmissionKind.UNREPEATED_FAILURE.of(text)
 
 
 def _plainness(case: OverlapCase) -> tuple[int, ...]:

@@ -1,22 +1,23 @@
-"""The turns of the stage `crashes`, and its part of the result."""
+"""The stage `crashes`, and its part of the result."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Any, Self
+from typing import Self
 
 from quorate.harness.adapter import CancellableAdapter, loses_answers
 from quorate.language.ir.nodes import Kind
 from quorate.support.omissions import BaseKind, Omission, OmissionKind, Variant
 
 from ...stages import CampaignStage
-from ..campaign_plan import Part
+from ..campaign_plan import Part, Work
 from ..campaign_work import CampaignWork, StartStates, unsent_messages, with_omissions
 from ..case_search import CaseSearch
+from ..plan.rounds import Amount
+from ..plan.states import SampledStates
 from ..result import Conformance, CrashCoverage
-from ..sampling.states import SampledStates
 from .lost_answers import LostAnswers, LostAnswerTester
 from .search import CrashTester
 
@@ -34,14 +35,13 @@ class CrashSearch(CaseSearch[CrashTester]):
         every = super().starts(work, part)
         return [start for start in every if part.is_in_larger or cancels or start.may_crash]
 
-    def search(self, states: SampledStates, seconds: float, **options: Any) -> None:
-        """A later turn can take a finding back, if further cases show it to be harmless."""
-        found, group = self.tester.searched(states, self.amount, seconds, **options)
+    def search(self, tester: CrashTester, states: SampledStates, amount: Amount) -> None:
+        """See `CaseSearch`."""
+        found, group = tester.searched(states, amount)
         self.coverage = found
         self.omissions = found.omissions
         self.finding = self.found(CampaignStage.CRASHES, group)
         self.tested = max(found.crashes, found.cancellations)
-        self.is_done = all(x.kind is not OmissionKind.STOPPED for x in found.omissions)
 
     @classmethod
     def summed(
@@ -54,6 +54,7 @@ class CrashSearch(CaseSearch[CrashTester]):
             crashes=result.faults.crashes + sum(found.crashes for found in every),
             cancellations=sum(found.cancellations for found in every),
             crash_points=dict(sum((Counter(found.points) for found in every), Counter[str]())),
+            cases=work.planned(Work.CRASHES),
         )
         omissions = [*_unmet(every), *_limits(work, every)]
         return replace(with_omissions(result, omissions), faults=faults)
@@ -74,17 +75,15 @@ class LostAnswerSearch(CaseSearch[LostAnswerTester]):
         """The amount counts steps, whether they commit or not."""
         return self.amount
 
-    def search(self, states: SampledStates, seconds: float, **options: Any) -> None:
+    def search(self, tester: LostAnswerTester, states: SampledStates, amount: Amount) -> None:
         """Without the stage `transitions`, only these runs show if the code has a server."""
-        found, group = self.tester.searched(states, 1 + self.amount, seconds, **options)
+        found, group = tester.searched(states, 1 + amount.units)
         self.work.revise_plan()
-        if not (self.work.plan.can_lose_answers or self.tester.has_paused):
+        if not self.work.plan.can_lose_answers:
             found = LostAnswers()
-            self.is_cut_short = False
         self.omissions = found.omissions
         self.finding = self.found(CampaignStage.CRASHES, group)
         self.tested = found.count
-        self.is_done = group is not None or not found.is_late
 
     @classmethod
     def summed(

@@ -33,6 +33,7 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
 from ...judge import Judgement
+from ..plan.states import steered_actions
 from ..probes.power_loss import InferredHost
 from ..probes.probes import StepProbe, projected
 from ..runner.cases import OverlapCase, OverlappingStep
@@ -48,7 +49,6 @@ from ..runner.scheduled import (
     until,
 )
 from ..runner.watching import CaseDriver
-from ..sampling.states import steered_actions
 from .declared import DeclaredHosts
 
 _WALK = 6  # steps after a crash between two commits

@@ -32,20 +32,15 @@ class GuardNeeds:
     withheld: dict[Guard, str] = field(default_factory=dict)
     is_late: bool = True
 
-    def advance(self, graph: UnguardedGraph, deadline: Deadline) -> None:
-        """Explore the design, and search outside it. The graph keeps its states for a next call."""
-        is_explored = False
+    def search(self, graph: UnguardedGraph, deadline: Deadline) -> None:
+        """Explore the design, and search outside it."""
+        graph.tick = deadline.check
         with graph.semantics.machine.entered(), suppress(LimitReached):
-            with suppress(LimitReached):
-                graph.tick = Deadline(deadline.remaining / 2).check
-                graph.explore_design(CampaignCounts.configured().states)
-                is_explored = True
-            graph.tick = deadline.check
+            graph.explore_design(CampaignCounts.configured().states)
             self._search(graph)
-            self.is_late = not is_explored
+            self.is_late = False
 
     def _search(self, graph: UnguardedGraph) -> None:
-        self.unneeded.clear()
         rule = graph.rule
         asked = _by_guard(graph.forbidden)
         unasked = _by_guard(graph.withheld)
@@ -53,8 +48,6 @@ class GuardNeeds:
         most = max(self.states // max(len(asked) + len(unasked), 1), LEAST_STATES)
         search = partial(graph.search, most=most, of_code=False)
         for guard, edges in asked.items():
-            if guard in self.needed:
-                continue
             found, is_complete = search(edges, partial(_may_be_asked, guard))
             if found is not None:
                 self.needed[guard] = found

@@ -18,7 +18,7 @@ from random import Random
 from quorate.traces.formatting import step_text
 
 from ...judge.reactions import Reaction
-from ..sampling.states import spread
+from ..plan.states import spread
 from .detours import Detour, Detours
 from .graph import Edge, GivenUp
 from .record import GuardRecord
@@ -61,15 +61,14 @@ class GuardProposer:
         yield from self._lead_on(self._was_taken)
         yield from self._lead_on(self._may_be_taken)
         yield from self._outside()
-        if not self._record.needs.is_late:
-            self._record.is_asking_again = True
-            yield from self._after_refusals()
-            detours = Detours(self._graph)
-            yield from self._after_detours(detours.to, share=1)
-            yield from self._after_detours(detours.with_loops_to, share=0.3)
-            yield from self._retried()
-            yield from self._misrouted()
-            yield from self._in_long_run()
+        self._record.is_asking_again = True
+        yield from self._after_refusals()
+        detours = Detours(self._graph)
+        yield from self._after_detours(detours.to, share=1)
+        yield from self._after_detours(detours.with_loops_to, share=0.3)
+        yield from self._retried()
+        yield from self._misrouted()
+        yield from self._in_long_run()
 
     def _in_design(self) -> Runs:
         """Ask for forbidden steps in the design's states: for all, or for each guard alike."""

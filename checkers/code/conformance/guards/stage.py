@@ -1,19 +1,17 @@
-"""The turns of the stage `guards`, and its part of the result."""
+"""The stage `guards`, and its part of the result."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cached_property
 from typing import Self
 
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.fail_stop import surviving_exits
-from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 
 from ...stages import CampaignStage
-from ..campaign_work import CampaignWork, Search, Turn
+from ..campaign_work import CampaignWork, Search
 from ..result import Conformance, DivergenceGroup
 from ..tested_guards import GuardVerdict, combined
 from .misspelt import require_trusted_guards
@@ -28,31 +26,24 @@ class GuardSearch(Search):
     further: Sequence[DivergenceGroup] = ()
     """The findings after the first."""
 
-    @cached_property
-    def _tester(self) -> GuardTester:
+    def run(self) -> None:
+        """See `Search`."""
         work = self.work
         claims = None if work.family is None else work.family.properties
         assert self.start.graph is not None
-        return GuardTester(self.start.graph.roles, work.adapter, work.options, claims, self.amount)
-
-    def grow(self, amount: int) -> None:
-        """Begin anew, since the amount decides how far the spec is searched."""
-        if amount > self.amount and self.finding is None:
-            vars(self).pop("_tester", None)
-        super().grow(amount)
-
-    def advance(self, turn: Turn) -> None:
-        """See `Search`."""
+        tester = GuardTester(
+            self.start.graph.roles, work.adapter, work.options, claims, self.amount
+        )
         try:
             with surviving_exits():
-                self._tester.advance(Deadline(self.work.seconds_of(turn)))
+                tester.run(work.deadline)
         finally:
-            self._note(self._tester.coverage())
+            self._note(tester.coverage())
 
     def _note(self, found: GuardCoverage) -> None:
         self.coverage = found
-        self.tested = self.effort = found.steps
-        self.is_done = not found.is_late
+        self.tested = found.steps
+        self.is_late = found.is_late
         if found.findings:
             first, *self.further = sorted(found.findings, key=lambda group: group.doubt is not None)
             self.finding = self.found(CampaignStage.GUARDS, replace(first, doubt=None))
@@ -69,7 +60,7 @@ class GuardSearch(Search):
             used = {guard.name for guard in guards if guard.verdict is GuardVerdict.ASSUMED}
             entries = Assumptions.of(work.adapter).entries
             unused = [x for x in entries if isinstance(x.action, str) and x.name not in used]
-            if all(search.is_done for search in searches):
+            if not any(search.is_late for search in searches):
                 require_trusted_guards(unused, searches[0].start.instance)
             omissions += OmissionKind.UNUSED_ASSUMPTION.each(f"`{x.name}`" for x in unused)
         doubted = list(result.doubted)

@@ -57,13 +57,17 @@ def symptom(divergence: Divergence) -> object:
 
 @dataclass
 class RunCounts:
-    """The runs and steps that were driven, and the crashes between the effects of a step."""
+    """The runs and steps that were driven, and the crashes between the effects of a step.
+
+    `paths` has the code's path in each step of each run. They are not merged.
+    """
 
     runs: int = 0
     steps: int = 0
     tears: int = 0
     actions: Counter[str] = field(default_factory=Counter)
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
+    paths: list[list[int]] = field(default_factory=list)
 
     def add(self, other: RunCounts) -> None:
         """Merge the counts of other runs."""
@@ -171,12 +175,14 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
 
     def _steps(self, run: SpecRun) -> Iterator[AllowedStep]:
         runner = self.runner
+        self.done.paths.append(paths := list[int]())
         for at, label in enumerate(run.labels):
             self._taken = at + 1
             before, after = map(runner.named, run.states[at : at + 2])
             is_torn = self._torn[label.action] < _TEARS or self._taken == len(run.labels)
             tears = runner.tears
             yield AllowedStep(label, before, after, run.states[at] if is_torn else None)
+            paths.append(runner.session.path)
             self.done.actions[label.action] += 1
             self._torn[label.action] += runner.tears - tears
 

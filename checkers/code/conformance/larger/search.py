@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import chain, takewhile
 from typing import NamedTuple
 
 from quorate.checkers.specs.explorer.states.layout import LayoutError, layout_of
@@ -62,8 +61,9 @@ _PILED = 1000  # steps of the code in a size past its threshold
 _PILES = 10  # runs in such a size
 _WIDEST = 256  # words of a state in such a size: a wider one takes too long to compile and step
 _WORTH_COMPILING = 400  # steps in one size
-_RATION = 200  # steps of each size, if runs are rationed
-_SMALL = 5  # The small pass takes one in so many runs of each size.
+_RATION = 200  # steps of each size, if the code has a server
+_ON_SERVER = 5  # the cost of a run then, since it has few steps
+_SMALL = 5  # A quick campaign takes one in so many runs of each size.
 _FEW_RUNS = 90  # which are all taken at once
 _FAULTS = Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION
 
@@ -76,10 +76,11 @@ class LargerFinding(NamedTuple):
 
 
 class AgreedRuns(NamedTuple):
-    """Runs of a larger instance on which the code agrees."""
+    """Runs of a larger instance on which the code agrees, and its path in each step."""
 
     instance: Instance
     runs: Sequence[SpecRun]
+    paths: Sequence[Sequence[int | None]]
 
 
 @dataclass(frozen=True)
@@ -91,10 +92,10 @@ class LargerRuns:
     2. `actions` counts the agreeing steps of each action, and `tears` the crashes between effects.
     3. The outcome of a `finding` may also be INCONCLUSIVE, or an error that a small instance has.
     4. `is_complete` is false if the deadline or an interrupt ended the runs.
-    5. `agreed` has the best runs of two sizes, if the adapter is scheduled.
+    5. `agreed` has the best runs of two sizes, and those of any size that show a new path, if
+       other stages can interrupt the code's steps.
     6. `keys` is the most keys that a run had, if the adapter is a `KeyedAdapter`.
-    7. Runs of which only a `fraction` is done can `resume` with a new deadline, and True for
-       the small pass. Its result includes this one.
+    7. `fraction` is the share of the sizes that is done.
     """
 
     runs: int = 0
@@ -109,13 +110,7 @@ class LargerRuns:
     is_complete: bool = True
     agreed: tuple[AgreedRuns, ...] = ()
     keys: int = 0
-    resume: Callable[[Deadline, bool], LargerRuns] | None = None
     fraction: float = 0.0
-    has_small_pass: bool = False
-
-
-class _Paused(Exception):
-    """The search stops between two sizes, and can go on there."""
 
 
 def run_larger(
@@ -135,9 +130,8 @@ def run_larger(
     model: str = "SPEC",
     threshold: int = 0,
     plan: CampaignPlan = IN_MEMORY,
-    pause: Deadline = NO_DEADLINE,
     compared: ComparedVariableCounts | None = None,
-    is_small: bool = False,
+    known: Container[tuple[str, int]] = (),
     kept: KeptRuns | None = None,
 ) -> LargerRuns:
     """Drive code along random runs of instances that are larger than those with `parameters`.
@@ -146,17 +140,17 @@ def run_larger(
     for what is slow. The spec is judged by its invariants and step properties among `properties`
     (None: all); `model` names it in the command that shows its failure. The result depends on
     `seed`, and not on `workers`. Some runs pile up more things than the code's `threshold`.
-    After the `pause`, no further size is begun. The runs add to what was `compared` before.
-    If the pass `is_small`, each size gets only its best runs. Those that are `kept` are not drawn.
+    The runs add to what was `compared` before. Those that are `kept` are not drawn. The `known`
+    paths of each action have been seen in the small instances.
     """
     code = CodeUnderTest(adapter, flaws, step_limit, deadline)
     sizes = InstanceSizes(lambda x: _watched(make(x)), parameters, threshold, code.can_start)
     cost = _cost(sizes.example, adapter)
     if cost > _INTERPRETED:
         sizes.threshold = 0  # Such code has too few runs to spare any.
-    is_rationed = plan.is_rationed and not runs
+    is_rationed = plan.has_round_trips and not runs
     if is_rationed:
-        cost = max(cost, plan.resources.cost)
+        cost = max(cost, _ON_SERVER)
     plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
     search = _Search(
         sizes=sizes,
@@ -170,13 +164,15 @@ def run_larger(
         progress=progress,
         counts=RunCounts(compared=compared or ComparedVariableCounts()),
         is_rationed=is_rationed,
+        is_small=plan.is_quick and len(plans) > _FEW_RUNS and not is_rationed,
+        known=known,
         kept=kept or KeptRuns(),
     )
     if isinstance(adapter, KeyedAdapter):
         usual = len(plans) - len(plans) // _FOR_KEYS
         search.plans = plans[:usual]
         search.key_plans = plans[usual::2] or plans
-    return search.result(deadline, is_small and len(plans) > _FEW_RUNS, pause)
+    return search.result()
 
 
 def _watched(instance: Instance) -> Instance:
@@ -207,16 +203,17 @@ def _is_steered(instance: Instance, adapter: Adapter) -> bool:
 class _SizeResult:
     """The runs in one size. `stopped` is the exception that has ended them early.
 
-    `capacities` are those that the instance needs for the `best` runs.
+    `capacities` are those that the instance needs for the `best` runs. `paths` has the
+    code's path in those of their steps in which crashes and overlaps may begin.
     """
 
     counts: RunCounts = field(default_factory=RunCounts)
     best: Sequence[SpecRun] = ()
+    paths: Sequence[Sequence[int | None]] = ()
     capacities: Mapping[Key, int] = field(default_factory=dict)
     failure: RunFailure | None = None
     spec_failure: SpecRun | None = None
     too_large: str = ""
-    is_cut_short: bool = False
     stopped: type[BaseException] | None = None
     drawn: tuple[str, DrawnRuns] | None = None
 
@@ -236,7 +233,10 @@ class _Search:
     kept: KeptRuns
     key_plans: Sequence[RunPlan] = ()
     is_rationed: bool = False
-    """True if steps are so slow that each size gets only its best runs, and a part of the time."""
+    """True if steps are so slow that each size gets only its best runs."""
+    is_small: bool = False
+    """True if each size gets only a part of its runs."""
+    known: Container[tuple[str, int]] = ()
 
     def __post_init__(self) -> None:
         self._driven = list[Size]()
@@ -244,35 +244,21 @@ class _Search:
         self._keys: KeyTester | None = None
         self._most_keys = 0
         self._best: dict[int, tuple[Size, _SizeResult]] = {}
-        self._pause = NO_DEADLINE
-        self._is_small = not self.is_rationed
-        self._shrinking = self.code.deadline.remaining / 2  # seconds, however short a turn is
+        self._shrinking = self.code.deadline.remaining / 2  # seconds, even after the time limit
         self._count = len(self.sizes.chosen())
-        self._left = list(range(self._count))  # the sizes for this turn
-        self._taken: dict[int, int] = {}  # the runs of each size that time has cut short
+        self._left = list(range(self._count))
         self._ahead: dict[int, _SizeResult] = {}  # sizes that workers have done out of order
 
-    def result(
-        self, deadline: Deadline, is_small: bool, pause: Deadline = NO_DEADLINE
-    ) -> LargerRuns:
-        """Search on, and sum up."""
-        self._pause = pause
-        self._is_small &= is_small
-        self._left = sorted({*self._left, *self._taken}) if not self._is_small else self._left
-        has_small_pass = False
-        self.code = replace(self.code, deadline=deadline)
+    def result(self) -> LargerRuns:
+        """Search, and sum up."""
         finding = None
         is_complete = False
-        is_paused = False
         omissions: list[Omission] = []
         done = self.counts
         try:
             with strict_awaiting(self.code.adapter):
                 finding = self._searched() or self._with_keys()
-            is_complete = not (self._taken or self.key_plans)
-            has_small_pass = self._is_small
-        except _Paused:
-            is_paused = True
+            is_complete = True
         except KeyboardInterrupt:
             omissions.append(INTERRUPTION)
         except (Cancelled, LimitReached) as error:
@@ -294,11 +280,9 @@ class _Search:
             omissions=tuple(dict.fromkeys((*self._omissions, *omissions))),
             finding=finding,
             is_complete=is_complete,
-            agreed=() if finding or is_paused else tuple(self._agreed()),
+            agreed=() if finding else tuple(self._agreed()),
             keys=self._most_keys,
-            resume=None if is_complete else self.result,
-            has_small_pass=has_small_pass,
-            fraction=1 - len({*self._left, *self._taken}) / self._count,
+            fraction=1 - len(self._left) / self._count,
         )
 
     def _agreed(self) -> Iterator[AgreedRuns]:
@@ -310,10 +294,11 @@ class _Search:
             if instance and all(int(size.parameters[name]) <= most for name, most in ceilings):
                 instance.take_capacities(result.capacities)
                 own = runs if instance.compiled else [followed(instance, run) for run in runs]
-                yield AgreedRuns(instance, own)
+                yield AgreedRuns(instance, own, result.paths)
 
     def _tell(self, steps: int) -> None:
-        self.progress(counted(self.counts.steps + steps, "step"))
+        sizes = f"{self._count - len(self._left)} of {counted(self._count, 'size')}"
+        self.progress(f"{sizes}, {counted(self.counts.steps + steps, 'step')}")
 
     def _searched(self) -> LargerFinding | None:
         """Take the sizes in order. After a limit of the code, the rest are chosen again."""
@@ -325,7 +310,6 @@ class _Search:
                 kind = OmissionKind.NO_GROWTH if is_listed else OmissionKind.NO_LARGER_INSTANCE
                 self._omissions.append(kind.of())
             self._left = [at for at in self._left if at < len(sizes)]
-            self._taken = {at: runs for at, runs in self._taken.items() if at < len(sizes)}
             for at, result in self._results(sizes):
                 size = sizes[at]
                 if self.workers > 1 and result.failure and not self._repeats(size, result.failure):
@@ -335,28 +319,21 @@ class _Search:
                 ceilings = dict(self.sizes.ceilings)
                 if result.failure and (finding := self._finding(size, result.failure)):
                     return finding
-                if ceilings == self.sizes.ceilings:
+                if ceilings == self.sizes.ceilings:  # Otherwise another size has its number.
                     self._left.remove(at)
-                else:  # Other sizes have these numbers now.
-                    self._left = sorted({*self._left, *self._taken})
-                    self._taken = {}
         return None
 
     def _with_keys(self) -> LargerFinding | None:
         """Take runs of several keys at once, in the first size or else in a small instance."""
         if not self.key_plans:
             return None
-        if self._pause.is_over:
-            raise _Paused
         size = self.sizes.chosen()[0]
         instance = self.sizes.fresh(size.parameters) or self.sizes.example
-        tester = self._keys = self._keys or KeyTester(instance, self.code)
-        tester.code = self.code
+        tester = self._keys = KeyTester(instance, self.code)
         plans = self.key_plans
-        if self._is_small:
+        if self.is_small:
             plans = plans[: 1 + len(plans) // _SMALL]
         failure = tester.searched(plans, self.sizes.threshold, self.counts, self._tell)
-        self.key_plans = self.key_plans[len(plans) :]
         if failure is None:
             self._most_keys = tester.most_keys
             return None
@@ -394,17 +371,13 @@ class _Search:
         workers = min(self.workers, len(left))
         for own in together(partial(self._share, sizes), left, workers, self._tell):
             self._ahead |= own
-        has_failure = any(result.failure for result in self._ahead.values())
         stopped = {at: result.stopped for at, result in self._ahead.items() if result.stopped}
         for at in stopped:
             if not self._ahead[at].failure:
                 self._note(at, sizes[at], self._ahead.pop(at))
         for at in sorted(self._ahead) if stopped else list(self._left):
-            if at not in self._ahead and has_failure:  # Another worker's failure must not wait.
-                self._pause = NO_DEADLINE
+            if at not in self._ahead:  # Its worker has stopped at a failure that was excused.
                 return
-            if at not in self._ahead:
-                raise _Paused
             result = self._ahead.pop(at)
             if result.failure:
                 self._ahead = {}
@@ -429,10 +402,8 @@ class _Search:
             later = (later.parameters for later in sizes[at + 1 :])
             is_left_out = not sizes[at].raised and sizes[at].parameters in later
             plans = () if is_left_out else self._plans_of(at, sizes)
-            parts = len(own) - len(found) + (_FOR_KEYS if self.key_plans else 0)
-            ration = Deadline(self.code.deadline.remaining / parts)
-            found[at] = self._tried(sizes[at], plans, self._taken.get(at, 0), counting, ration)
-            if found[at].failure or found[at].stopped or self._pause.is_over:
+            found[at] = self._tried(sizes[at], plans, counting)
+            if found[at].failure or found[at].stopped:
                 break
         return found
 
@@ -454,14 +425,9 @@ class _Search:
         return instance is None or (self.sizes.example.compiled and _is_wide(instance))
 
     def _tried(
-        self,
-        size: Size,
-        plans: Sequence[RunPlan],
-        taken: int,
-        tell: Callable[[int], None],
-        ration: Deadline,
+        self, size: Size, plans: Sequence[RunPlan], tell: Callable[[int], None]
     ) -> _SizeResult:
-        """Draw the runs of one size, and drive the code along those that are not yet `taken`."""
+        """Draw the runs of one size, and drive the code along them."""
         result = _SizeResult()
         if not plans:
             return result
@@ -471,22 +437,14 @@ class _Search:
             return _SizeResult(too_large="its states are too large")
         try:
             runs, result.spec_failure = self._recalled_or_drawn(instance, size, plans, result)
-            wanted = len(runs)
-            if self._is_small:
-                wanted = max(1 + wanted // _SMALL, _KEPT // size.length if size.is_reused else 0)
-            result.is_cut_short = wanted < len(runs)
-            driven: Iterable[SpecRun] = runs[taken:wanted]
+            if self.is_small:
+                del runs[max(1 + len(runs) // _SMALL, _KEPT // size.length * size.is_reused) :]
             if self.is_rationed:
                 runs = list(_first_steps(runs, _RATION))
-                later = takewhile(lambda _: not ration.is_over, runs[taken + 1 :])
-                driven = chain(runs[taken : taken + 1], later)
-            counts = result.counts
-            result.failure = self.code.failure(instance, size.parameters, driven, counts, tell)
-            if self.is_rationed:
-                result.is_cut_short = taken + counts.runs < len(runs) and not result.failure
-                del runs[taken + counts.runs :]
-            if size.is_reused and size.raised and _has_moments(self.code.adapter):
-                result.best = runs[: _KEPT // size.length]
+            result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
+            if size.raised and _has_moments(self.code.adapter):
+                reused = _KEPT // size.length if size.is_reused else 0
+                result.best, result.paths = self._starts(runs, result.counts.paths, reused)
                 result.capacities = instance.capacities
         except (SpecErrors, CapacityLimitReached) as error:
             result.too_large = str(error).partition("\n")[0]
@@ -496,6 +454,24 @@ class _Search:
         except (LimitReached, KeyboardInterrupt) as error:
             result.stopped = type(error)
         return result
+
+    def _starts(
+        self, runs: Sequence[SpecRun], paths: Sequence[Sequence[int]], reused: int
+    ) -> tuple[list[SpecRun], list[Sequence[int | None]]]:
+        """The first runs, and the shortest beginning of any run that ends in each new path."""
+        places = (
+            (at, number, (label.action, path))
+            for number, (run, own) in enumerate(zip(runs, paths, strict=False))
+            for at, (label, path) in enumerate(zip(run.labels, own, strict=False))
+        )
+        new = {kind: (at, number) for at, number, kind in sorted(places, reverse=True)}
+        kept = list(runs[:reused])
+        kept_paths = list[Sequence[int | None]](paths[:reused])
+        for kind, (at, number) in new.items():
+            if kind not in self.known and number >= reused:
+                kept.append(runs[number].until(at + 1))
+                kept_paths.append([*[None] * at, kind[1]])
+        return kept, kept_paths
 
     def _recalled_or_drawn(
         self, instance: Instance, size: Size, plans: Sequence[RunPlan], result: _SizeResult
@@ -540,10 +516,7 @@ class _Search:
         self.counts.add(result.counts)
         if result.drawn is not None:
             self.kept.keep(*result.drawn)
-        taken = self._taken.pop(at, 0) + result.counts.runs
-        if result.is_cut_short or result.stopped:
-            self._taken[at] = taken
-        if taken and not result.failure:
+        if result.counts.runs and not result.failure:
             self._driven.append(size)
             if result.best:
                 self._best[at] = size, result

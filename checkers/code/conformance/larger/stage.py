@@ -1,8 +1,7 @@
-"""The turns of the stage `larger`, and its part of the result."""
+"""The stage `larger`, and its part of the result."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Self
@@ -14,7 +13,7 @@ from quorate.support.omissions.lists import has_interrupt
 from quorate.traces.trace import Outcome, stored
 
 from ...stages import CampaignStage
-from ..campaign_work import CampaignWork, Finding, Search, StartStates, Turn, with_omissions
+from ..campaign_work import CampaignWork, Finding, Search, StartStates, with_omissions
 from ..result import Conformance, DivergenceGroup, LargerCoverage
 from .search import LargerRuns, run_larger
 
@@ -30,40 +29,20 @@ class LargerSearch(Search):
         """See `Search`."""
         return self._runs.fraction
 
-    def grow(self, amount: int) -> None:
-        """See `Search`."""
-        self.is_done = self._runs.is_complete or self.finding is not None
-
-    def advance(self, turn: Turn) -> None:
+    def run(self) -> None:
         """See `Search`."""
         work = self.work
-        resume = self._runs.resume
-        found = (
-            resume(turn.deadline, work.is_small)
-            if resume
-            else self._begun(work.plan.counts.runs, turn)
-        )
-        is_done = found.is_complete or (work.is_small and found.has_small_pass)
-        is_over = is_done or found.finding or has_interrupt(found.omissions)
-        if not (is_over or found.steps or turn.may_pause or turn.end.is_over):
-            # Preparing many runs took all the time. A single one needs little preparation.
-            again = Turn(turn.end.within(turn.deadline.seconds or math.inf))
-            single = self._runs if self.tested else self._begun(1, again)
-            found = replace(single, is_complete=False, resume=found.resume)
-        self._runs = found
+        found = self._runs = self._taken()
         self.tested = found.steps
-        self.effort = found.runs
-        self.is_done = is_done or found.finding is not None
-        known = [start.instance.parameters for start in work.larger]
-        for instance, runs in found.agreed:
-            if instance.parameters not in known:
-                work.larger.append(StartStates(work.nearest(instance), instance, runs=runs))
+        self.is_late = not (found.is_complete or found.finding or has_interrupt(found.omissions))
+        for instance, runs, paths in found.agreed:
+            work.larger.append(StartStates(work.nearest(instance), instance, None, runs, paths))
         if found.finding is not None:
             self._note(*found.finding)
         if has_interrupt(found.omissions):
             raise KeyboardInterrupt
 
-    def _begun(self, runs: int | None, turn: Turn) -> LargerRuns:
+    def _taken(self) -> LargerRuns:
         work = self.work
         options = work.options
         assert work.family is not None
@@ -72,9 +51,8 @@ class LargerSearch(Search):
             [stored(small.instance.parameters) for small in work.small],
             work.adapter,
             options.flaws,
-            runs=runs,
-            deadline=turn.deadline,
-            pause=turn.pause(),
+            runs=work.plan.counts.runs,
+            deadline=work.deadline,
             seed=options.seed,
             workers=options.workers,
             progress=options.progress,
@@ -84,7 +62,7 @@ class LargerSearch(Search):
             threshold=work.family.threshold(),
             plan=work.plan,
             compared=work.compared,
-            is_small=work.is_small,
+            known={kind for x in work.small for kind in x.sightings.of_paths},
             kept=work.family.kept,
             is_known_limit=work.family.is_known_limit,
         )

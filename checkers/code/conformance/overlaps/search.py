@@ -1,16 +1,14 @@
-"""Searches for races: a step begins at each await of another, and then under random delays."""
+"""Searches for races: a step begins in each gap of another, and then under random delays."""
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import lru_cache, partial
+from functools import partial
 from itertools import chain, islice, repeat
-from random import Random
-from typing import Any, TypeVar
+from typing import TypeVar
 
-from quorate.harness.event_loop.moments import REQUESTS
+from quorate.harness.adapter import concurrency
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER
@@ -19,8 +17,6 @@ from quorate.harness.lockstep.steps import BY_ENVIRONMENT, AllowedStep
 from quorate.harness.outside import note_limit
 from quorate.language.declare.processes import move_of
 from quorate.language.ir.nodes import Kind
-from quorate.language.roles.table import Guess
-from quorate.support.limits import NO_DEADLINE, NO_TIME, Deadline
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.omissions.lists import has_interrupt
 from quorate.traces.formatting import step_text
@@ -33,157 +29,130 @@ from ...interleaving import Interleaving, interleave
 from ...interleaving.alarm import BLOCKS
 from ..graph import SpecGraph
 from ..overruns import shielded
+from ..plan.cases import CasePlanner
+from ..plan.gaps import meetings, pauses
+from ..plan.rounds import Amount, weight, work_through
+from ..plan.states import SampledStates, sampled
 from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
 from ..result import Divergence, DivergenceGroup, OverlapCoverage, campaign_trace, divergence_of
-from ..runner.cases import HELD, PAUSED, OverlapCase, OverlappingStep, orders
+from ..runner.cases import HELD, OverlapCase, OverlappingStep, orders
 from ..runner.scheduled import CaseRunner
 from ..runner.second_key import keyed_cases
 from ..runner.skipped import Skipped, skipped
 from ..runner.watching import CaseDriver
-from ..sampling.priorities import LIVE_READER, Likeness, meeting_ranks, ranked
-from ..sampling.sampler import GuessedNodeSampler, OverlapSampler
-from ..sampling.states import SampledStates, sampled, spread
-from ..totals import total_schedules
 from .lanes import DELAY, LaneRun
 
 T = TypeVar("T")
 
-_UNTRIED = "steps of one node were not overlapped, for lack of time"
 _FAILING = (
     "the code fails if steps of one node overlap, which counts only with `concurrent = True` "
     "in the adapter"
 )
-_FEW = 20  # random runs on a real server, beyond as many as were aimed
+_FEW = 8  # runs of code that never waits
+_LAST_RUNS = 0.5  # seconds for runs that begin at the time limit
+_NO_END = 1e9  # seconds
 
 
 @dataclass
 class _OverlapSearch:
     """A search under way: the pairs that were probed, and the cases that ran or were left out."""
 
-    deadline: Deadline
-    options: dict[str, Any]
+    amount: Amount
+    moments: dict[Hashable, Sequence[StepMoment] | Skipped] = field(default_factory=dict)
+    """The moments of each first step that was probed, after each way."""
     pairs: list[OverlapCase] = field(default_factory=list)
     ran: list[OverlapCase] = field(default_factory=list)
+    failed: list[OverlapCase] = field(default_factory=list)
+    tentative: list[OverlapCase] = field(default_factory=list)
+    """The tentative cases that have failed."""
     left_out: list[tuple[OverlapCase, Skipped]] = field(default_factory=list)
     early: dict[str, Omission | None] = field(default_factory=dict)
-    is_late: bool = False
 
     def leave_out(self, cases: Iterable[OverlapCase], found: Iterable[object]) -> None:
         """Note the cases for which the workers have `found` that they cannot be judged."""
         pairs = zip(cases, found, strict=False)
-        self.left_out += [(case, why) for case, why in pairs if isinstance(why, Skipped)]
+        self.left_out += [
+            (x, why) for x, why in pairs if isinstance(why, Skipped) and not x.is_tentative
+        ]
 
 
 @dataclass
 class OverlapTester(CaseRunner):
     """Looks for races between the steps of an instance."""
 
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        self._sampler = lru_cache(1)(
-            partial(OverlapSampler, trusted=self._trusted, concurrent=self._concurrent)
-        )
-        self._delayed: dict[tuple[OverlapCase, ...], Interleaving] = {}
-
     def searched(
-        self, spec: SpecGraph | SampledStates, schedules: int, seconds: float, **options: Any
+        self, spec: SpecGraph | SampledStates, amount: Amount
     ) -> tuple[OverlapCoverage, DivergenceGroup | None]:
-        """Search a sample of the cases in some states. The options are those of `interleave`."""
-        states = sampled(spec, options["seed"])
-        sampler = self._sampler(states, options["seed"])
-        sampler.rewind()
-        search = _OverlapSearch(self.end.within(seconds), options)
-        if self.plan.has_round_trips:
-            failed = self._at_round_trips(search, sampler, schedules * 7 // 8, seconds)
-            schedules = min(schedules, 2 * len(search.ran) + _FEW)
-        else:
-            failed = self._at_awaits(search, sampler, schedules * 3 // 4, seconds)
-        failed = [case for case in failed if not self._is_too_early(search, case)]
-        aimed = len(search.ran)
-        if failed:
-            case = min(failed, key=lambda case: (case.fails_in_adapter, len(case.labels)))
-            if not states.has_shortest_ways:
-                case = self._shortened(case, self._fails)
-            found = self._shown_again(case)
-            if found.failure is None:
-                text = f"{self.cases[0].actions} failed when they overlapped, but not a second time"
-                found = replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
-        elif self.has_paused or self.was_interrupted:
-            found = Interleaving()
-        else:
-            self.share = 1.0  # The last runs are not worth a pause.
-            left = max(schedules - aimed, schedules // 8)  # A second key adds cases.
-            found = self._at_random(search, sampler, left)
-        omissions = found.omissions
-        has_failed_alone = any(
-            why.kind is OmissionKind.SEQUENTIAL_FAILURE for _, why in search.left_out
+        """Begin each kind of step in each gap of each kind, and then an amount of further cases."""
+        states = sampled(spec, self.seed)
+        known = amount.progress.done
+        planner = CasePlanner(
+            states, self.seed, self._trusted, concurrent=self.concurrent, known=known
         )
-        may_have_cut_runs = search.deadline.is_over and (found.hindrances or has_failed_alone)
-        effects: dict[Guess, str] = {}
-        is_over = found.failure is not None or self.has_paused or self.was_interrupted
-        if sampler.guesses and not (is_over or has_interrupt(omissions)):
-            effects = self._despite(sampler.guesses, search, states, 1 + schedules // 4)
-        if search.is_late or may_have_cut_runs:
-            omissions += (OmissionKind.STOPPED.of(NO_TIME),)
+        search = _OverlapSearch(amount)
+        has_gaps = self._take_plan(search, planner)
+        aimed = len(search.ran)
+        found = Interleaving()
+        if search.failed:
+            found = self._shown(min(search.failed, key=_plainness), states)
+        elif not self.has_stopped:
+            most = max(amount.units - aimed, 1 + amount.units // 4)
+            can_wait = has_gaps or self.instance.processes
+            found = self._at_random(search, planner, most if can_wait else min(most, _FEW))
+        self.was_interrupted |= has_interrupt(found.omissions)
+        has_failed_alone = any(
+            x.kind is OmissionKind.SEQUENTIAL_FAILURE for _, x in search.left_out
+        )
+        self.is_late |= self.deadline.is_over and bool(found.hindrances or has_failed_alone)
         interrupted = sum(case.is_interrupted for case in search.ran[:aimed])
         found = replace(
             found,
             schedules=found.schedules - found.trivial + interrupted,
             different=found.different + interrupted,
             trivial=found.trivial + aimed - interrupted,
-            omissions=omissions,
-            seconds=search.deadline.elapsed,
         )
         coverage = self._coverage(found, search)
-        doubts = *coverage.doubts, *filter(None, search.early.values())
-        doubts += tuple(node_doubt(self.instance, *entry) for entry in effects.items())
         group = self._group(found)
         if group and found.failure and not self.was_interrupted:
             group = self._without_overlap(self._case_of(found.failure.schedule)) or group
+        doubts = *coverage.doubts, *filter(None, search.early.values())
+        if group is None and not self.was_interrupted:
+            doubts += tuple(self._of_tentative(search, states))
         return replace(coverage, doubts=doubts), group
+
+    def _shown(self, case: OverlapCase, states: SampledStates) -> Interleaving:
+        """Take a failed case again, for its table, after a way that is as short as can be."""
+        if not states.is_shortest(case.labels):
+            case = self._shortened(case, self._fails)
+        found = self._shown_again(case)
+        if found.failure is not None:
+            return found
+        text = f"{case.actions} failed when they overlapped, but not a second time"
+        return replace(found, omissions=(OmissionKind.UNREPEATED_FAILURE.of(text),))
+
+    def _of_tentative(self, search: _OverlapSearch, states: SampledStates) -> Iterator[Omission]:
+        """The doubts about failures that cannot happen if a node takes its steps in turn."""
+        if self.concurrent is False:
+            guesses = dict.fromkeys(map(self._guess_behind, search.tentative))
+            yield from (node_doubt(self.instance, guess, _FAILING) for guess in guesses if guess)
+        elif search.tentative and self.possible_race is None:
+            found = self._shown(min(search.tentative, key=_plainness), states)
+            self._note_possible_race(self._group(found))
+            yield from found.omissions if found.failure is None else ()
 
     def _without_overlap(self, case: OverlapCase) -> DivergenceGroup | None:
         """The plain divergence of a failed case, if its steps also fail one after the other."""
         if case.second_key or self._is_of_processes(case):
             return None
         runs = self._paths.in_turn(case)
-        found = self.in_workers(self._divergence_in, runs, 1, NO_DEADLINE, is_last=bool)
+        found = self.in_workers(self._divergence_in, runs, bool, is_needed=True)
         if (last := found[-1]) is None:
             return None
         length, first = last
         run = runs[len(found) - 1].until(length)
         first = replace(first, state=run.states[max(length - 1, 0)])
         return DivergenceGroup(first, 1, campaign_trace(self.instance, run, first.reason))
-
-    def _despite(
-        self, guesses: Iterable[Guess], main: _OverlapSearch, states: SampledStates, most: int
-    ) -> dict[Guess, str]:
-        """Overlap steps that are only guessed to be of one node. Return the guesses that matter.
-
-        A failure is no finding, since a real node may well take one step at a time.
-        """
-        search = _OverlapSearch(main.deadline, main.options)
-        seed = search.options["seed"]
-        sampler = GuessedNodeSampler(states, seed, self._trusted)
-        pairs = list(islice(sampler.pairs(), most))
-        probed = zip(pairs, self._all(search, self._meetings, pairs), strict=False)
-        meetings = ((awaits, x.at(pair)) for pair, some in probed for awaits, x in some or ())
-        aimed = spread(meetings, Random(seed))[:most]
-        judged = zip(aimed, self._all(search, self._judged, aimed), strict=False)
-        failed = [case for case, (_, has_failed) in judged if has_failed]
-        effects = dict.fromkeys(guesses if search.is_late else (), _UNTRIED)
-        if not (failed or search.is_late or self.has_paused or self.was_interrupted):
-            counting = self.cases
-            search.pairs = pairs
-            found = self._at_random(search, sampler, most)
-            if found.failure:
-                failed.append(self._case_of(found.failure.schedule))
-            self.cases = counting
-            if has_interrupt(found.omissions):
-                raise KeyboardInterrupt
-        main.is_late |= search.is_late and not failed  # The next turn goes on with them.
-        return effects | {case.guess: _FAILING for case in failed if case.guess}
 
     def _is_too_early(self, search: _OverlapSearch, case: OverlapCase) -> bool:
         """True if a case fails in a restart of a node that never refuses or delays a step.
@@ -196,207 +165,180 @@ class OverlapTester(CaseRunner):
         if restart not in search.early:
             pairs = (pair for pair in search.pairs if pair.steps[0].action == restart)
             others = {pair.steps[1].action: replace(pair, moment=case.moment) for pair in pairs}
-            gates = self.in_workers(self._has_gate, [case, *others.values()], 1, NO_DEADLINE)
+            gates = self.in_workers(self._has_gate, [case, *others.values()], is_needed=True)
             doubt = OmissionKind.EARLY_STEP.of(f"{step} during {restart}")
             search.early[restart] = None if any(gates) else doubt
         return search.early[restart] is not None
 
-    def _all(
-        self,
-        search: _OverlapSearch,
-        work: Callable[[OverlapCase], T],
-        cases: list[OverlapCase],
-        deadline: Deadline | None = None,
-        is_last: Callable[[T], bool] = lambda _: False,
-    ) -> list[T]:
-        found = self.in_workers(
-            work, cases, search.options["workers"], deadline or search.deadline, is_last
+    def _take_plan(self, search: _OverlapSearch, planner: CasePlanner) -> bool:
+        """Take the cases without delays. Return False if no step has a gap."""
+        amount = search.amount
+        waits = amount.progress.waits
+        lone = [case for case in planner.lone() if not waits.get(case.kinds[0])]
+        self._probe(search, lone)
+        for case in lone:
+            moments = search.moments.get(_first_step(case), ())
+            has_gap = isinstance(moments, Skipped) or any(x.is_gap for x in moments)
+            waits[case.kinds[0]] = has_gap or waits.get(case.kinds[0], False)
+        waiting = {kind for kind, has_gap in waits.items() if has_gap}
+        if not waiting:
+            search.pairs += planner.pairs(is_fit=self._is_within_bounds, most=100 * _FEW).first
+            return False
+        units = amount.units
+        amount.take(
+            planner.pairs(waiting, self._is_within_bounds),
+            units * 3 // 4,
+            partial(self._meet, search, self._gaps),
         )
-        search.is_late |= len(found) < len(cases) and not is_last(found[-1])
-        return found
-
-    def _at_awaits(
-        self, search: _OverlapSearch, sampler: OverlapSampler, most: int, seconds: float
-    ) -> list[OverlapCase]:
-        """Begin steps at the awaits of others, first those not yet seen together. Return failures.
-
-        A first round of probes shows which kinds of step never wait, and the second skips those.
-        Probes judge nothing, so they get only half of the `seconds`, which begin after the pairing.
-        """
-        atomic = set[int]()
-        meetings = list[tuple[Hashable, OverlapCase]]()
-        pairs = sampler.pairs(atomic)
-        pairs = chain(list(islice(pairs, 1)), pairs)  # The first one takes the time of all.
-        search.deadline = self.end.within(seconds)
-        probing = self.end.within(seconds / 2)
-        for number in (1 + most // 4, most // 2):
-            search.pairs += (cases := list(islice(pairs, number)))
-            found = self._all(search, self._meetings, cases, probing)
-            for case, some in zip(cases, found, strict=False):
-                meetings += [(awaits, sent.at(case)) for awaits, sent in some or ()]
-            search.leave_out(cases, found)
-            probes = Counter(case.kinds[0] for case in cases if not self._take_turns(case))
-            atomic |= {kind for kind, times in probes.items() if times > 2}
-            atomic -= {case.kinds[0] for _, case in meetings}
-        aimed = spread(meetings, Random(search.options["seed"]))
-        # A read has few awaits, so its cases would be rare among those of the writes.
-        reads = [case for case in aimed if case.then == case.lanes[0]][: most // 6]
-        aimed = list(dict.fromkeys([*reads, *aimed]))[:most]
-        writes = (case for case in aimed if not case.then or case.then[:1] not in case.lanes)
+        if self.plan.has_round_trips:
+            work_through(planner.takeovers(), units // 3, partial(self._meet, search, self._pauses))
+        writes = [x for x in search.ran if not x.then or x.then[:1] not in x.lanes]
         keyed = (keyed_cases(case, self.adapter, self._paths) for case in writes)
-        aimed += list(islice(chain.from_iterable(keyed), most // 2))
-        is_last = _is_race if self.plan.fail_fast else lambda _: False
-        results = self._all(search, self._judged, aimed, is_last=is_last)
-        return self._failures(search, aimed, results)
+        work_through(chain.from_iterable(keyed), units // 3, partial(self._take, search))
+        return True
 
-    def _at_round_trips(
-        self, search: _OverlapSearch, sampler: OverlapSampler, most: int, seconds: float
-    ) -> list[OverlapCase]:
-        """Begin steps at the moments of others, in the order of `priorities`, until one fails.
+    def _is_within_bounds(self, case: OverlapCase) -> bool:
+        """False if an order of the steps leaves the instance, where the spec allows anything."""
+        start = case.states[-1]
+        for first, second in orders(case.lanes):
+            for _, between in self._paths.taken(start, [first]):
+                is_possible = self._paths.taken(between, [second])
+                if not is_possible and self._subjects.is_past_bound(between, second):
+                    return False
+        return not self._with_sight(case).is_blind
 
-        Only some first steps are probed. The others take the moments of a step of their kind.
-        """
-        pairs = sampler.ranked_pairs(most, self._subjects.sways)
-        takeovers = sampler.takeovers(1 + most // 8)
-        search.pairs = [case for _, case in (*pairs, *takeovers)]
-        search.deadline = self.end.within(seconds)
-        aiming = self.end.within(seconds * 7 / 8)
-        steps = {(case.states[-1], case.steps[0]): case for case in search.pairs}
-        kinds = ((case.kinds[0], case) for case in steps.values())
-        probed = spread(kinds, Random(search.options["seed"]))
-        del probed[max(most // 16, len({case.kinds[0] for case in probed})) :]
-        found = self._all(search, self._first_moments, probed, self.end.within(seconds / 4))
-        search.leave_out(probed, found)
-        known: dict[Hashable, Sequence[StepMoment]] = {}
-        for case, moments in zip(probed, found, strict=False):
-            known[case.states[-1], case.steps[0]] = moments or ()
-            known[case.kinds[0]] = max(known.get(case.kinds[0], ()), moments or (), key=len)
-        trials = list[tuple[float, Likeness, OverlapCase]]()
-        for cases, trials_of in ((pairs, self._trials), (takeovers, self._pauses)):
-            for rank, case in cases:
-                of_kind = () if case.is_of_restart else known.get(case.kinds[0], ())
-                own = known.get((case.states[-1], case.steps[0]), of_kind)
-                trials += trials_of(rank, case, own)
-        aimed = ranked(trials)[:most]
-        results = self._all(search, self._judged, aimed, aiming, _is_race)
-        return self._failures(search, aimed, results)
+    def _probe(self, search: _OverlapSearch, cases: Iterable[OverlapCase]) -> None:
+        """Learn the moments of the first steps of some cases."""
+        new = {key: case for case in cases if (key := _first_step(case)) not in search.moments}
+        found = self.in_workers(self._first_moments, list(new.values()))
+        search.moments.update(zip(new, found, strict=False))
 
-    def _trials(
-        self, rank: float, case: OverlapCase, moments: Sequence[StepMoment]
-    ) -> Iterator[tuple[float, Likeness, OverlapCase]]:
-        """A pair at each moment. Trials are alike if an action meets the same statement."""
-        path = tuple(moment.awaits for moment in moments if moment.is_at_server)
-        (first,) = self._paths.lane(case.states[-1], case.steps[:1])
-        if not first.changes and any(moment.is_at_commit for moment in moments):
-            # It writes what the spec does not have, such as a cache. Only it can show the damage.
-            rank *= LIVE_READER
-            again = *case.steps, first.label
-            if len(self._paths.taken(case.states[-1], again)) == len(again):
-                case = replace(case, then=(first.label,))
-        is_twice = case.lanes[0] == case.lanes[1]
-        for factor, moment in meeting_ranks(self._open_moments(case, moments)):
-            place = moment.at.resource, moment.awaits, case.steps[-1].action, is_twice
-            trial = replace(case, moment=moment.at, is_shown=moment.is_shown)
-            yield rank * factor, (place, path, case.kinds), trial
-
-    def _pauses(
-        self, rank: float, case: OverlapCase, moments: Sequence[StepMoment]
-    ) -> Iterator[tuple[float, Likeness, OverlapCase]]:
-        """A takeover between two requests, first before the last two: a write and its commit."""
-        if not any(moment.is_at_commit for moment in moments):
-            return
-        gaps = [x for x in self._open_moments(case, moments) if x.at.resource == REQUESTS][1:]
-        for moment in gaps:
-            factor = 1 if moment in gaps[-2:] else 3
-            trial = replace(case, moment=Moment(PAUSED, moment.at.number))
-            yield rank * factor, ((PAUSED, moment.awaits), case.actions, case.kinds), trial
-
-    def _open_moments(self, case: OverlapCase, moments: Iterable[StepMoment]) -> list[StepMoment]:
-        """The moments of the first step at which the second can begin."""
-        is_free = not self._take_turns(case)
-        return [moment for moment in moments if moment.is_answered or (is_free and moment.awaits)]
-
-    def _failures(
+    def _meet(
         self,
         search: _OverlapSearch,
-        aimed: list[OverlapCase],
-        found: Iterable[tuple[OverlapCase | Skipped, bool]],
-    ) -> list[OverlapCase]:
-        """Note the cases that have run, and return those that have failed."""
-        results = list(zip(aimed, found, strict=False))
-        if search.is_late or self.was_interrupted:  # An earlier turn may have aimed at others.
-            finished = self.finished.items()
-            earlier = {
-                case: x for (work, case), x in finished if work == self._judged and not case.guess
-            }
-            results = list((earlier | dict(results)).items())
-        judged = [
-            (case and case.at(original), has_failed) for original, (case, has_failed) in results
-        ]
-        search.ran += [case for case, _ in judged if case]
-        search.leave_out((case for case, _ in results), (case for case, _ in judged))
-        return [case for case, has_failed in judged if case and has_failed]
+        placed: Callable[[OverlapCase, Sequence[StepMoment]], Iterable[OverlapCase]],
+        pairs: list[OverlapCase],
+    ) -> int | None:
+        """Take pairs at each place in their first steps. See `Taker`."""
+        if search.failed:
+            return None
+        self._probe(search, pairs)
+        search.pairs += pairs
+        found = [search.moments.get(_first_step(pair)) for pair in pairs]
+        search.leave_out(pairs, found)
+        progress = search.amount.progress
+        cases: list[OverlapCase] = []
+        for pair, moments in zip(pairs, found, strict=True):
+            own = list(placed(pair, moments or ()))
+            cases += (
+                case for case in own if not (case.is_tentative and self._has_possible_race(search))
+            )
+            if moments is not None and not own and pair.kinds not in progress.done:
+                progress.planned.discard(pair.kinds)
+        return self._take(search, cases)
 
-    def _at_random(
-        self, search: _OverlapSearch, sampler: OverlapSampler, most: int
-    ) -> Interleaving:
+    def _has_possible_race(self, search: _OverlapSearch) -> bool:
+        return self.concurrent is None and bool(search.tentative or self.possible_race)
+
+    def _gaps(self, pair: OverlapCase, moments: Sequence[StepMoment]) -> Iterator[OverlapCase]:
+        """A pair in each gap of its first step in which the second can begin."""
+        return self._placed(pair, meetings(moments, may_hold=not pair.is_of_restart))
+
+    def _pauses(self, pair: OverlapCase, moments: Sequence[StepMoment]) -> Iterator[OverlapCase]:
+        return self._placed(pair, pauses(moments))
+
+    def _placed(self, pair: OverlapCase, moments: Iterable[StepMoment]) -> Iterator[OverlapCase]:
+        """A node that takes its steps in turn is free for the next once it has answered."""
+        must_wait = self._take_turns(pair)
+        may_overlap = not must_wait or self.concurrent is None or self._guess_behind(pair)
+        for moment in moments:
+            if moment.is_gap and (may_overlap or moment.is_answered):
+                is_tentative = must_wait and not moment.is_answered
+                yield replace(
+                    pair, moment=moment.at, is_shown=moment.is_shown, is_tentative=is_tentative
+                )
+
+    def _take(self, search: _OverlapSearch, cases: list[OverlapCase]) -> int | None:
+        """Take cases without delays, and note how they end. See `Taker`."""
+        if search.failed:
+            return None
+        is_hasty = self.plan.fail_fast or self.plan.has_round_trips
+        results = self.in_workers(self._judged, cases, _is_race if is_hasty else lambda _: False)
+        search.leave_out(cases, (judged for judged, _ in results))
+        for case, (judged, has_failed) in zip(cases, results, strict=False):
+            if judged:
+                search.ran.append(judged.at(case))
+            if judged and has_failed and case.is_tentative:
+                search.tentative.append(judged.at(case))
+            elif judged and has_failed and not self._is_too_early(search, judged.at(case)):
+                search.failed.append(judged.at(case))
+        progress = search.amount.progress
+        unfinished = {case.kinds for case in cases[len(results) :]}
+        progress.done |= progress.planned.intersection(case.kinds for case in cases) - unfinished
+        return None if search.failed or self.has_stopped else sum(map(weight, cases))
+
+    def _at_random(self, search: _OverlapSearch, planner: CasePlanner, most: int) -> Interleaving:
         """Run processes, pairs and longer cases under random delays."""
         share = 1 + most // 10
-        plain = [*islice(filter(self._begin_together, search.pairs), share)]
-        again = [case for case in search.ran if not (case.is_blind or case.second_key)][:share]
+        plain = [*islice(filter(self._begin_together, search.pairs), share if search.ran else most)]
+        again = [case for case in search.ran if not (case.is_blind or case.second_key)]
+        again = [x for x in again if not (x.is_tentative and search.tentative)]
+        again = again[:: 1 + len(again) // share]
         again = [replace(x, moment=x.meeting) if x.moment.resource == HELD else x for x in again]
-        chosen = [*sampler.of_processes(), *plain, *sampler.longer(share), *again][:most]
-        fair = self._all(search, self._fair, chosen)
+        longer = planner.longer(share)
+        if not self.concurrent:
+            longer = [replace(case, is_tentative=case.is_within_a_node) for case in longer]
+            longer = [
+                x for x in longer if not x.is_tentative or (search.ran and not search.tentative)
+            ]
+        chosen = [*planner.of_processes(), *plain, *longer, *again][:most]
+        fair = self.in_workers(self._fair, chosen)
         search.leave_out(chosen, fair)
         self.cases = [
             case.at(original) for original, case in zip(chosen, fair, strict=False) if case
         ]
         for case in self.cases:  # once, and not in each process of the search
             self._with_sight(case)
-        found = self._with_delays(search, most)
+        found = Interleaving() if self.has_stopped else self._with_delays(search, most)
         search.ran += [case for case in self.cases[: found.schedules] if len(case.lanes) > 1]
-        search.is_late |= bool(found) and found.schedules < len(self.cases)
         return found
 
     def _with_delays(self, search: _OverlapSearch, most: int) -> Interleaving:
         """Run the cases under random delays. One that fails without overlap too is no race."""
         while self.cases:
             runs = min(most, 200 * len(self.cases))
-            found = self._delayed_runs(search, runs)
+            found = self._delayed_runs(runs)
             case = found.failure and self._case_of(found.failure.schedule)
             if not case:
-                search.is_late |= search.deadline.is_over and found.schedules < runs
+                self.is_late |= self.deadline.is_over and found.schedules < runs
                 return found
-            if not self._is_too_early(search, case):
-                if why := self._apart(partial(self._fair, every=True), case):
+            if case.is_tentative or not self._is_too_early(search, case):
+                why = self._apart(partial(self._fair, every=True), case)
+                if why and not case.is_tentative:
                     return found
+                if why:
+                    search.tentative.append(case)
+                    if self.concurrent is None:
+                        self._note_possible_race(self._group(found))
+                    self.cases = [other for other in self.cases if not other.is_tentative]
+                    continue
                 search.leave_out((x for x in self.cases if x.actions == case.actions), repeat(why))
             self.cases = [other for other in self.cases if other.actions != case.actions]
         return Interleaving()
 
     @shielded()
-    def _delayed_runs(self, search: _OverlapSearch, runs: int) -> Interleaving:
-        """Take so many runs in all. Those that an earlier turn took with these cases count."""
-        earlier = self._delayed.get(tuple(self.cases), Interleaving())
-        seconds = min(max(search.deadline.remaining, 1), self.end.remaining)
-        if earlier.schedules >= runs or seconds <= 0:
-            return earlier
-        found = interleave(
+    def _delayed_runs(self, runs: int) -> Interleaving:
+        return interleave(
             self.overlap,
             schedules=runs,
-            skipped=earlier.schedules,
-            time_limit=seconds,
+            time_limit=min(max(self.deadline.remaining, _LAST_RUNS), _NO_END),
             max_delay=DELAY,
             fixed_clocks=True,
             preemptive=self._threaded,
-            progress=self.tell,
-            **search.options,
+            progress=lambda text: self.tell(f"{text}, of {runs:,} with delays"),
+            seed=self.seed,
+            workers=self.workers,
         )
-        found = total_schedules([earlier, found])
-        if found.failure is None and found.obstacle is None:
-            lasting = (x for x in found.omissions if x.kind is not OmissionKind.CUT_RUNS)
-            self._delayed[tuple(self.cases)] = replace(found, omissions=tuple(lasting))
-        return found
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """A step that the adapter now keeps from a node that is starting is no failure."""
@@ -404,8 +346,8 @@ class OverlapTester(CaseRunner):
         (case,) = self.cases
         if group is None or case.strict or not case.is_of_restart:
             return found, group
-        meetings = self._apart(self._meetings, case)
-        if any(meeting.is_shown for _, meeting in meetings or () if meeting.moment == case.meeting):
+        moments = self._apart(self._first_moments, case) or ()
+        if any(moment.is_shown for moment in moments if moment.at == case.meeting):
             return found, group
         return Interleaving(schedules=1, different=1), None
 
@@ -433,7 +375,7 @@ class OverlapTester(CaseRunner):
             left_out=len(unguarded),
             blind=blind,
             unjudged=tuple(sorted(never)),
-            same_node=self._concurrent,
+            same_node=concurrency(self.adapter) is not False,
             doubts=tuple(doubts),
             blind_actions=names,
             on_two_keys=sum(case.is_interrupted and case.second_key > 0 for case in search.ran),
@@ -448,7 +390,7 @@ class OverlapTester(CaseRunner):
     def _take_turns(self, case: OverlapCase) -> bool:
         nodes = [case.node(label) for lane in case.lanes[1:] for label in lane]
         node = case.node(case.steps[0])
-        return not (self._concurrent or case.guess) and node != SYSTEM and node in nodes
+        return not self.concurrent and node != SYSTEM and node in nodes
 
     def _reason(self, case: OverlapCase, ending: AbortReason) -> str:
         text = ending.text
@@ -489,28 +431,6 @@ class OverlapTester(CaseRunner):
 
     def _first_moments(self, case: OverlapCase) -> list[StepMoment] | Skipped:
         return self._probed(case, partial(self._moments, case))
-
-    def _meetings(self, case: OverlapCase) -> list[tuple[Hashable, OverlapCase]] | Skipped:
-        """A case for each moment of the first step, with the awaits that meet in it."""
-        (first,), (second, *_) = self._paths.lanes(replace(case, moment=Moment(number=1)))
-
-        async def probe(driver: CaseDriver) -> list[tuple[Hashable, OverlapCase]]:
-            moments = self._open_moments(case, await self._moments(case, driver))
-            awaits: Hashable = None
-            if moments and second.before == first.after:
-                awaits = tuple(x.awaits for x in await StepProber(driver, second).for_overlap())
-                taken = self._paths.taken(case.states[-1], case.steps[:2])
-                driver.monitor.is_real = len(taken) == 2
-                await driver.follow(second)
-            return [
-                (
-                    (case.kinds, moment.awaits, moment.is_repeat, awaits),
-                    replace(case, moment=_held(case, moment), is_shown=moment.is_shown),
-                )
-                for moment in moments
-            ]
-
-        return self._probed(case, probe)
 
     def _probed(
         self, case: OverlapCase, probe: Callable[[CaseDriver], Awaitable[list[T]]]
@@ -596,10 +516,13 @@ class OverlapTester(CaseRunner):
         return run.is_interrupted
 
 
-def _held(case: OverlapCase, moment: StepMoment) -> Moment:
-    """The first step stands still at the beginning of an await. At its end, both steps go on."""
-    is_plain = moment.is_repeat or moment.at.resource or case.is_of_restart
-    return moment.at if is_plain else Moment(HELD, moment.at.number)
+def _first_step(case: OverlapCase) -> Hashable:
+    return case.states[0], case.labels, case.steps[0]
+
+
+def _plainness(case: OverlapCase) -> tuple[bool, int]:
+    """A key by which the failure comes first that is easiest to understand."""
+    return case.fails_in_adapter, len(case.labels)
 
 
 def _is_race(judged: tuple[OverlapCase | Skipped, bool]) -> bool:
@@ -608,5 +531,5 @@ def _is_race(judged: tuple[OverlapCase | Skipped, bool]) -> bool:
     return (
         has_failed
         and isinstance(case, OverlapCase)
-        and not (case.is_of_restart or case.fails_in_adapter)
+        and not (case.is_of_restart or case.fails_in_adapter or case.is_tentative)
     )

@@ -1,24 +1,30 @@
-"""The turns of the stage `overlaps`, and its part of the result."""
+"""The stage `overlaps`, and its part of the result."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, Self
+from typing import Self
 
+from quorate.harness.adapter import assuming_threads
 from quorate.harness.event_loop.scheduler import AbortKind
 from quorate.support.limits import reworded
 from quorate.support.omissions import OmissionKind
-from quorate.support.omissions.lists import has_interrupt
 
 from ...stages import CampaignStage
+from ..campaign_plan import Work
 from ..campaign_work import CampaignWork, with_omissions
 from ..case_search import CaseSearch
+from ..plan.rounds import Amount
+from ..plan.states import SampledStates
 from ..result import Conformance, OverlapCoverage
-from ..sampling.states import SampledStates
 from ..totals import total_overlaps
 from .search import OverlapTester
 
+_LOCK_OR_LINE = (
+    "protect what the threads share with a lock; if they never run at the same time,"
+    " write `threaded = False` in the adapter"
+)
 _OF_TIME = OmissionKind.STOPPED, OmissionKind.CUT_RUNS
 
 
@@ -31,31 +37,22 @@ class OverlapSearch(CaseSearch[OverlapTester]):
     @property
     def spent(self) -> int:
         """Runs in which nothing overlapped count too."""
-        if self.coverage is None or not self.is_done:
+        if self.coverage is None:
             return self.amount
         return self.coverage.search.schedules + self.coverage.search.trivial
 
-    def search(self, states: SampledStates, seconds: float, **options: Any) -> None:
-        """A finding stays unless a later turn has another, since its cases may be others."""
-        found, group = self.tester.searched(states, self.amount, seconds, **options)
-        omissions = found.search.omissions
-        others = tuple(x for x in omissions if x.kind is not OmissionKind.STOPPED)
-        if self.tester.has_paused:  # The search takes that for the end of its time.
-            found = replace(found, search=replace(found.search, omissions=others))
-        if group is not None or self.finding is None:
-            self.coverage = found
-            self.finding = self.found(CampaignStage.OVERLAPS, group)
-        self.tested = found.search.schedules
-        self.is_done = others == omissions or (group is not None and self.work.plan.fail_fast)
-        if has_interrupt(omissions):
-            raise KeyboardInterrupt
+    def search(self, tester: OverlapTester, states: SampledStates, amount: Amount) -> None:
+        """See `CaseSearch`."""
+        self.coverage, group = tester.searched(states, amount)
+        self.finding = self.found(CampaignStage.OVERLAPS, group)
+        self.tested = self.coverage.search.schedules
 
     def hindrances(self) -> list[str]:
         """The things that have hindered a search without a finding, apart from a lack of time."""
         if self.coverage is None or self.finding is not None:
             return []
         search = self.coverage.search
-        if not self.is_done:
+        if self.is_late:
             others = tuple(x for x in search.omissions if x.kind not in _OF_TIME)
             search = replace(search, omissions=others)
             if search.obstacle is not None and search.obstacle.kind is AbortKind.OUT_OF_TIME:
@@ -69,6 +66,7 @@ class OverlapSearch(CaseSearch[OverlapTester]):
         """See `Search`."""
         ordered = sorted(searches, key=lambda search: search.finding is not None)
         overlaps = total_overlaps([search.coverage for search in ordered if search.coverage])
+        overlaps = overlaps and replace(overlaps, pairs=work.planned(Work.OVERLAPS))
         reasons = []
         if overlaps and overlaps.unjudged and not result.groups:
             pairs = "; ".join(overlaps.unjudged)
@@ -81,3 +79,39 @@ class OverlapSearch(CaseSearch[OverlapTester]):
             races = (limit for roles in every for limit in roles.untried_races())
             result = with_omissions(result, dict.fromkeys(races))
         return replace(result, overlaps=overlaps, reasons=(*result.reasons, *reasons))
+
+
+class ThreadSearch(OverlapSearch):
+    """The same with switches between the code's threads, of which the adapter says nothing."""
+
+    assumed_option = "threaded"
+
+    def run(self) -> None:
+        """See `Search`."""
+        if self.assumed_option not in self.work.possible_races:
+            with assuming_threads():
+                super().run()
+
+    def search(self, tester: OverlapTester, states: SampledStates, amount: Amount) -> None:
+        """A failure is only a doubt, since the threads may rightly never meet."""
+        tester.concurrent = tester.concurrent is not False
+        self.coverage, group = tester.searched(states, amount)
+        self.tested = self.coverage.search.schedules
+        if group is not None and group.race is not None:
+            doubt = OmissionKind.POSSIBLE_RACE.of("its threads are switched", group.first.reason)
+            tester.possible_race = replace(group, doubt=replace(doubt, own_remedy=_LOCK_OR_LINE))
+
+    def hindrances(self) -> list[str]:
+        """None, since the adapter need not be made for threads."""
+        return []
+
+    @classmethod
+    def summed(
+        cls, work: CampaignWork, searches: Sequence[Self], result: Conformance
+    ) -> Conformance:
+        """Add the runs to those of the other overlaps."""
+        if (overlaps := result.overlaps) is None:
+            return result
+        runs = overlaps.search.schedules + sum(search.tested for search in searches)
+        counted = replace(overlaps, search=replace(overlaps.search, schedules=runs))
+        return replace(result, overlaps=counted)

@@ -51,6 +51,8 @@ class StepMoment(NamedTuple):
     callees: frozenset[str] = frozenset()
     is_shown: bool = True
     is_at_commit: bool = False
+    is_gap: bool = True
+    """False if the step has no work left, or has not yet begun any."""
 
     @property
     def is_at_server(self) -> bool:

@@ -24,7 +24,7 @@ from quorate.harness.event_loop.frames import is_database_frame
 from quorate.harness.event_loop.hosts import running_actor
 from quorate.harness.event_loop.resources import Moment, Point
 from quorate.harness.event_loop.schedule import CRASH
-from quorate.harness.event_loop.sessions import SessionDriver
+from quorate.harness.event_loop.sessions import LATE, SessionDriver
 from quorate.harness.event_loop.threaded import threads
 from quorate.harness.event_loop.threaded.tracing import unprofiled
 from quorate.harness.history import CallerVariables
@@ -103,6 +103,8 @@ class StepProber:
         self._latest += 1
         moments = self._lone.moments
         moment = await_moment(self._lone, at, self._moments[-1] if self._moments else None)
+        is_over = moment.is_answered and not moments.has_work(LATE, besides=[self._lone.task])
+        moment = moment._replace(is_gap=bool(moment.awaits) or (moment.is_answered and not is_over))
         if self._makes_room(moment):
             self._moments.append(moment)
             stacks = moments.stacks()

@@ -1,4 +1,4 @@
-"""The turns of the stages `crashes` and `overlaps` for a program, and their part of the result."""
+"""The stages `crashes` and `overlaps` for a program, and their part of the result."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import chain, count, zip_longest
+from itertools import chain, count, islice, zip_longest
 from random import Random
 from typing import ClassVar, Self
 
@@ -20,7 +20,6 @@ from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
-from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 from quorate.support.shrinking import shrink
@@ -29,11 +28,11 @@ from quorate.traces.spec_run import SpecRun
 from ...interleaving import Interleaving
 from ...stages import CampaignStage, shrinking
 from ..campaign_plan import Part
-from ..campaign_work import CampaignWork, Search, StartStates, Turn, unsent_messages, with_omissions
+from ..campaign_work import CampaignWork, Search, StartStates, unsent_messages, with_omissions
+from ..plan.cases import CasePlanner
+from ..plan.states import GraphStates, RunStates, SampledStates, in_turn
 from ..result import Conformance, OverlapCoverage
 from ..runner.cases import OverlapCase
-from ..sampling.sampler import OverlapSampler
-from ..sampling.states import GraphStates, RunStates, SampledStates, in_turn
 from .crashes import CrashCase, CrashRecord
 from .findings import group_of
 from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_last_step
@@ -66,7 +65,7 @@ class ProgramSearch(Search):
         )
 
     @abstractmethod
-    def _cases(self, sampler: OverlapSampler) -> Iterator[OverlapCase]:
+    def _cases(self, sampler: CasePlanner) -> Iterator[OverlapCase]:
         """The cases, the most promising first."""
 
     @abstractmethod
@@ -78,29 +77,23 @@ class ProgramSearch(Search):
         """True if further cases can show nothing."""
         return False
 
-    def advance(self, turn: Turn) -> None:
+    def run(self) -> None:
         """See `Search`."""
-        deadline = Deadline(self.work.seconds_of(turn))
-        pause = turn.pause()
-        for case in self._waiting:
-            if self._is_futile:
+        for case in self._planned():
+            self.is_late = self.work.deadline.is_over
+            if self._is_futile or self.is_late:
                 break
-            self.effort += 1
-            self.work.options.progress(counted(self.tested, "run"))
+            self.work.options.progress(f"{self.tested:,} of {counted(self.amount, 'run')}")
             if case and (failure := self._failure(case, counts=True)):
                 self._conclude(failure)
                 break
             if self.tested >= self.amount:
                 break
-            if deadline.is_over or pause.is_over:
-                return
-        self.is_done = True
 
-    @cached_property
-    def _waiting(self) -> Iterator[OverlapCase | None]:
+    def _planned(self) -> Iterator[OverlapCase | None]:
         """The cases at the ends of shortest ways, in turn with those along random runs.
 
-        None stands for a piece of preparation, after which the search can pause.
+        None stands for a piece of preparation, after which the time limit can end the search.
         """
         graph = self.start.graph
         first = graph.values(0) if graph else self.start.runs[0].states[0]
@@ -118,10 +111,10 @@ class ProgramSearch(Search):
         wandering = chain.from_iterable(map(self._along, walks))
         return chain.from_iterable(zip_longest(self._cases(self._sampler(sample)), wandering))
 
-    def _sampler(self, states: SampledStates) -> OverlapSampler:
+    def _sampler(self, states: SampledStates) -> CasePlanner:
         seed = self.work.options.seed
         concurrent = self.subjects.adapter.concurrent
-        return OverlapSampler(states, seed, self.subjects.trusted, concurrent=concurrent)
+        return CasePlanner(states, seed, self.subjects.trusted, concurrent=concurrent)
 
     def _walk(self, chance: Random, starts: Sequence[State]) -> SpecRun:
         """A random run, in which each action is as likely as another. Only crashes are rare."""
@@ -193,12 +186,12 @@ class ProgramCrashSearch(ProgramSearch):
         has_no_files = self.record.cases.total() >= _WITHOUT_FILES and not self.record.has_files
         return bool(self.unwatched) or has_no_files
 
-    def _cases(self, sampler: OverlapSampler) -> Iterator[OverlapCase]:
-        alone = sampler.crashes(self.full_amount)
+    def _cases(self, sampler: CasePlanner) -> Iterator[OverlapCase]:
+        alone = list(islice(chain(*sampler.crashes()), self.part.amount))
         beside = []
         if self.subjects.adapter.concurrent:
-            beside = sampler.crashes_after_reads(self.full_amount, self.subjects.sways)
-            beside += sampler.crashes_in_overlaps(self.full_amount // 8)
+            beside = list(sampler.crashes_after_reads(self.subjects.sways))
+            beside += islice(sampler.crashes_in_overlaps(), self.part.amount // 8)
         note_limit(OmissionKind.UNJUDGED_STATE, (x.actions for x in sampler.forced_crashes()))
         yield from in_turn([alone[::2], alone[1::2], beside])
 
@@ -265,10 +258,10 @@ class ProgramOverlapSearch(ProgramSearch):
     stage = CampaignStage.OVERLAPS
     record: OverlapRecord = field(default_factory=OverlapRecord)
 
-    def _cases(self, sampler: OverlapSampler) -> Iterator[OverlapCase]:
+    def _cases(self, sampler: CasePlanner) -> Iterator[OverlapCase]:
         self.record.is_watched = not self.unwatched
-        longer = iter(sampler.longer(self.full_amount // 16))
-        pairs = (case for case in sampler.pairs() if not case.is_of_restart)
+        longer = iter(sampler.longer(self.part.amount // 16))
+        pairs = (case for case in chain(*sampler.pairs()) if not case.is_of_restart)
         for at, case in enumerate(pairs):
             yield case
             is_contested = are_worth_a_queue(self.subjects.paths, case.states[-1], case.lanes)

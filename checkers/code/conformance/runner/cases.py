@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from operator import methodcaller
@@ -15,7 +15,7 @@ from quorate.harness.history import History
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.retries import AutoCapacityEvaluator
-from quorate.language.roles.table import UNDECLARED, Guess, SpecRoles
+from quorate.language.roles.table import UNDECLARED, SpecRoles
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.formatting import step_text
@@ -58,7 +58,7 @@ class OverlapCase:
        processes must end as the spec's do.
     4. A case `is_blind` if an order of its steps leaves the spec's types, and so explains anything.
     5. `moment`, `fault`, `then`, `messages` and `second_key` are those of `StepOverlap`.
-    6. `kinds` number how the first step, and the pair, look in the spec.
+    6. `kinds` are that of the first step, and those of the other steps or of the fault.
     7. A restart `is_shown` if at that moment the adapter shows the node as up.
     8. It `is_interrupted` unless its run has shown that the steps merely follow each other.
     """
@@ -73,7 +73,7 @@ class OverlapCase:
     then: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
     second_key: int = 0
-    kinds: tuple[int, ...] = ()
+    kinds: tuple[Hashable, ...] = ()
     is_shown: bool = True
     is_interrupted: bool = field(default=True, compare=False)
     fails_in_adapter: bool = False
@@ -83,8 +83,8 @@ class OverlapCase:
     loss: int = 0
     """The way in which the crash loses unsynced changes; see `Resource.lose_power`."""
     roles: SpecRoles = field(default=UNDECLARED, compare=False, repr=False)
-    guess: Guess | None = None
-    """The guess by which its steps are of one node. They overlap only to see if that matters."""
+    is_tentative: bool = False
+    """True if steps of one node overlap in it, and the adapter does not say that they can."""
 
     @classmethod
     def of(cls, trace: Trace) -> OverlapCase:
@@ -154,6 +154,12 @@ class OverlapCase:
     def node(self, step: Label) -> str:
         """The node that takes a step. A step without one can overlap with any other."""
         return node_of(step, self.roles)
+
+    @property
+    def is_within_a_node(self) -> bool:
+        """True if some node has steps in two lanes."""
+        lanes = [{*map(self.node, lane)} - {SYSTEM} for lane in self.lanes]
+        return sum(map(len, lanes)) > len(set[str]().union(*lanes))
 
     @property
     def recovery(self) -> tuple[Label, ...]:

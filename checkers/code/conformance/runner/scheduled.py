@@ -7,7 +7,7 @@ import gc
 import multiprocessing
 import pickle
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Hashable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, count, takewhile
@@ -15,10 +15,11 @@ from typing import Any, Self, TypeVar, cast
 
 from quorate.harness.adapter import (
     AnyAdapter,
-    ConcurrentAdapter,
     NondeterministicStep,
     StepRefused,
+    ThreadedAdapter,
     ZerosAdapter,
+    concurrency,
     is_threaded,
     loses_power,
 )
@@ -46,10 +47,11 @@ from quorate.harness.lockstep.runner import Runner
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
-from quorate.language.roles.table import Role
+from quorate.language.roles.table import Guess, Role
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.omissions import OmissionKind
 from quorate.support.omissions.lists import has_interrupt
 from quorate.support.plurals import counted
 from quorate.support.processes import ForkPool, announce_finding
@@ -58,7 +60,7 @@ from quorate.support.system import shared_memory
 from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.participants.events import SYSTEM
-from quorate.traces.participants.nodes import node_of
+from quorate.traces.participants.nodes import guess_behind, node_of
 from quorate.traces.trace import Outcome, Trace
 
 from ...interleaving import Interleaving, interleave
@@ -85,6 +87,10 @@ _LAST_RUN = 3.0  # and for one that begins near the deadline, or after it
 TURNS = 100_000  # of one run
 _DONE = b"d"  # the mark of an item
 _LAST = b"l"  # and of one after which no other is wanted
+_LOCK_OR_LINE = (
+    "protect the steps with a lock; if a host takes one step at a time,"
+    " write `concurrent = False` in the adapter"
+)
 _SHRINKING = 120  # other ways to a case that are tried
 
 
@@ -148,6 +154,9 @@ class CaseRunner(ABC):
     flaws: tuple[str, ...]
     cases: list[OverlapCase] = field(default_factory=list)
     plan: CampaignPlan = field(default=IN_MEMORY, kw_only=True)
+    deadline: Deadline = field(default=NO_DEADLINE, kw_only=True)
+    workers: int = field(default=1, kw_only=True)
+    seed: int = field(default=0, kw_only=True)
     tell: Callable[[str], None] = field(default=lambda _: None, kw_only=True)
 
     def __post_init__(self) -> None:
@@ -159,17 +168,15 @@ class CaseRunner(ABC):
         self._deadline = NO_DEADLINE
         self._agreed = way_table()
         self._monitor = SessionMonitor(self._judge, {})  # of the latest run
-        self.share = 1.0
-        self.end = NO_DEADLINE
-        self.has_paused = False
+        self.is_late = False
+        """True once the deadline has left some work undone."""
         self.was_interrupted = False
-        """True if a search is to pause at once, and to shrink nothing."""
-        self.finished: dict[tuple[Hashable, Any], Any] = {}
-        """The result for each function and item, so that a search that begins anew repeats none."""
+        """True if a search is to judge what it has found, and to shrink nothing."""
+        self.possible_race: DivergenceGroup | None = None
+        """The failure of a tentative case, with its doubt."""
         self._failed = shared_memory(1)  # a flag that workers share
-        self._cut = shared_memory(1)  # another, for a run that a deadline has cut off
         adapter = self.adapter
-        self._concurrent = isinstance(adapter, ConcurrentAdapter) and bool(adapter.concurrent)
+        self.concurrent = concurrency(adapter)
         self._threaded = is_threaded(adapter)
         self._keeps_power = not loses_power(adapter)
 
@@ -178,11 +185,10 @@ class CaseRunner(ABC):
         """True if some run has ended early, which may be a finding."""
         return bool(self._failed[0])
 
-    def resume(self, share: float = 1.0, end: Deadline = NO_DEADLINE) -> None:
-        """Let the next search pause after a share of its time, and stop by some `end`."""
-        self.share = share
-        self.end = end
-        self.has_paused = False
+    @property
+    def has_stopped(self) -> bool:
+        """True after the deadline or an interrupt."""
+        return self.is_late or self.was_interrupted
 
     @abstractmethod
     async def _test(self, case: OverlapCase, driver: CaseDriver) -> object:
@@ -258,7 +264,6 @@ class CaseRunner(ABC):
             self._failed[0] = True
             if ending.kind is not AbortKind.ESCAPED:
                 announce_finding(self._worded(ending))
-            self._cut[0] |= self._is_cut_short(ending)
         _raise_if_ours(ending)
         return next(iter(found), None), ending
 
@@ -275,35 +280,28 @@ class CaseRunner(ABC):
         self,
         work: Callable[[T], R],
         items: Sequence[T],
-        workers: int,
-        deadline: Deadline,
         is_last: Callable[[R], bool] = lambda _: False,
+        *,
         status: Callable[[], str] | None = None,
+        is_needed: bool = False,
     ) -> list[R]:
-        """Work on items in other processes, while there is time, and at least on one in each.
+        """Work on items in other processes. The results end with the first that `is_last`.
 
-        The results end with the first that `is_last`. An interrupt waits for the items under way
-        if a run has failed, so that their results are not lost.
+        They also end at the deadline, unless the work `is_needed` to judge a failure. An interrupt
+        waits for the items under way if a run has failed, so that their results are not lost.
         """
+        if not items or (self.has_stopped and not is_needed):
+            return []
         marks = shared_memory(len(items) + 1)  # one for each item
-        pause = Deadline(deadline.remaining * self.share) if self.share < 1 else deadline
-        keys = [(work, item) for item in items]
         stopped = shared_memory(1)
-        recalled = self.finished if deadline is not NO_DEADLINE else {}
+        deadline = NO_DEADLINE if is_needed else self.deadline
+        workers = 1 if is_needed else self.workers
 
         def results(first: int) -> Iterator[R]:
-            has_worked = False
             for at in range(first, len(items), workers):
-                if at > first and marks.find(_LAST, 0, at) >= 0:
+                if stopped[0] or deadline.is_over or marks.find(_LAST, 0, at) >= 0:
                     return
-                if recalled and keys[at] in recalled:
-                    result = recalled[keys[at]]
-                elif stopped[0] or (has_worked and (pause.is_over or self.was_interrupted)):
-                    return
-                else:
-                    result = work(items[at])
-                    has_worked = True
-                yield result
+                yield (result := work(items[at]))
                 marks[at : at + 1] = _LAST if is_last(result) else _DONE
 
         def tell() -> None:
@@ -311,7 +309,7 @@ class CaseRunner(ABC):
             self.tell(status() if status else f"{done:,} of {counted(len(items), 'case')}")
 
         def stop() -> None:
-            if stopped[0] or deadline is NO_DEADLINE or not self.has_failed_run:
+            if stopped[0] or is_needed or not self.has_failed_run:
                 raise KeyboardInterrupt
             stopped[0] = True
 
@@ -327,32 +325,26 @@ class CaseRunner(ABC):
         latest = Deadline(max(deadline.remaining, 0) + 12 * _RUN)
         pool = ForkPool(workers, ordered=True, deadline=latest, on_wait=tell, on_interrupt=stop)
         tasks = range(min(workers, len(items)))
-        tell()  # An overdue turn ends here, before any session is open.
+        tell()  # An overdue search ends here, before any session is open.
         with shielded():
             shares = [ended.result() for ended in pool.run(partial(run_silenced, share), tasks)]
         wanted = marks.find(_LAST) + 1 or len(items)
         places = (divmod(at, workers) for at in range(wanted))
         done = takewhile(lambda place: place[0] < len(shares[place[1]]), places)
         found = [shares[worker][at] for at, worker in done]
-        if self.share < 1 or self.was_interrupted:
-            self.has_paused |= len(found) < wanted
-        for first, own in enumerate(shares if deadline is not NO_DEADLINE else ()):
-            whole = own[:-1] if self._cut[0] else own
-            self.finished.update(zip(keys[first:wanted:workers], whole, strict=False))
-        self._cut[0] = False
-        if stopped[0]:
-            raise KeyboardInterrupt
+        self.was_interrupted |= bool(stopped[0])
+        self.is_late |= len(found) < wanted and not stopped[0]
         return found
 
     def _wrap_locks(self) -> None:
-        if self._threaded and self.plan.is_rationed:
+        if self._threaded and self.plan.has_round_trips:
             wrap_all_locks_once()  # The campaign has done it, for all its forks.
         elif self._threaded:
             wrap_all_locks()
 
     def _apart(self, work: Callable[[OverlapCase], R], case: OverlapCase) -> R:
         """Work on one case in another process, whatever the time."""
-        return self.in_workers(work, [case], 1, NO_DEADLINE)[0]
+        return self.in_workers(work, [case], is_needed=True)[0]
 
     def _shortened(self, case: OverlapCase, fails: Callable[[OverlapCase], bool]) -> OverlapCase:
         """Leave out steps on the way to a case, for as long as it fails."""
@@ -370,7 +362,7 @@ class CaseRunner(ABC):
             return shrinking(steps.value + len(case.steps))
 
         work = partial(shrink, tried=tried)
-        (labels,) = self.in_workers(work, [case.labels], 1, NO_DEADLINE, status=status)
+        (labels,) = self.in_workers(work, [case.labels], status=status, is_needed=True)
         return self._paths.after(case, labels) or case
 
     def _shown_again(self, case: OverlapCase) -> Interleaving:
@@ -387,6 +379,17 @@ class CaseRunner(ABC):
         if has_interrupt(found.omissions):
             raise KeyboardInterrupt
         return found
+
+    def _guess_behind(self, case: OverlapCase) -> Guess | None:
+        """The guess, if any, by which the steps of a case are of one node."""
+        guesses = (guess_behind(step, self.instance.roles) for step in case.steps)
+        return next(filter(None, guesses), None)
+
+    def _note_possible_race(self, group: DivergenceGroup | None) -> None:
+        """Keep the failure of a tentative case, if it has happened again."""
+        if group is not None:
+            doubt = OmissionKind.POSSIBLE_RACE.of("steps of one host overlap", group.first.reason)
+            self.possible_race = replace(group, doubt=replace(doubt, own_remedy=_LOCK_OR_LINE))
 
     def repeated(self, trace: Trace) -> tuple[Interleaving, DivergenceGroup | None]:
         """Run the case that a trace has saved. Raises ValueError if that is damaged."""
@@ -418,7 +421,8 @@ class CaseRunner(ABC):
         reason = self._reason(
             case, replace(ending, text="; ".join([ending.text, *ending.details[:3]]))
         )
-        overlap = case.saved(found.saved.document())
+        is_assumed = self._threaded and not isinstance(self.adapter, ThreadedAdapter)
+        overlap = replace(case.saved(found.saved.document()), threaded=is_assumed)
         trace = campaign_trace(self.instance, whole, reason, overlap=overlap)
         outcome = Outcome.RAISED if ending.data is None else Outcome.STATE_MISMATCH
         if ending.raised_by == ADAPTER:

@@ -23,7 +23,7 @@ def keyed_cases(case: OverlapCase, adapter: AnyAdapter, paths: LabelFollower) ->
     declared = adapter.shared_steps
     shared = [declared] if isinstance(declared, str) else declared
     way = (label.action in shared or label.kind in SHARED_KINDS for label in case.labels)
-    if any(way) or case.guess or case.is_forced:
+    if any(way) or case.is_tentative or case.is_forced:
         return []
     for label in case.steps:
         (step,) = paths.lane(case.states[-1], [label])

@@ -25,6 +25,7 @@ from quorate.traces.trace import Outcome
 
 from ..graph import SpecGraph
 from ..moves import Mask
+from ..sightings import Sighting, Sightings
 
 _COLLIDED = ReplayStopped(Outcome.INCONCLUSIVE, COLLISION)
 
@@ -91,6 +92,7 @@ class WalkResults:
     unguarded: set[str] = field(default_factory=set)  # the false guards of the excused steps
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
     timers: dict[str, PlannedWalk] = field(default_factory=dict)
+    sightings: Sightings = field(default_factory=Sightings)
 
     def __post_init__(self) -> None:
         """No timer has been seen."""
@@ -124,6 +126,7 @@ class WalkResults:
         self.timed |= other.timed
         for timer, walk in other.timers.items():
             self.note_timer(timer, walk, len(walk.moves))
+        self.sightings.add(other.sightings)
 
     def note_timer(self, timer: str, walk: PlannedWalk, taken: int) -> None:
         """Note a timer that is pending after so many moves of a walk."""
@@ -149,12 +152,13 @@ class CodeWalkDriver:
     def __call__(self, walks: Iterable[PlannedWalk]) -> None:
         """Drive them all."""
         done = self.done
+        earlier = done.covered.copy()  # What a walk adds must not depend on its worker.
         for planned in walks:
             if self.runner.given_up:
                 break
             good = list(takewhile(lambda move: not done.failing[move], planned.moves))
             has_tries = any(taken <= len(good) for taken in planned.tries)
-            is_new = planned.is_repeat or not all(done.covered[move] for move in good)
+            is_new = planned.is_repeat or not all(earlier[move] for move in good)
             if has_tries or is_new or not planned.moves:
                 known = len(done.failures)
                 self._drive(replace(planned, moves=good))
@@ -208,8 +212,10 @@ class CodeWalkDriver:
             if taken < len(walk.moves):
                 move = walk.moves[taken]
                 self._under_way = walk, taken, None
-                yield self._step(move)
+                yield (step := self._step(move))
                 self.done.covered[move] = True
+                sighting = Sighting(taken + 1, walk.moves, session.path)
+                self.done.sightings.note(step.label.action, sighting)
                 if session.timers:
                     self.done.timed[move] = True
         self._under_way = walk, max(0, len(walk.moves) - 1), None

@@ -11,8 +11,8 @@ import numpy as np
 
 from ..graph import SpecGraph
 from ..moves import Mask
+from ..plan.states import spread
 from ..planning import ShortestPathTree
-from ..sampling.states import spread
 from .driving import PlannedWalk
 
 _OF_AN_EFFECT = 12  # transitions

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from itertools import chain, takewhile
+from itertools import accumulate, chain, takewhile
+from random import Random
 
 import numpy as np
 
-from quorate.checkers.specs.explorer.bfs.search import SearchEnd, SearchLimits
+from quorate.checkers.specs.explorer.bfs.search import SearchLimits
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
@@ -22,8 +22,9 @@ from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds
 from quorate.language.ir.walk import state_written
 from quorate.language.outline import SpecOutline
-from quorate.support.limits import NO_DEADLINE, Deadline, Limit, Stop, reworded
+from quorate.support.limits import NO_DEADLINE, Deadline, Limit, reworded
 from quorate.support.omissions import OmissionKind
+from quorate.support.plurals import counted
 from quorate.support.system import shared_memory
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
@@ -52,6 +53,7 @@ _COSTLY = Fate.HANGS, Fate.DIES  # Each takes a new process, so one is enough.
 _STUCK = 3  # hanging calls after which the check gives up
 _REPEATED = 5000  # moves among which the steps to repeat are chosen
 _WORTH_A_SAMPLE = 500  # moves
+_PLANNED_AT_ONCE = 200_000  # moves
 _FEW = 50  # moves that are not worth a process
 
 
@@ -72,13 +74,11 @@ class TransitionTester:
         self.instance = self.explored.graph.instance
         self.deadline = NO_DEADLINE
         self.seconds = 0.0
-        self._pause = NO_DEADLINE
-        self._has_paused = False
+        self._round_steps = 0
         seconds = round(self.options.time_limit or 0, 6)
         self._limits = SearchLimits(self.options.max_states, seconds=seconds)
         self.sample: Mask | None = None
-        """The moves of the small pass, while only those are wanted."""
-        self._rest: tuple[int, Iterator[PlannedWalk]] = 0, iter(())
+        """The moves that are wanted, unless all are."""
         self._has_failed = shared_memory(1)  # a flag that workers share, with `fail_fast`
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
@@ -102,13 +102,6 @@ class TransitionTester:
         return bool(outcomes) and not self.done.sessions and Outcome.STATE_MISMATCH not in outcomes
 
     @property
-    def fits(self) -> bool:
-        """True if, at the rate so far, the time limit would do for this instance alone."""
-        covered, wanted = self._progress()
-        limit = self.options.time_limit or math.inf
-        return self.seconds * wanted < covered * (limit - self.explored.seconds)
-
-    @property
     def _has_nothing_left(self) -> bool:
         """True if all that is wanted is covered, and there are no forbidden steps to try."""
         covered, wanted = self._progress()
@@ -116,17 +109,14 @@ class TransitionTester:
 
     # -- driving -----------------------------------------------------------------------------------
 
-    def drive(self, deadline: Deadline, pause: Deadline = NO_DEADLINE) -> None:
+    def drive(self, deadline: Deadline, first: Sequence[PlannedWalk] = ()) -> None:
         """Drive in rounds, planning again for the moves that failures cut off.
 
-        It goes on where an earlier call has stopped. Unless something has failed, it stops between
-        two walks at the `pause`, and then keeps its plan. If the stage is not selected, sessions
-        only start.
+        The walks of the `first` round may be given. If the stage is not selected, sessions only
+        start.
         """
         self.deadline = Deadline(deadline.remaining)
-        # The plan of workers is not used up, and they would try its forbidden steps again.
-        self._pause = pause if self._is_wanted and not self.spec.others else NO_DEADLINE
-        wanted, walks = self._rest if self.ended is StopReason.PAUSED else self._first_planned()
+        wanted, walks = self._first_planned(first)
         self.ended = StopReason.DONE
         stuck = 0
         while self.ended is StopReason.DONE:
@@ -141,15 +131,9 @@ class TransitionTester:
                 self.ended = StopReason.LATE
             if self._has_failed[0] or self.ended is not StopReason.DONE:
                 break
-            if self.done.failures:
-                self._pause = NO_DEADLINE
-            if StopReason.PAUSED not in endings:
-                wanted, walks = self._planned()
-                if not wanted:
-                    break
-            elif not self.done.failures:
-                self._rest = wanted, walks
-                self.ended = StopReason.PAUSED
+            wanted, walks = self._planned()
+            if not wanted:
+                break
         if self.ended is StopReason.LATE and self._has_nothing_left:
             self.ended = StopReason.DONE
         self.seconds += self.deadline.elapsed
@@ -160,9 +144,25 @@ class TransitionTester:
         return self._is_wanted and self.options.cover is CoverageGoal.EDGES and not self.spec.others
 
     def choose_sample(self) -> None:
-        """Want only the moves of the small pass, unless the graph is tiny."""
+        """Want only some moves for each effect, unless the graph is tiny."""
         if self.covers_edges and self.moves.number > _WORTH_A_SAMPLE:
             self.sample = few_of_each_effect(self.spec)
+
+    def widen(self, steps: float) -> list[PlannedWalk]:
+        """Want all moves, or those of as many random walks as have so many steps. Return those."""
+        sample = self.sample
+        self.sample = None
+        if sample is None or steps >= self.moves.number * self.graph.states:
+            return []
+        walks = list(self._planned()[1])
+        if sum(len(walk.moves) for walk in walks) > steps:
+            Random(self.options.seed).shuffle(walks)
+            totals = accumulate(len(walk.moves) for walk in walks)
+            del walks[sum(total <= steps for total in totals) :]
+            self.sample = sample
+            for walk in walks:
+                sample[list(walk.moves)] = True
+        return walks
 
     def resume_late(self, deadline: Deadline) -> None:
         """Drive the walks in which the code's tasks wait long. All transitions have agreed."""
@@ -173,14 +173,15 @@ class TransitionTester:
         if self.options.quick:
             del walks[len(walks) // 4 + 1 :]
         self.deadline = deadline
-        self._pause = NO_DEADLINE
-        for ended in self._round(iter(walks), 0):
+        for ended in self._round(walks, len(walks)):
             self.are_waits_cut = ended is StopReason.LATE
             if ended in (StopReason.INTERRUPTED, StopReason.STUCK):
                 self.ended = ended
 
-    def _first_planned(self) -> tuple[int, Iterator[PlannedWalk]]:
+    def _first_planned(self, given: Sequence[PlannedWalk]) -> tuple[int, Iterator[PlannedWalk]]:
         """The plan may skip an initial state that has no successor or is one of several."""
+        if given:
+            return sum(len(walk.moves) for walk in given), iter(given)
         starts = self.moves.initial
         wanted, walks = self._planned()
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
@@ -228,9 +229,13 @@ class TransitionTester:
                     tries.append(taken)
             yield replace(walk, tries=frozenset(tries))
 
-    def _round(self, walks: Iterator[PlannedWalk], wanted: int) -> list[StopReason]:
+    def _round(self, walks: Iterable[PlannedWalk], wanted: int) -> list[StopReason]:
         """Drive walks, in parallel if there are enough of them."""
         workers = min(self.options.workers, 1 + wanted // _FEW)
+        self._round_steps = wanted
+        if wanted <= _PLANNED_AT_ONCE:
+            walks = list(walks)
+            self._round_steps = sum(len(walk.moves) for walk in walks)
         answers = together(self._driven, walks, workers, self._tell)
         for driven, _ in answers:
             self.done.add(driven)
@@ -248,7 +253,6 @@ class TransitionTester:
         deadline.
         """
         deadline = self.deadline if done is None else NO_DEADLINE
-        self._has_paused = False
         is_first = done is None and not self.done.sessions
         if done is None:
             done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
@@ -263,12 +267,10 @@ class TransitionTester:
         done.sessions = runner.sessions
         done.torn_steps = runner.tears
         done.compared = runner.compared
-        if ended is StopReason.DONE and self._has_paused:
-            ended = StopReason.PAUSED
         return done, ended
 
     def _while_open(self, walks: Iterable[PlannedWalk], done: WalkResults) -> Iterator[PlannedWalk]:
-        """Yield walks until the pause, and with `fail_fast` until any worker has a failure."""
+        """Yield walks. With `fail_fast`, stop once any worker has a failure."""
         for walk in walks:
             if self._has_failed[0]:
                 return
@@ -277,17 +279,10 @@ class TransitionTester:
                 self._has_failed[0] = True
             if done.failures and done.failures[-1].stopped.reason_parts.fate in _COSTLY:
                 self._has_failed[0] = True
-            if walk.moves and self._pause.is_over:
-                self._has_paused = True
-                return
 
     def _tell(self, steps: int) -> None:
-        steps += self.done.steps
-        seconds = self.seconds + self.deadline.elapsed
-        rate = steps / max(seconds, 1e-9)
-        self.options.progress(
-            f"{self.moves.number:,} transitions, {steps:,} steps, {rate:,.0f}/s, {seconds:.0f} s"
-        )
+        total = max(self._round_steps, steps)
+        self.options.progress(f"{steps:,} of {counted(total, 'step')}")
 
     def _again(self, walk: PlannedWalk) -> Sequence[WalkFailure]:
         """Repeat a walk in a new session, and return its failures. Raises KeyboardInterrupt."""
@@ -386,14 +381,9 @@ class TransitionTester:
             return 0, 0
         if self.options.cover is CoverageGoal.ACTIONS:
             return len(np.unique(action[covered])), len(np.unique(action))
-        if self.sample is not None and self.options.quick:
+        if self.sample is not None:
             return int(covered.sum()), int((covered | self.sample).sum())
         return int(covered.sum()), self.moves.number
-
-    def late(self) -> Iterator[str]:
-        """The reason for transitions that time has left undriven, unless exploring has given it."""
-        if self.graph.reason is not SearchEnd.TIME_LIMIT:
-            yield Stop.at(Limit.TIME, self._limits.seconds)
 
     def _claimed(self) -> set[str]:
         """Return the variables that properties read; all of them if there are no properties."""

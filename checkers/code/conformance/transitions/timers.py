@@ -50,8 +50,8 @@ class TimerTester:
         self._runs: list[TimedRun] = []
         self._due_to_leaps: set[tuple[str, str]] = set()
 
-    def test(self, deadline: Deadline, *, is_rationed: bool) -> None:
-        """Take the runs, up to the first failure. Raises KeyboardInterrupt."""
+    def test(self, deadline: Deadline, *, is_rationed: bool) -> bool:
+        """Take the runs, up to the first failure. False if time ran out. Raises on an interrupt."""
         runner = self._runner
         with outside.recording() as record:
             ended = runner.watch(lambda: self._take_all(0 if is_rationed else _RUNS), deadline)
@@ -63,6 +63,7 @@ class TimerTester:
         self._found.untested |= self._judge.untested
         omissions = *record.doubts(), *self._judge.omissions
         self._found.omissions += omissions
+        return ended is not StopReason.LATE
 
     def _take_all(self, amount: int) -> None:
         for trace in self._traces(amount):

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from quorate.api.running.nodes.guides import guides_of
-from quorate.benchmarks.mistakes.planting import EXAMPLES, apply_patch, lift_time_limit, planted
+from quorate.benchmarks.mistakes.planting import EXAMPLES, apply_patch, planted
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import sample
 
@@ -25,7 +25,6 @@ violates = "NoLeader"
 @pytest.fixture(autouse=True)
 def project(quorate):
     os.chdir(planted(EXAMPLES / "leader", None, Path.cwd()))
-    lift_time_limit(Path())
     change("manifest.toml", "runs = 40", "runs = 4")
     change(
         "Election.tla", "HasLeader ==", 'NoLeader == \\A s \\in Server : role[s] # "leader"\nH =='

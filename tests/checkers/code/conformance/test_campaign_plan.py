@@ -13,11 +13,11 @@ def amounts(plan):
 
 def test_code_in_memory_gets_the_full_amounts():
     assert amounts(CampaignPlan()) == [
-        (Work.CRASHES, 900),
-        (Work.OVERLAPS, 750),
+        (Work.CRASHES, 400),
+        (Work.OVERLAPS, 600),
         (Work.LARGER, 0),
-        (Work.CRASHES, 300),
-        (Work.OVERLAPS, 250),
+        (Work.CRASHES, 133),
+        (Work.OVERLAPS, 200),
         (Work.GUARDS, 15_000),
     ]
 
@@ -25,7 +25,7 @@ def test_code_in_memory_gets_the_full_amounts():
 def test_a_server_has_less_work_and_lost_answers():
     assert amounts(CampaignPlan(ServerConnections.profile, can_grow=False)) == [
         (Work.CRASHES, 200),
-        (Work.OVERLAPS, 500),
+        (Work.OVERLAPS, 300),
         (Work.LOST_ANSWERS, 60),
         (Work.GUARDS, 1500),
     ]
@@ -37,8 +37,8 @@ def test_a_count_that_is_given_is_not_rationed():
         (Work.CRASHES, 40),
         (Work.LOST_ANSWERS, 40),
         (Work.LARGER, 0),
-        (Work.CRASHES, 10),
-        (Work.LOST_ANSWERS, 10),
+        (Work.CRASHES, 13),
+        (Work.LOST_ANSWERS, 13),
         (Work.GUARDS, 7),
     ]
 

@@ -1,9 +1,8 @@
-"""The order of crashes on a real server, and the use of spare time."""
+"""The order of crashes on a real server."""
 
 import pytest
 
 from quorate.api import conform
-from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.harness import Control, Host
 from quorate.language import Spec, crash, invariant, request, require
 from quorate.tests.depth import when_deep
@@ -78,23 +77,7 @@ def run(url, order=(), workers=1):
 @pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, *when_deep(2)])
 def test_a_harmless_half_is_followed_by_other_arguments(redis_database, monkeypatch, workers):
-    monkeypatch.setenv("QUORATE_COUNTS", "crashes=8")
+    monkeypatch.setenv("QUORATE_COUNTS", "")
     found = run(redis_database, ("paid", "booked"), workers)
     assert found.status == 1, str(found)
     assert "`paid` is already 2" in found.reason
-
-
-def test_crashes_that_were_cut_short_go_on_in_the_spare_time(redis_database, monkeypatch):
-    monkeypatch.setenv("QUORATE_COUNTS", "crashes=8")
-    whole = run(redis_database)
-    searched = CrashTester.searched
-    allowances = [0, 600]
-
-    def hurried(tester, states, most, seconds, **options):
-        return searched(tester, states, most, allowances.pop(0), **options)
-
-    monkeypatch.setattr(CrashTester, "searched", hurried)
-    resumed = run(redis_database)
-    assert not allowances
-    assert (resumed.status, resumed.doubts) == (0, whole.doubts)
-    assert resumed.evidence.result.faults.crashes == whole.evidence.result.faults.crashes

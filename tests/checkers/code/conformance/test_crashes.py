@@ -12,6 +12,7 @@ from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.graph import SpecGraph
 from quorate.checkers.code.conformance.moves import edge_coverage
 from quorate.checkers.code.conformance.overlaps.search import OverlapTester
+from quorate.checkers.code.conformance.plan.rounds import Amount
 from quorate.checkers.specs.explorer.queries.graph import graph_of
 from quorate.language.instance import instantiate
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
@@ -40,7 +41,9 @@ def tested(tmp_path_factory):
             else:
                 adapter = adapters.Adapter(getattr(code, server), getattr(code, disk), **options)
                 most = by_depth(24, 600)
-            return tester(instance, adapter, ()).searched(graph, most, 600, seed=0, workers=workers)
+            return tester(instance, adapter, (), workers=workers).searched(
+                graph, Amount(most, is_whole=True)
+            )
 
         yield run
 

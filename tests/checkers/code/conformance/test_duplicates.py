@@ -9,6 +9,7 @@ import pytest
 from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.graph import SpecGraph
 from quorate.checkers.code.conformance.moves import edge_coverage
+from quorate.checkers.code.conformance.plan.rounds import Amount
 from quorate.checkers.specs.explorer.queries.graph import graph_of
 from quorate.harness import Control, Host
 from quorate.language import Spec, crash, deliver, request, require
@@ -142,7 +143,9 @@ class Adapter:
 def test_a_crash_takes_nothing_that_a_duplicate_has_acknowledged(spec, server, is_right):
     instance = instantiate(spec, {"duplicating": True} if spec is ByMessage else {}, ())
     graph = SpecGraph(found := graph_of(instance), edge_coverage(found), beyond=False)
-    coverage, group = CrashTester(instance, Adapter(server), ()).searched(graph, 60, 600)
+    coverage, group = CrashTester(instance, Adapter(server), ()).searched(
+        graph, Amount(60, is_whole=True)
+    )
     assert coverage.crashes
     assert group is None if is_right else "has relied on a change" in group.first.reason
 
@@ -204,6 +207,8 @@ class ChannelAdapter(Adapter):
 def test_a_crash_may_lose_a_message_in_the_channel_that_a_delivery_names():
     instance = instantiate(ByChannel, {}, ())
     graph = SpecGraph(found := graph_of(instance), edge_coverage(found), beyond=False)
-    coverage, group = CrashTester(instance, ChannelAdapter(), ()).searched(graph, 60, 600)
+    coverage, group = CrashTester(instance, ChannelAdapter(), ()).searched(
+        graph, Amount(60, is_whole=True)
+    )
     assert coverage.crashes
     assert group is None

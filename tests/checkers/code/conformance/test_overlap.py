@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks.mistakes.planting import project_named
-from quorate.checkers.code.conformance.sampling import sampler as sampling
+from quorate.checkers.code.conformance.plan.cases import CasePlanner
 from quorate.tests.checkers.code.interleaving.conftest import (
     first_failure_is_enough,
     intercepted_once,
@@ -349,8 +349,8 @@ class Adapter:
 
 @pytest.mark.slow
 def test_a_message_that_another_order_never_sends_is_no_doubt(quorate, monkeypatch):
-    longer = sampling.OverlapSampler.longer
-    monkeypatch.setattr(sampling.OverlapSampler, "longer", lambda self, _: longer(self, 100))
+    longer = CasePlanner.longer
+    monkeypatch.setattr(CasePlanner, "longer", lambda self, _: longer(self, 100))
     Path("post.py").write_text(POST)
     options = "--stages", "overlaps", "--schedules", 200, "--workers", 1, "--json", "-"
     found = quorate("conform", "post.py", "--against", "post.py:Adapter", *options).json

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from quorate.benchmarks.mistakes.planting import lift_time_limit, planted, project_named
+from quorate.benchmarks.mistakes.planting import planted, project_named
 
 from .renamer import read_project
 
@@ -295,5 +295,4 @@ def benchmark(name: str) -> dict[Path, str]:
     project, _, mistake = name.partition("/")
     with TemporaryDirectory() as folder:
         copy = planted(project_named(project), mistake or None, Path(folder))
-        lift_time_limit(copy)
         return read_project(copy)

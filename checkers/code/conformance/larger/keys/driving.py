@@ -63,7 +63,6 @@ class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
 
     def __init__(self, runner: Runner, judge: KeyJudge, done: RunCounts) -> None:
         super().__init__(runner, done)
-        self.finished = 0  # walks
         self.taken: list[tuple[int, Label]] = []
         self.dropped: Counter[str] = Counter()
         self._held_back: set[str] = set()
@@ -86,7 +85,6 @@ class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
             self.failure = self._mismatched(mismatch)
             announce_finding(self.failure.divergence.reason)
         self.done.runs += is_judged and not runner.given_up
-        self.finished += not runner.given_up
 
     def _steps(self, walk: KeyedWalk) -> Iterator[KeyedStep]:
         judge = self._judge

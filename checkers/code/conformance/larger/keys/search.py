@@ -65,14 +65,13 @@ class KeyTester:
         if self.instance.processes and self.code.adapter.control is Control.SCHEDULED:
             raise UsageError("`shared_steps` needs a spec without a `@process`")
         self._judge = KeyJudge(self.instance, self.code.adapter, names)
-        self._drive: KeyDriver | None = None
 
     def searched(
         self, plans: Sequence[RunPlan], threshold: int, done: RunCounts, tell: Callable[[int], None]
     ) -> KeyedFailure | None:
         """Take a run with few keys for each plan, and some with more keys than a `threshold`.
 
-        A further call goes on where this one stops. Raises LimitReached and KeyboardInterrupt.
+        Raises LimitReached and KeyboardInterrupt.
         """
         counts = cycle(range(2, FEW_KEYS + 1))
         walks = [self._walk(plan, next(counts), _FEW_STEPS) for plan in plans]
@@ -82,15 +81,11 @@ class KeyTester:
             runs = max(_VIEWS * len(plans) // (keys * length), 1)
             walks += [self._walk(plan, keys, length) for plan in plans[:runs]]
         self.most_keys = max(walk.keys for walk in walks)
-        runner = self.code.runner(self.instance)
-        drive = self._drive = self._drive or KeyDriver(runner, self._judge, done)
-        drive.runner = runner
+        drive = KeyDriver(self.code.runner(self.instance), self._judge, done)
         try:
-            failure = drive.take(walks[drive.finished :], self.code.deadline, tell)
+            return drive.take(walks, self.code.deadline, tell)
         finally:
             self.doubts = tuple(drive.doubts())
-        drive.finished = 0  # The next search has other plans, and must not pass over their runs.
-        return failure
 
     def repeated(self, start: State, keys: KeyedSteps) -> KeyDriver:
         """Take saved steps, and return their driver."""

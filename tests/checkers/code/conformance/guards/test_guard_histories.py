@@ -10,7 +10,6 @@ from dataclasses import dataclass
 import pytest
 
 from quorate.checkers.code.conformance import CoverageGoal, conform
-from quorate.checkers.code.conformance.guards.asking import GuardDriver
 from quorate.checkers.code.conformance.guards.tester import GuardTester
 from quorate.checkers.code.conformance.inputs import ConformanceOptions, explore
 from quorate.checkers.code.roles.explored import ExploredRoles
@@ -18,7 +17,7 @@ from quorate.harness import Control, StepRefused
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language import Node, Nodes, Spec, crash, instantiate, invariant, request, require
-from quorate.support.limits import NO_DEADLINE, Deadline
+from quorate.support.limits import NO_DEADLINE
 from quorate.tests.depth import when_deep
 
 from .test_guards import (
@@ -96,7 +95,7 @@ def guard_tester(session, spec=Acks, parameters=None, seed=0):
 
 
 def finding(tester):
-    tester.advance(NO_DEADLINE)
+    tester.run(NO_DEADLINE)
     (group,) = tester.coverage().findings
     return [label.action for label in group.trace.labels]
 
@@ -130,7 +129,7 @@ def test_a_difference_after_a_loop_is_named():
         self.done |= self.count == 9
 
     tester = guard_tester(variant(Counter, ack=ack, enough=-1))
-    tester.advance(NO_DEADLINE)
+    tester.run(NO_DEADLINE)
     assert tester.coverage().omissions[0].subject == "the code differs from the spec in ack"
 
 
@@ -187,34 +186,12 @@ def test_a_guard_is_asked_for_on_other_ways_and_after_cycles(steps):
     assert finding(tester)[-len(steps) - 2 :] == ["redeem", *steps, "redeem"]
 
 
-@pytest.mark.slow
-def test_the_stage_goes_on_where_it_has_stopped(monkeypatch):
-    tick = GuardDriver._tick
-
-    def tick_for_some_steps(driver):
-        driver._runner.given_up |= driver._runner.steps > 20
-        tick(driver)
-
-    session = variant(Counter, enough=-1)
-    whole = guard_tester(session)
-    whole.advance(NO_DEADLINE)
-    monkeypatch.setattr(GuardDriver, "_tick", tick_for_some_steps)
-    tester = guard_tester(session)
-    turns = 0
-    while tester.coverage().is_late:
-        tester.advance(Deadline(0))
-        turns += 1
-    assert turns > 20
-    assert tester.coverage().guards == whole.coverage().guards != ()
-    assert tester.coverage().steps < 1.5 * whole.coverage().steps
-
-
 def test_an_interruption_keeps_a_finding(monkeypatch):
     drive = GuardTester._drive
     monkeypatch.setattr(GuardTester, "_drive", lambda *x: drive(*x) and StopReason.INTERRUPTED)
     tester = guard_tester(Counter)
     with pytest.raises(KeyboardInterrupt):
-        tester.advance(NO_DEADLINE)
+        tester.run(NO_DEADLINE)
     assert tester.coverage().findings
 
 

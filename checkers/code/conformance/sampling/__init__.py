@@ -1,1 +1,0 @@
-"""Picks the states and the steps for crashes and overlaps, and puts them in order."""
