@@ -11,7 +11,6 @@ import asyncio
 import heapq
 import os
 import random
-import time
 import weakref
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
@@ -46,7 +45,8 @@ T = TypeVar("T")
 
 _MOVES = 2000  # of a process within one step
 _LONG = 16  # extra moves after which other choices come first: a process may poll for ever
-_SEARCH = 20.0  # processor seconds for other choices
+_SEARCH = 400_000  # turns of the loop for other choices
+_START = 20  # turns that cost as much as a new session
 _learnt = weakref.WeakKeyDictionary[type, dict[str, int]]()
 """For the class of an adapter, the extra moves that last worked for each action."""
 
@@ -436,7 +436,7 @@ class ScheduledSession:
 
     def _searched(self, first: tuple[int, ...], failed: int) -> bool:
         """Try all other choices, those with few and late changes first."""
-        deadline = time.process_time() + _SEARCH
+        turns = 0
         queue: list[tuple[int, int, int, tuple[int, ...]]] = []
         changes = 0
         changed = -1
@@ -456,7 +456,8 @@ class ScheduledSession:
             if not queue and not is_cut:
                 self._again((*self._first_try[:-1], 0), refusing=True)
                 return False
-            if not queue or time.process_time() > deadline:
+            turns += self._now.loop.turns + _START
+            if not queue or turns > _SEARCH:
                 raise NondeterministicStep("the code can be steered in more ways than were tried")
             _, changes, back, choices = heapq.heappop(queue)
             if (found := self._again(choices)) is None:
