@@ -413,14 +413,6 @@ class AttachedSpec:
     has_processes: bool
 
 
-class Timing(Enum):
-    """The way in which an adapter's method for an action uses time."""
-
-    FIRES = "it only fires a timer"
-    MAY_FIRE = "it may fire a timer, and handles calls"
-    ADVANCES = "it moves the clock"
-
-
 class LayeredAdapter(ABC):
     """An adapter whose sessions are Quorate's, and call the methods of an object of the user's."""
 
@@ -431,14 +423,6 @@ class LayeredAdapter(ABC):
     @abstractmethod
     def in_campaign(self) -> AbstractContextManager[None]:
         """A block around many runs, after which nothing is left of those that were broken off."""
-
-    @abstractmethod
-    def methods_for(self, actions: Mapping[str, Kind]) -> list[str]:
-        """The names of the user's methods that take some actions."""
-
-    @abstractmethod
-    def timed_actions(self, actions: Mapping[str, Kind]) -> dict[str, Timing]:
-        """Those of the actions whose methods use time."""
 
 
 class LayeredSession(ABC):

@@ -8,20 +8,12 @@ from dataclasses import dataclass
 
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
-from quorate.language.ir.nodes import SpecIR
 from quorate.language.roles.library import library_networks
 from quorate.language.roles.table import Role, SpecRoles
 from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 
-from .adapter import (
-    AutomaticAdapter,
-    LayeredAdapter,
-    NamesNetwork,
-    PlayingAdapter,
-    Timing,
-    TrustingAdapter,
-)
+from .adapter import AutomaticAdapter, NamesNetwork, PlayingAdapter, TrustingAdapter
 
 
 @dataclass(frozen=True)
@@ -95,28 +87,10 @@ def played_actions(adapter: object) -> dict[str, str]:
     return {str(name): str(reasons.get(name, "")) for name in _listed(plays, "plays")}
 
 
-def automatic_actions(adapter: object, ir: SpecIR) -> tuple[str, ...]:
-    """The actions in an adapter's `automatic`. Without that, those that only a timer takes."""
-    if isinstance(adapter, AutomaticAdapter):
-        return tuple(map(str, _listed(adapter.automatic, "automatic")))
-    return tuple(name for name, x in timed_actions(adapter, ir).items() if x is Timing.FIRES)
-
-
-def leaves_time_to_code(adapter: object, ir: SpecIR) -> bool:
-    """True if the code's timers are known to be meant to fire as they are.
-
-    Any other adapter may keep a clock for the spec, or call a timer's handler in its place.
-    """
-    if isinstance(adapter, AutomaticAdapter):
-        return True
-    has_clock = played_actions(adapter) or Timing.ADVANCES in timed_actions(adapter, ir).values()
-    return isinstance(adapter, LayeredAdapter) and not has_clock
-
-
-def timed_actions(adapter: object, ir: SpecIR) -> dict[str, Timing]:
-    """See `LayeredAdapter`. Other adapters do not say."""
-    actions = {action.name: action.kind for action in ir.actions}
-    return adapter.timed_actions(actions) if isinstance(adapter, LayeredAdapter) else {}
+def listed_as_automatic(adapter: object) -> tuple[str, ...]:
+    """The actions in an adapter's `automatic`."""
+    automatic = adapter.automatic if isinstance(adapter, AutomaticAdapter) else ()
+    return tuple(map(str, _listed(automatic, "automatic")))
 
 
 def _listed(value: object, attribute: str) -> Iterable[object]:

@@ -309,7 +309,7 @@ def _with_time(
     result = _audited(loaded, against, adapter, flaws)
     if result.outcome is not Outcome.REPRODUCED:
         return result
-    with running_user_code():
+    with _recording(loaded.model, against, adapter), running_user_code():
         return replayed(loaded.trace, loaded.instance, adapter, flaws, result)
 
 

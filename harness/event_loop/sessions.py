@@ -97,6 +97,8 @@ class SessionDriver:
             )
         made: Any = adapter.start(dict(parameters), flaws)
         self.session = await made if _is_awaitable(made) else made
+        if self._record is not None:
+            self._record.made(self.session)
         if isinstance(self.session, LayeredSession):
             self.session.attach(self, spec)
         if (service := self.loop.threads.service) is not None:

@@ -9,13 +9,13 @@ from __future__ import annotations
 import inspect
 import sys
 import traceback
-from asyncio import _get_running_loop
+from asyncio import BaseEventLoop, _get_running_loop
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from enum import StrEnum, auto
-from types import FrameType, ModuleType
+from types import CodeType, FrameType, ModuleType
 
 from quorate.language.base.kinds import Kind
 from quorate.language.base.sources import is_generated
@@ -44,6 +44,7 @@ OF_NETWORK = Kind.DROP, Kind.DUPLICATE, Kind.PARTITION, Kind.HEAL
 _SEARCHED = 8  # The first steps of an action are searched for calls, and ever fewer later ones.
 _SAMPLED = 37  # The first steps of an action are watched closely, and then one in so many.
 _FOLLOWED = 2000  # steps after which the variables of modules are not read in further sessions
+_TURN = vars(BaseEventLoop)["_run_once"].__code__
 _UNWATCHED = StepEvidence()
 _BY_TIME = Kind.TIMEOUT, Kind.INTERNAL
 
@@ -67,6 +68,10 @@ class Fact(StrEnum):
     ONLY_READ = auto()  # in a step that the spec allows
     ELSEWHERE = auto()  # A step had work done without probes.
     HEARTBEAT = auto()
+    FIRED = auto()  # The adapter has asked for a timer to fire.
+    ADVANCED = auto()  # It has moved the clock.
+    USED_CALLS = auto()  # It has looked for a call through a stub.
+    TIMED_OUT = auto()  # It has ended such a call by its time limit.
     IN_THREAD = auto()  # Code has run beside the scheduled loop.
     HELPER_WROTE = auto()  # A function beside the session may have changed something, as code does.
     IN_PLACE = auto()  # A crash has marked no node as down, so it includes a restart.
@@ -126,6 +131,8 @@ class StepRecord(LineRecorder):
         self._step: _Step | None = None
         self._overrides = OverrideSearch(self.functions)
         self._sites: dict[tuple[str, int], Site] = {}
+        self._entries: dict[CodeType, str] = {}
+        """The methods through which Quorate calls the sessions, with their names."""
         self._taken: Counter[tuple[str, bool]] = Counter()
         self._routine: dict[str, list[_Step]] = {}
         self._imported = set(sys.modules)
@@ -140,6 +147,12 @@ class StepRecord(LineRecorder):
     def is_separate(self) -> bool:
         """True if the code has files of its own. Otherwise the session may be the code."""
         return self.table.has("separate")
+
+    def statements(self) -> int | None:
+        """The size of the code; None if a step has had work done where there are no probes."""
+        if not self.is_separate or self.table.notes(Fact.ELSEWHERE):
+            return None
+        return sum(len(file.executable) for file in self.files())
 
     def has_no_code_but(self, session: type) -> bool:
         """True if the code has only special methods beside a session's, and no way to others."""
@@ -190,6 +203,12 @@ class StepRecord(LineRecorder):
         self._watch_newcomers()
         self.session = session or SessionNotes(HostedObjects(self.table))
         return self.session
+
+    def made(self, session: object) -> None:
+        """Hear of the adapter's session, whose methods show on whose behalf a line runs."""
+        for name in ("apply", "project", "quiet"):
+            if code := getattr(getattr(session, name, None), "__code__", None):
+                self._entries[code] = name
 
     def started(self) -> None:
         """Hear that the session has started. In the first ones, follow the code's modules."""
@@ -341,6 +360,11 @@ class StepRecord(LineRecorder):
         if self._step is not None and self._step.is_watched:
             self._step.is_impossible = True
 
+    def note_in_step(self, fact: Fact) -> None:
+        """Note a fact about the action of a step that is taken alone."""
+        if self._step is not None and self._step.is_alone and not self._observers:
+            self.table.note(fact, self._step.label.action)
+
     def note_allowed(self, before: Named, after: Named, result: object) -> None:
         """Hear that the step is one of the spec, and that `apply` has returned."""
         step = self._step
@@ -457,10 +481,10 @@ class StepRecord(LineRecorder):
         stack = [site]
         outer: FrameType | None = frame
         while outer and (outer := outer.f_back):
-            name = outer.f_code.co_name
+            name = self._entries.get(outer.f_code)
             if (found := self._site_of(outer)) is not None:
                 stack.append(found)
-            elif name in ("apply", "_run_once"):
+            elif name == "apply" or outer.f_code is _TURN:
                 break
             elif name == "project" or (name == "quiet" and site.function.work < Work.WRITER):
                 return
@@ -584,6 +608,12 @@ def impossible(refusal: StepRefused) -> StepRefused:
     if _record is not None:
         _record.note_impossible()
     return refusal
+
+
+def note_in_step(fact: Fact) -> None:
+    """See `StepRecord`."""
+    if _record is not None:
+        _record.note_in_step(fact)
 
 
 def hosted_objects() -> HostedObjects | None:

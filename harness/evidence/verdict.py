@@ -15,7 +15,6 @@ from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
 from quorate.support.suggestions import suggestion
 
 from ..adapter import LayeredAdapter
-from .copies import CopySearch
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
 from .lines import Gap
@@ -210,19 +209,6 @@ class RecordReader:
                 trees[file] = ast.parse(read_source(file))
         return trees
 
-    def _copies(self) -> set[str]:
-        """The variables that change in steps of the code, but that the session keeps by itself."""
-        changed = {
-            name
-            for name, action in self._table.notes(Fact.CHANGED)
-            if self._table.has(Fact.WORKED, action) and self._kinds.get(action) not in REBOOTS
-        }
-        adapter = self._record.adapter
-        steps = (
-            adapter.methods_for(self._kinds) if isinstance(adapter, LayeredAdapter) else ["apply"]
-        )
-        return CopySearch(self._echo_search.functions, self._trees.values(), steps).kept(changed)
-
     def _variables_of_code(self) -> set[str]:
         changes = self._table.notes(Fact.CHANGED)
         return {name for name, action in changes if action not in self._record.declared}
@@ -234,10 +220,6 @@ class RecordReader:
         """
         variables = self._variables_of_code() - settled
         suspected = self._echo_search.suspected(variables)
-        if names := ", ".join(sorted(self._copies() & (variables - suspected))):
-            text = f"whether the code computes {names}: the adapter keeps its own copy"
-            remedy = "let `project` read the code's state, if the code has such a value"
-            yield _guessed(text, remedy)
         if names := ", ".join(sorted(suspected)):
             text = f"whether the code computes {names}: the adapter uses `before` or `after`"
             yield _guessed(text, "use only `label`")

@@ -172,6 +172,7 @@ class SessionRun:
             self._work("begin", lambda: begins.begin(dict(initial)))
         self._settle("the start")
         if (record := current_record()) is not None:
+            record.made(own)
             record.started()
         if results := self._setup.results:
             self.trail = ResultTrail(results, parameters, results.start(initial), initial)

@@ -13,20 +13,19 @@ from typing import Any, ClassVar
 from weakref import WeakKeyDictionary
 
 from quorate.language.base.attributes import replaced
-from quorate.language.base.kinds import Kind
 from quorate.support.annotations import annotations_of, signature_of
 from quorate.support.errors import UsageError
 from quorate.support.programs import scratch_folder
 from quorate.support.system import memory_folder
 from quorate.traces.trace import Setting
 
-from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused, Timing
+from ..adapter import AttachedSpec, Control, LayeredAdapter, StepRefused
 from ..event_loop.scheduler import HostDied, here
-from ..evidence.record import impossible
+from ..evidence.record import Fact, impossible, note_in_step
 from ..host import Host
 from .calls import Calls
 from .hosts import HostDeclaration, HostMethod, called, host_behind
-from .methods import declared, method_name, own_methods, timing_of
+from .methods import declared
 from .network import Network
 from .plan import SystemPlan
 from .session import SystemSession
@@ -83,6 +82,7 @@ class System(LayeredAdapter):
         limit of an open call is left to `time_out`. With `may_do_nothing`, the code may wake and
         find that an overlapping step has taken its reason to act.
         """
+        note_in_step(Fact.FIRED)
         host = host_behind(target)
         timers = _loop().held_timers
         of_calls = self.calls.time_limits()
@@ -102,6 +102,7 @@ class System(LayeredAdapter):
 
     async def advance(self, seconds: float) -> None:
         """Move the clock of all hosts, as for a lease that runs out. No held timer fires."""
+        note_in_step(Fact.ADVANCED)
         with _loop().held_timers.calling(is_calling=False):
             await asyncio.sleep(seconds)
 
@@ -143,19 +144,6 @@ class System(LayeredAdapter):
                 scratch = stack.enter_context(scratch_folder(parent=memory_folder()))
                 stack.enter_context(replaced(self, "_quorate_scratch", scratch))
             yield
-
-    def methods_for(self, actions: Mapping[str, Kind]) -> list[str]:
-        """See `LayeredAdapter`."""
-        methods = own_methods(type(self), _RESERVED)
-        names = (method_name(methods, actions, action) for action in actions)
-        return sorted(set(filter(None, names)))
-
-    def timed_actions(self, actions: Mapping[str, Kind]) -> dict[str, Timing]:
-        """See `LayeredAdapter`."""
-        methods = own_methods(type(self), _RESERVED)
-        names = {action: method_name(methods, actions, action) for action in actions}
-        timings = {action: timing_of(methods, name) for action, name in names.items() if name}
-        return {action: timing for action, timing in timings.items() if timing is not None}
 
     def start(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> SystemSession:
         """See `Adapter`."""

@@ -17,7 +17,7 @@ from ..adapter import StepRefused
 from ..event_loop.frames import program_frames
 from ..event_loop.loop import SimulatedLoop
 from ..event_loop.threaded.threads import current_group, local, wait
-from ..evidence.record import impossible
+from ..evidence.record import Fact, impossible, note_in_step
 from ..outside import note_omission
 from .hosts import HostDown, called
 from .timers import HeldTimers, HostTimer, enclosing_limits
@@ -107,6 +107,7 @@ class Call:
 
     def time_out(self) -> None:
         """Fire the first time limit that the caller has set, as with `asyncio.wait_for`."""
+        note_in_step(Fact.TIMED_OUT)
         self._require_open()
         own = self._time_limits()
         nearer = (x for x in self._calls._timers.limits_of(self._caller) if x.is_within(own))
@@ -164,6 +165,7 @@ class Calls:
 
     def all(self, target: object, method: str = "", where: Condition | None = None) -> list[Call]:
         """The calls so far, oldest first. Select by a `method`, and by arguments with `where`."""
+        note_in_step(Fact.USED_CALLS)
         calls = [x for x in self._made if x.target is target and method in ("", x.method)]
         return [x for x in calls if where is None or where(*x.args, **x.options)]
 

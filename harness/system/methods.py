@@ -1,18 +1,13 @@
-"""Finds the method of a `System` for each action, and sees which of them let time pass."""
+"""Finds the method of a `System` for each action."""
 
 from __future__ import annotations
 
-import ast
-import inspect
-import textwrap
 from collections.abc import Collection, Mapping
 from types import FunctionType
 from typing import Any
 
 from quorate.language.base.kinds import Kind
 from quorate.language.spellings.table import folded
-
-from ..adapter import Timing
 
 DELIVER = "deliver"
 Methods = Mapping[str, FunctionType]
@@ -43,30 +38,3 @@ def method_name(methods: Methods, kinds: Mapping[str, Kind], action: str) -> str
     if own is None and kinds[action] is Kind.DELIVER and DELIVER in methods:
         return DELIVER
     return own
-
-
-def timing_of(methods: Methods, name: str) -> Timing | None:
-    """The use of time in a method, and in the others that it mentions; None if there is none."""
-    own = set[str]()
-    others = set[str]()
-    todo = [name]
-    while todo:
-        for node in _attributes_in(methods[todo.pop()]):
-            is_own = isinstance(node.value, ast.Name) and node.value.id == "self"
-            if is_own and node.attr in methods and node.attr not in own:
-                todo.append(node.attr)
-            (own if is_own else others).add(node.attr)
-    if "advance" in own:
-        return Timing.ADVANCES
-    if "calls" in own:
-        return Timing.MAY_FIRE if "fire" in own or "time_out" in others else None
-    return Timing.FIRES if "fire" in own else None
-
-
-def _attributes_in(function: FunctionType) -> list[ast.Attribute]:
-    """Its source is read, since a campaign adds to its bytecode."""
-    try:
-        tree = ast.parse(textwrap.dedent(inspect.getsource(function)))
-    except (OSError, SyntaxError):
-        return []
-    return [node for node in ast.walk(tree) if isinstance(node, ast.Attribute)]

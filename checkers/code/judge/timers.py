@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import NamedTuple
 
-from quorate.harness.assumptions import automatic_actions, leaves_time_to_code, timed_actions
+from quorate.harness.evidence.timing import automatic_actions, leaves_time_to_code, timed_actions
 from quorate.harness.history import History
 from quorate.language.base.kinds import Kind, TrapKind
 from quorate.language.guards import Guard, UnguardedStep
@@ -59,7 +59,7 @@ class TimeJudge:
         self._fairness = instance.ir.fairness
         self._automatic = automatic_actions(adapter, instance.ir)
         kinds = self.spec.semantics.actions.items()
-        listed = {*self._automatic, *timed_actions(adapter, instance.ir)}
+        listed = {*self._automatic, *timed_actions()}
         self._actions = [name for name, kind in kinds if kind in _BY_ITSELF or name in listed]
         self._steps = lru_cache(_KEPT)(self._own_steps)
         self._enabled = lru_cache(_KEPT)(self._fair_steps)

@@ -169,6 +169,14 @@ def redeem_of(result):
     return next(one for one in result.evidence.actions if one.action == "redeem")
 
 
+@both_controls
+@pytest.mark.parametrize("name", ["project", "quiet"])
+def test_a_helper_is_not_taken_for_the_sessions_method_of_its_name(tested, control, name):
+    top = f"from shop_code import *\ndef {name}(till): till.redeem()"
+    result = tested(f"{name}(self.till)", top=top, control=control)
+    assert redeem_of(result).ran.name == "YES"
+
+
 SUBCLASSES = """
 from shop_code import *
 import shop_code
@@ -265,29 +273,6 @@ def test_an_import_does_not_show_that_the_session_is_no_code(
     result = tested(redeem, top=top, begin=make, reboot="pass")
     assert result.agreement.name == verdict
     assert "redeem" in doubted(result)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("redeem", "shown", "is_named"),
-    [
-        (f"{CALL}; self.paid += 1", "self.paid", True),
-        (f"{CALL}; self.inbox.append(label.action)", "len(self.inbox)", True),
-        (f"if {CALL}: raise StepRefused()\nself.paid = min(self.paid + 1, 2)", "self.paid", True),
-        (f"{CALL}; now = self.disk.paid; self.paid = now", "self.paid", False),
-        (f"if not {CALL}: self.paid += 1", "self.paid", False),
-        (f"if {CALL}: return\nself.paid += 1", "self.paid", False),
-        (f"{CALL}; self.paid += 1", "min(self.paid, self.disk.paid)", False),
-    ],
-)
-def test_a_copy_that_the_code_cannot_influence_is_named(tested, redeem, shown, is_named):
-    assert ("keeps its own copy" in left_open(tested(redeem, shown=shown))) == is_named
-
-
-def test_a_counter_is_a_copy_although_the_code_starts_it_and_is_given_it(tested):
-    redeem = "self.till.redeem(self.paid > 9); self.paid += 1"
-    result = tested(redeem, begin="self.paid = self.disk.paid", shown="self.paid")
-    assert "keeps its own copy" in left_open(result)
 
 
 @pytest.mark.slow

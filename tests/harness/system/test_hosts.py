@@ -1,7 +1,5 @@
 """A crash and a restart need no code in the adapter."""
 
-import importlib
-import shutil
 from dataclasses import dataclass
 
 import pytest
@@ -18,7 +16,6 @@ from quorate.tests.harness.system.services import (
     FullError,
     UnsyncedCounter,
 )
-from quorate.tests.imports import forgetting
 from quorate.traces.trace import Outcome
 
 
@@ -159,36 +156,3 @@ def test_reading_a_host_that_is_down_gets_advice(tested):
 def test_an_action_called_start_needs_another_name():
     with pytest.raises(Exception, match="`start_`"):
         varied(KeepsMethod, start=lambda self: None)
-
-
-WITH_COPY = """
-from till import Counter
-from quorate.harness.system import System, host
-
-class Adapter(System):
-    def setup(self):
-        self.count = 0
-
-    @host
-    def till(self, folder):
-        return Counter(folder)
-
-    def add(self):
-        self.till.add()
-        self.count += 1
-
-    def project(self):
-        return {{"count": {shown}}}
-"""
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("shown", "is_named"), [("self.count", True), ("self.till.count", False)])
-def test_an_adapters_own_copy_is_named(tested, tmp_path, monkeypatch, shown, is_named):
-    shutil.copy(services.__file__, tmp_path / "till.py")
-    (tmp_path / "till_adapter.py").write_text(WITH_COPY.format(shown=shown))
-    monkeypatch.syspath_prepend(tmp_path)
-    with forgetting(tmp_path):
-        result = tested(Rebooting, importlib.import_module("till_adapter").Adapter)
-    texts = " ".join(map(str, result.omissions(beyond=False)))
-    assert ("whether the code computes count" in texts) is is_named

@@ -8,9 +8,12 @@ from contextlib import suppress
 
 import pytest
 
+from quorate.checkers.code.conformance.transitions.timed_runs import replayed
 from quorate.harness import Control, StepRefused
-from quorate.harness.adapter import Timing
 from quorate.harness.event_loop.patience import PATIENCE
+from quorate.harness.evidence.record import recording
+from quorate.harness.evidence.timing import automatic_actions, leaves_time_to_code, timed_actions
+from quorate.harness.replay import replay_on_spec
 from quorate.harness.system import System, host, latency
 from quorate.language import (
     Node,
@@ -25,7 +28,7 @@ from quorate.language import (
     timeout,
     weak_fairness,
 )
-from quorate.language.base.kinds import Kind
+from quorate.language.cpython_fallback import under_cpython
 from quorate.support.omissions import OmissionKind
 from quorate.tests.depth import quick_cases
 from quorate.tests.harness.system.outcomes import reason, varied
@@ -37,6 +40,7 @@ from quorate.tests.harness.system.services import (
     SeatWithStaleTimer,
     ThreadedCache,
 )
+from quorate.traces.trace import Outcome
 
 
 class Caches(Spec):
@@ -557,6 +561,29 @@ def test_time_passes_for_held_timers_and_a_fired_action_is_automatic(tested):
     assert not [x for x in result.omissions(beyond=False) if x.is_doubt]
 
 
+class CacheThatGivesUp(Cache):
+    async def refresh(self):
+        for _ in range(9):
+            await asyncio.sleep(5)
+            self.is_fresh = True
+
+
+def test_a_replay_finds_out_by_itself_which_actions_are_automatic(tested):
+    giving_up = varied(Adapter, code=CacheThatGivesUp)
+    (group,) = tested(FairCaches, giving_up, caches=1).groups
+    assert group.trace.meta.time_passes
+    instance = under_cpython(FairCaches, {"caches": 1})
+    universe = instance.universe
+
+    def outcome(adapter):
+        with recording(adapter, FairCaches):
+            at_once = replay_on_spec(group.trace, instance.reference(), instance.ir, universe)
+            return replayed(group.trace, instance, adapter, (), at_once).outcome
+
+    assert outcome(giving_up()) is Outcome.STATE_MISMATCH
+    assert outcome(Adapter()) is Outcome.REPRODUCED
+
+
 class Unaware(Spec):
     has_value: bool = False
 
@@ -628,29 +655,37 @@ def test_a_request_can_wait_for_a_loop_that_polls(tested):
     assert reason(tested(Unaware, Committing)) == ""
 
 
-class Uses(System):
-    def own(self):
-        self.helper()
-
-    def helper(self):
-        return lambda: self.fire(self.node)
-
-    def of_code(self):
-        self.node.fire()
-        self.node.advance()
-        self.node.time_out()
-
-    def deliver(self):
-        self.calls.first(self.node, "get").time_out()
-
-    async def tick(self):
-        await self.advance(1)
+def _refresh(adapter, cache):
+    adapter.fire(adapter.caches[cache].refresh)
 
 
-def test_only_the_adapters_own_calls_make_an_action_timed():
-    kinds = dict.fromkeys(["own", "of_code", "tick"], Kind.INTERNAL) | {"hear": Kind.DELIVER}
-    wanted = {"own": Timing.FIRES, "hear": Timing.MAY_FIRE, "tick": Timing.ADVANCES}
-    assert Uses().timed_actions(kinds) == wanted
+def _refresh_beside_calls(adapter, cache):
+    adapter.calls.open(adapter.caches[cache])
+    _refresh(adapter, cache)
+
+
+async def _refresh_and_advance(adapter, cache):
+    _refresh(adapter, cache)
+    await adapter.advance(0)
+
+
+@pytest.mark.parametrize(
+    ("helper", "automatic", "is_left_to_code"),
+    [
+        (_refresh, ("refresh", "expire"), True),
+        (_refresh_beside_calls, ("expire",), True),
+        (_refresh_and_advance, ("expire",), False),
+    ],
+)
+def test_the_use_of_time_is_seen_in_a_plain_function(tested, helper, automatic, is_left_to_code):
+    adapter = varied(Adapter, refresh=lambda self, cache: helper(self, cache))()
+    ir = under_cpython(Caches, {"caches": 1}).ir
+    with recording(adapter, Caches, is_campaign=True):
+        assert not leaves_time_to_code(adapter, ir)
+        tested(Caches, lambda: adapter, caches=1)
+        assert timed_actions() == {"refresh", "expire"}
+        assert automatic_actions(adapter, ir) == automatic
+        assert leaves_time_to_code(adapter, ir) == is_left_to_code
 
 
 class TwoOnEach(Adapter):

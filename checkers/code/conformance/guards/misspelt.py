@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from quorate.harness.assumptions import Assumptions, TrustedGuard, automatic_actions, played_actions
+from quorate.harness.assumptions import (
+    Assumptions,
+    TrustedGuard,
+    listed_as_automatic,
+    played_actions,
+)
 from quorate.language.base.kinds import Kind
 from quorate.language.declare.flaws import with_flaws
 from quorate.language.instance import Instance
@@ -21,7 +26,7 @@ def require_named_actions(adapter: object, instance: Instance) -> None:
     entries = [
         *(("trusted", entry.action) for entry in Assumptions.of(adapter).entries),
         *(("plays", name) for name in played_actions(adapter)),
-        *(("automatic", name) for name in automatic_actions(adapter, instance.ir)),
+        *(("automatic", name) for name in listed_as_automatic(adapter)),
     ]
     for attribute, name in entries:
         if isinstance(name, Kind) or name in actions:

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 
 from quorate.harness import outside
 from quorate.harness.adapter import is_threaded
-from quorate.harness.assumptions import automatic_actions
 from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.evidence.timing import automatic_actions
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome

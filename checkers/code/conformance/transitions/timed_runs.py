@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import count
+from itertools import count, islice
 
-from quorate.harness.adapter import AnyAdapter
+from quorate.harness.adapter import AnyAdapter, LayeredAdapter
 from quorate.harness.coroutines.background import listed
 from quorate.harness.event_loop.scheduler import NEVER
 from quorate.harness.event_loop.sessions import LATE
@@ -24,6 +24,9 @@ from quorate.harness.replay import ReplayResult
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.instance import Instance
 from quorate.language.ir.capacity import CapacityLimitReached
+from quorate.language.observable import observable
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind, sentences
 from quorate.traces.differences import state_differences
@@ -31,7 +34,8 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Trace
 
-from ...judge.timers import TimeJudge
+from ...judge.steps import SpecSteps
+from ...judge.timers import SEARCHED, TimeJudge
 
 _ROUNDS = 12
 _STEADY = 4  # firings of each round before the clock may leap
@@ -105,9 +109,8 @@ class TimedRun:
         self._shown = {}
         self.pending.update(self.runner.session.pending)
         self.timers.update(self.runner.session.timers)
-        path = tuple((trace.labels[at], trace.named(at + 1)) for at in range(position))
         try:
-            if not self.judge.begin(History(trace.named(0), path)):
+            if not self.judge.begin(_history(trace, position)):
                 raise ReplayStopped(Outcome.INCONCLUSIVE, "the spec cannot follow the code")
             self._fire()
             for _ in range(_ROUNDS):
@@ -224,6 +227,33 @@ def with_pauses(trace: Trace, positions: Sequence[int]) -> Trace:
     return replace(trace, states=trace.states[: last + 1], labels=trace.labels[:last], meta=meta)
 
 
+def _take_each_action(runner: Runner, spec: SpecSteps, trace: Trace) -> None:
+    """Take each action that is possible on a trace or near it, to see what it does with time."""
+    own = [AllowedStep.of(trace, at) for at in range(1, len(trace))]
+    ways: dict[State, list[AllowedStep]] = {}
+    for length in range(len(trace)):
+        for state in spec.starts(_history(trace, length)):
+            ways.setdefault(state, own[:length])
+    waiting = list(ways)
+    tried = set[str]()
+    for state in islice(waiting, SEARCHED):
+        for step in spec.successors(state):
+            if isinstance(step.target, Trap):
+                continue
+            last = AllowedStep(step.label, spec.named(state), spec.named(step.target))
+            if step.label.action not in tried:
+                tried.add(step.label.action)
+                runner.take(trace.named(0), [*ways[state], last])
+            if step.target not in ways:
+                ways[step.target] = [*ways[state], last]
+                waiting.append(step.target)
+
+
+def _history(trace: Trace, length: int) -> History:
+    path = tuple((trace.labels[at], trace.named(at + 1)) for at in range(length))
+    return History(trace.named(0), path)
+
+
 def replayed(
     trace: Trace,
     instance: Instance,
@@ -232,9 +262,11 @@ def replayed(
     at_once: ReplayResult,
 ) -> ReplayResult:
     """Let time pass in a saved trace, whose steps the code has followed `at_once`."""
-    judge = TimeJudge(instance, adapter)
     setup = SessionSetup.of(instance.ir, instance.reference(), trace.meta.processes, adapter)
     with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
+        if isinstance(adapter, LayeredAdapter):
+            _take_each_action(runner, SpecSteps(observable(instance)), trace)
+        judge = TimeJudge(instance, adapter)
         run = TimedRun(runner, judge, trace, is_patient=True)
         run.take()
     settled = OmissionKind.PENDING_WORK, OmissionKind.NOTHING_REPLAYED
