@@ -17,6 +17,8 @@ _IN_LARGER = 3
 """For so many crashes and schedules of an amount, one more runs in larger instances."""
 _QUICK = 4
 """A quick campaign takes one in so many of them."""
+_FULL_SIZE = 60
+"""Code with fewer statements gets a share of the amounts, but at least a quarter."""
 _QUICK_GUARD_STEPS = 2000
 _LOSING_STEPS = 60
 """The steps whose commits lose their answers, unless fewer crashes are asked for."""
@@ -80,6 +82,7 @@ class CampaignPlan:
     4. With `fail_fast`, a search ends at its first sure failure.
     5. A campaign that `is_quick` has the plan, and a small part of the amounts.
     6. Code `has_free_threads` if it has run in a thread, and its adapter lacks `threaded`.
+    7. `statements` is the size of the code, if all its work is in sight.
     """
 
     resources: RunProfile = field(default_factory=RunProfile)
@@ -92,6 +95,12 @@ class CampaignPlan:
     is_concurrent: bool = False
     is_quick: bool = False
     has_free_threads: bool = False
+    statements: int | None = None
+
+    def scaled(self, amount: int) -> int:
+        """A default amount on top of the plan, for code of this size."""
+        size = self.statements if self.statements and self.resources.cost == 1 else _FULL_SIZE
+        return max(amount * min(size, _FULL_SIZE) // _FULL_SIZE, amount // 4)
 
     def allows(self, work: Work) -> bool:
         """True if Quorate has the control over the code that some work within steps needs."""
@@ -130,7 +139,7 @@ class CampaignPlan:
             yield Part(Work.LARGER)
             yield from (in_larger for _, in_larger in searches)
         if CampaignStage.GUARDS in chosen:
-            usual = max(GUARD_STEPS // self.resources.cost, GUARD_STEPS // 10)
+            usual = max(self.scaled(GUARD_STEPS) // self.resources.cost, GUARD_STEPS // 10)
             amount = self.counts.guard_steps or usual
             yield Part(Work.GUARDS, min(amount, _QUICK_GUARD_STEPS) if self.is_quick else amount)
 
@@ -145,8 +154,8 @@ class CampaignPlan:
 
         counts = self.counts
         dearness = 2 if self.resources.cost > 1 else 1
-        yield divided(Work.CRASHES, counts.crashes, CRASHES // dearness)
-        yield divided(Work.OVERLAPS, counts.schedules, SCHEDULES // dearness)
+        yield divided(Work.CRASHES, counts.crashes, self.scaled(CRASHES) // dearness)
+        yield divided(Work.OVERLAPS, counts.schedules, self.scaled(SCHEDULES) // dearness)
         # Without the transitions, the resources are not yet known.
         if self.can_lose_answers or CampaignStage.TRANSITIONS not in self.stages:
             steps = min(counts.crashes or _LOSING_STEPS, _LOSING_STEPS)

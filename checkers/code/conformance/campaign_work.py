@@ -119,7 +119,12 @@ class CampaignWork:
         record = current_record()
         has_threads = record is not None and record.table.has(Fact.IN_THREAD)
         are_free = has_threads and not isinstance(self.adapter, ThreadedAdapter)
-        self.plan = replace(self.plan, resources=RunProfile.noted(), has_free_threads=are_free)
+        self.plan = replace(
+            self.plan,
+            resources=RunProfile.noted(),
+            has_free_threads=are_free,
+            statements=record.statements() if record else None,
+        )
         if outside.has_connected():  # Workers would disturb each other on that server.
             self.options = replace(self.options, workers=1)
 

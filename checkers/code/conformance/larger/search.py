@@ -151,7 +151,8 @@ def run_larger(
     is_rationed = plan.has_round_trips and not runs
     if is_rationed:
         cost = max(cost, _ON_SERVER)
-    plans = drawn_plans(len(sizes.example.ir.actions), runs or RUNS // cost, seed)
+    usual = min(RUNS // cost, plan.scaled(RUNS))
+    plans = drawn_plans(len(sizes.example.ir.actions), runs or usual, seed)
     search = _Search(
         sizes=sizes,
         code=code,

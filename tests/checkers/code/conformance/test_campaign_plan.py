@@ -1,5 +1,7 @@
 """The plan of a campaign follows from the resources that its runs have used."""
 
+import pytest
+
 from quorate.checkers.code.conformance.campaign_plan import CampaignPlan, Work
 from quorate.checkers.code.stages import CampaignCounts
 from quorate.harness import outside
@@ -50,3 +52,10 @@ def test_the_profiles_of_several_resources_add_up():
         RunProfile(1, frozenset({PointKind.SYNC})).note()
         assert RunProfile.noted() == RunProfile(3, frozenset({PointKind.ANSWER, PointKind.SYNC}))
     assert RunProfile.noted() == RunProfile()
+
+
+@pytest.mark.parametrize(("statements", "crashes"), [(3, 100), (30, 200), (500, 400), (None, 400)])
+def test_small_code_in_memory_gets_a_share(statements, crashes):
+    assert amounts(CampaignPlan(statements=statements))[0] == (Work.CRASHES, crashes)
+    on_server = CampaignPlan(ServerConnections.profile, statements=statements)
+    assert amounts(on_server)[0] == (Work.CRASHES, 200)
