@@ -44,13 +44,17 @@ _STARTS = Kind.RESTART, Kind.CRASH
 
 
 class _Choice(NamedTuple):
-    """A case, before the way to its state is looked up. The steps `before` follow that way."""
+    """A case, before the way to its state is looked up. The steps `before` follow that way.
+
+    A pair `is_between_nodes` if its steps are of two nodes, and their order matters all the same.
+    """
 
     state: int
     lanes: Lanes
     then: tuple[Label, ...] = ()
     kinds: tuple[Hashable, ...] = ()
     before: tuple[SampledStep, ...] = ()
+    is_between_nodes: bool = False
 
 
 _ByKind = Iterable[tuple[Hashable, _Choice]]
@@ -118,17 +122,18 @@ class CasePlanner:
     ) -> Rounds:
         """For each case that no earlier instance has had, its first choice that `is_fit`.
 
+        A pair gets one within a node and one between two, since a lock of a node protects only one.
         The others follow in their order, or in that of `further`.
         """
         cases: dict[Hashable, list[_Choice]] = {}
         for choice in choices:
             if len(choice.kinds) == 2 and choice.kinds not in self._known:
-                cases.setdefault(choice.kinds, []).append(choice)
+                cases.setdefault((choice.kinds, choice.is_between_nodes), []).append(choice)
         first = [
             next((x for x in own[:_TRIED] if is_fit(self._case(x))), own[-1])
             for own in cases.values()
         ]
-        first.sort(key=lambda choice: choice.kinds[0] != choice.kinds[1])
+        first.sort(key=lambda x: (x.kinds[0] != x.kinds[1], not x.is_between_nodes))
         taken = set(map(id, first))
         others = (x for x in (choices if further is None else further) if id(x) not in taken)
         return Rounds(list(map(made, first)), map(made, others))
@@ -224,7 +229,9 @@ class CasePlanner:
             ):
                 for rank, variant, others in self._beside(state, first):
                     lanes = (first.label,), tuple(other.label for other in others)
-                    choice = _Choice(state, lanes, (), (first.kind, *(x.kind for x in others)))
+                    kinds = first.kind, *(x.kind for x in others)
+                    is_between = rank == 0 and not _may_share_node(first, others[-1])
+                    choice = _Choice(state, lanes, (), kinds, is_between_nodes=is_between)
                     if self._is_admitted(choice):
                         yield rank, (choice.kinds, first.changes, variant), choice
 
