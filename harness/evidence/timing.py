@@ -6,8 +6,7 @@ from quorate.language.ir.nodes import SpecIR
 
 from ..adapter import AutomaticAdapter, LayeredAdapter
 from ..assumptions import listed_as_automatic, played_actions
-from ..lockstep.steps import BY_ENVIRONMENT
-from .record import Fact, current_record
+from .record import OF_NETWORK, REBOOTS, Fact, current_record
 
 
 def automatic_actions(adapter: object, ir: SpecIR) -> tuple[str, ...]:
@@ -34,7 +33,7 @@ def leaves_time_to_code(adapter: object, ir: SpecIR) -> bool:
         return True
     if not isinstance(adapter, LayeredAdapter) or played_actions(adapter):
         return False
-    own = (action.name for action in ir.actions if action.kind not in BY_ENVIRONMENT)
+    own = (action.name for action in ir.actions if action.kind not in (*REBOOTS, *OF_NETWORK))
     return not _actions(Fact.ADVANCED) and all(map(_was_taken, own))
 
 
