@@ -272,25 +272,25 @@ def test_a_partial_run_names_no_acceptance(quorate, project):
 
 
 @pytest.mark.slow
-def test_a_doubt_about_time_stops_nothing(quorate, project, with_doubt):
+def test_work_that_was_cut_short_stops_ci_and_makes_no_entry_needless(quorate, project, with_doubt):
     with_doubt(Variant.CUT_SHORT.of("overlapping steps"))
     project(LARGE, CODE, hidden(), UNTAKEN)
     ran = quorate("ci", "--no-cache")
-    assert ran.status == 0
-    assert "doubt: pump against tank: cut short" in ran.out
+    assert ran.status == 3
+    assert "cut short by the time limit: overlapping steps" in " ".join(ran.out.split())
     assert "no longer needed" not in ran.out
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", [OmissionKind.UNCRASHED_HOST, Variant.UNINTERRUPTED])
-def test_a_lack_of_time_excuses_only_what_more_runs_might_reach(quorate, project, with_doubt, kind):
+def test_no_entry_is_proposed_for_what_a_lack_of_time_explains(quorate, project, with_doubt, kind):
     project(LARGE, CODE, hidden())
     with_doubt(kind.of("spill"))
-    assert quorate("ci", "--no-cache").status == 3
+    entry = f'kind = "{kind.of("spill").kind.name.lower()}"'
+    assert entry in quorate("ci", "--no-cache").out
     with_doubt(Variant.CUT_SHORT.of("crashes inside steps"))
-    assert quorate("ci", "--no-cache").status == 0
-    project(LARGE, CODE)
-    assert quorate("ci", "--no-cache").status == 3
+    ran = quorate("ci", "--no-cache")
+    assert (ran.status, entry in ran.out) == (3, False)
 
 
 @pytest.mark.slow

@@ -218,7 +218,7 @@ def test_the_fixture_runs_the_campaign_also_without_a_manifest(quorate, monkeypa
     with pytest.raises(UnexpectedResult, match="were not compared"):
         conformed("shelf.py", **options)
     write(Path(), "pyproject.toml", ACCEPTED.replace("[[", "[[tool.quorate."))
-    assert conformed("shelf.py", **options).tried == "4 transitions"
+    assert conformed("shelf.py", **options).tried == "4 of 4 transitions"
 
 
 def test_an_instance_that_cannot_start_is_a_limit_unless_it_is_needed(quorate):
@@ -254,7 +254,7 @@ def test_every_form_says_what_was_tried(quorate):
     put("many", "clearing")
     ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
     assert quorate("report", "--out", "out.html", "--trials", 0).status == ran.status == 0
-    assert "shelf  2 instances passed, code conforms: 10 transitions\n" in ran.out
+    assert "shelf  2 instances passed, code conforms: 10 of 10 transitions\n" in ran.out
     files = (Path(f"out.{one}").read_text() for one in ("xml", "md", "json", "html"))
     for text in (ran.out, quorate("conform", "shelf").out, *files):
         assert "10 transitions" in text

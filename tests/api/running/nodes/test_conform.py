@@ -229,7 +229,7 @@ def test_free_nodes_obey_code_time_and_show_what_is_left(project, manual_clock):
         settings.write("\ncode_time = 777\n")
     heard = []
     assert api.conform("tally", against="glue.py:Right", progress=heard.append)
-    assert "runs: 50% done, 777 s to the time limit; 1 of 2 runs" in map(str, heard)
+    assert "runs: 1 of 2 runs; 777 s to the time limit" in map(str, heard)
 
 
 def test_a_race_is_drawn_saved_and_repeated(project):
