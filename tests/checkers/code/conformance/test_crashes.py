@@ -321,9 +321,7 @@ def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, w
 
 
 @pytest.mark.slow
-def test_the_search_from_half_a_step_keeps_to_the_time_and_says_so(
-    quorate, monkeypatch, manual_clock
-):
+def test_a_time_limit_does_not_make_half_a_step_harmless(quorate, monkeypatch, manual_clock):
     searched = []
 
     def slowly(_, state):
@@ -336,7 +334,7 @@ def test_the_search_from_half_a_step_keeps_to_the_time_and_says_so(
     options = "--against", "slot.py:DataFirst", "--stages", "crashes", "--time-limit", 100
     ran = quorate("conform", "slot.py", *options, "--workers", 1)
     assert "cut short by the time limit: crashes inside steps" in ran.out
-    assert 0 < len(searched) < 5
+    assert (ran.status, len(searched)) == (3, 50)
 
 
 REBOOTS = """
