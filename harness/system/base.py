@@ -56,6 +56,7 @@ class System(LayeredAdapter):
     crashes = 0
     """The number of crashes so far."""
     _spawned: list[asyncio.Task[Any]]
+    _advancing: asyncio.Lock
     _quorate_scratch: Path | None = None
 
     def __init_subclass__(cls) -> None:
@@ -104,7 +105,8 @@ class System(LayeredAdapter):
         """Move the clock of all hosts, as for a lease that runs out. No held timer fires."""
         note_in_step(Fact.ADVANCED)
         with _loop().held_timers.calling(is_calling=False):
-            await asyncio.sleep(seconds)
+            async with self._advancing:  # Steps that overlap each move it by their whole time.
+                await asyncio.sleep(seconds)
 
     def spawn(self, method: Callable[..., Any], /, *args: Any, **options: Any) -> asyncio.Task[Any]:
         """Call a host's method in a task of that host, for work that lasts for several steps.

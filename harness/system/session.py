@@ -67,6 +67,7 @@ class SystemSession(LayeredSession):
         self._key = 0
         glue.flaws = flaws
         glue._spawned = []
+        glue._advancing = asyncio.Lock()
 
     def attach(self, driver: SessionDriver, spec: AttachedSpec | None) -> None:
         """See `LayeredSession`."""

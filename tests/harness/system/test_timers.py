@@ -638,6 +638,33 @@ def test_a_step_that_ends_as_patience_does_is_not_blocked(tested):
     assert reason(tested(Waiting, Advancing, stages=["overlaps"], options={"schedules": 20})) == ""
 
 
+class Ticking(Spec):
+    now: int = 0
+
+    @request
+    def tick(self) -> None:
+        require(self.now < 3)
+        self.now += 1
+
+
+class Ticks(System):
+    concurrent = True
+    plays = ("tick",)
+
+    def setup(self):
+        self.began = time.monotonic()
+
+    async def tick(self):
+        await self.advance(16)
+
+    def project(self):
+        return {"now": round((time.monotonic() - self.began) / 16)}
+
+
+def test_steps_that_overlap_each_advance_the_clock_by_their_whole_time(tested):
+    assert reason(tested(Ticking, Ticks, stages=["overlaps"], options={"schedules": 8})) == ""
+
+
 class Committing(System):
     @host
     def journal(self):
