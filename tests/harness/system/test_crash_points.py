@@ -1,6 +1,8 @@
 """Right code of a `System` gets no doubt from the way in which its crashes are simulated."""
 
+import sqlite3
 import time
+from contextlib import closing
 from dataclasses import dataclass
 
 import pytest
@@ -239,3 +241,36 @@ class SpawningTill(Till):
 def test_a_crash_in_a_spawned_request_comes_before_its_answer(tested):
     result = crashed(tested, SpawningTill)
     assert (reason(result), result.faults.crash_points.get("write")) == ("", 1)
+
+
+class Twice(Once):
+    @request
+    def add(self) -> None:
+        self.count = min(self.count + 1, 2)
+
+
+class CounterInSqlite:
+    def __init__(self, folder):
+        self.path = folder / "counter.db"
+        with closing(self.connect()) as db:
+            db.execute("CREATE TABLE IF NOT EXISTS coins (value)")
+
+    def connect(self):
+        return sqlite3.connect(self.path, isolation_level=None)
+
+    def add(self):
+        with closing(self.connect()) as db:
+            db.execute("BEGIN IMMEDIATE")
+            db.execute("INSERT INTO coins SELECT 1 WHERE (SELECT count(*) FROM coins) < 2")
+            db.commit()
+
+    @property
+    def count(self):
+        with closing(self.connect()) as db:
+            return db.execute("SELECT count(*) FROM coins").fetchone()[0]
+
+
+def test_a_step_may_give_up_waiting_for_one_that_is_held_before_a_crash(tested):
+    adapter = varied(Till, threaded=True, concurrent=True, code=CounterInSqlite)
+    result = tested(Twice, adapter, stages=["crashes"])
+    assert (reason(result), OmissionKind.UNJUDGED_FAULT in doubts(result)) == ("", False)

@@ -53,6 +53,7 @@ from .declared import DeclaredHosts
 
 _WALK = 6  # steps after a crash between two commits
 _MARGIN = 1e-4  # virtual seconds
+_GIVES_UP = 0.5  # virtual seconds, after which an error is taken for the end of a wait
 _CONNECTION_ERRORS = "OperationalError", "InterfaceError", "ConnectionError", "PendingRollbackError"
 _SHOW_DOWNTIME = "let `project` show the state of a node that is down, without waiting"
 _MEND_DOWNTIME = "make the step atomic, if anybody can read that state while the node is down"
@@ -564,7 +565,7 @@ class CrashInOverlap(FaultTrial):
     """Pauses one step, runs a second, and then crashes the host.
 
     If the crash loses the first step, nothing that the second has sent, written or answered may
-    depend on it.
+    depend on it. The second may wait for the first until it gives up, as for a database's lock.
     """
 
     _second: int | None = None
@@ -593,6 +594,7 @@ class CrashInOverlap(FaultTrial):
         await driver.loop.idle()
         call = driver.call("apply", second.label, dict(second.before), dict(second.after))
         logged = len(driver.loop.servers.log)
+        began = driver.loop.scheduler.now
         task = driver.spawn(call, name := lane_name(self.case.lanes, 1))
         await driver.loop.idle(task)
         self.is_void = not task.done()  # an older task that works for it would survive the crash
@@ -604,7 +606,7 @@ class CrashInOverlap(FaultTrial):
             log = driver.loop.servers.log[logged:]
             self._history.events += facts_of(self._second, log, name, self.case.lanes)
             self._text += f". Meanwhile {step_text(second.label)} has run"
-        elif not isinstance(error, StepRefused):
+        elif not isinstance(error, StepRefused) and driver.loop.scheduler.now < began + _GIVES_UP:
             why = f"meanwhile {step_text(second.label)} raised {error_line(error)}"
             self.doubts.append(OmissionKind.UNJUDGED_FAULT.of(self._step.label.action, why))
         calls = [] if self._second is None else [self._second]
