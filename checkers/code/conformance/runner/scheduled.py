@@ -362,7 +362,11 @@ class CaseRunner(ABC):
             return shrinking(steps.value + len(case.steps))
 
         work = partial(shrink, tried=tried)
-        (labels,) = self.in_workers(work, [case.labels], status=status, is_needed=True)
+        try:
+            (labels,) = self.in_workers(work, [case.labels], status=status, is_needed=True)
+        except KeyboardInterrupt:
+            self.was_interrupted = True
+            return case
         return self._paths.after(case, labels) or case
 
     def _shown_again(self, case: OverlapCase) -> Interleaving:
