@@ -240,14 +240,15 @@ class FreshStart:
         return _with_imports(roots | (_imported.keys() & self.spec_places.values()), _imported)
 
     def take_back(self) -> bool:
-        """Take the caller's modules after all. False if there is none, or one was edited."""
+        """Take the caller's modules after all, but for outdated ones. False if there is none."""
         records = {
             name: record
             for name, record in self._forgotten.items()
             if record.by_caller and name not in sys.modules
         }
-        if any(record.is_edited or record.holds_old_code for record in records.values()):
-            return False
+        edited = {name for name, x in records.items() if x.is_edited or x.holds_old_code}
+        for name in _with_importers(edited, self._forgotten):
+            records.pop(name, None)
         for name, record in sorted(records.items()):
             _bind(name, record.module)
             self._inherited[name] = record.module
