@@ -354,9 +354,10 @@ class CasePlanner:
     def crashes(self) -> Rounds:
         """Cases of a step, with a crash and a restart that are possible before it and after it.
 
-        The step may also be that restart.
+        The step may also be that restart. It begins in a state in which it has something to lose.
         """
-        return self._rounds(self._mixed(self._crashes()), partial(self._case, fault=CRASH))
+        made = partial(self._case, fault=CRASH)
+        return self._rounds(self._mixed(self._crashes()), made, _has_history)
 
     def forced_crashes(self) -> list[OverlapCase]:
         """A few cases for each kind of step that a crash can precede, but never follow."""
@@ -521,6 +522,12 @@ class CasePlanner:
 
 def _of_nodes(steps: Iterable[SampledStep]) -> list[SampledStep]:
     return [step for step in steps if step.label.kind not in BY_ENVIRONMENT]
+
+
+def _has_history(case: OverlapCase) -> bool:
+    """False for a restart before which no node has done anything."""
+    is_restart = case.steps[0].kind in _STARTS
+    return not is_restart or any(label.kind not in BY_ENVIRONMENT for label in case.labels)
 
 
 def _shared_arguments(lanes: Lanes) -> tuple[bool, ...]:
