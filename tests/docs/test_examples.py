@@ -89,7 +89,7 @@ LEDGER_MISTAKES = {
 def test_a_mistake_against_a_module_shows_in_its_stage(
     name, mistake, quorate, tmp_path, monkeypatch
 ):
-    monkeypatch.setenv("QUORATE_COUNTS", by_depth("crashes=30", ","))
+    monkeypatch.setenv("QUORATE_COUNTS", by_depth("runs=0", ","))
     spec = planted(EXAMPLES / name, mistake, tmp_path) / "Ledger.tla"
     stage = LEDGER_MISTAKES[mistake]
     stages = ",".join({"transitions", stage})

@@ -87,9 +87,9 @@ adapter = "adapter:Adapter"
 
 @pytest.fixture
 def conform(quorate, monkeypatch):
-    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,schedules=40,guard_steps=0")
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,guard_steps=0")
     monkeypatch.setattr(search, "_WORTH_A_SAMPLE", 0)
-    monkeypatch.setitem(campaign_plan._SMALL, campaign_plan.Work.OVERLAPS, 8)
+    monkeypatch.setattr(campaign_plan, "SCHEDULES", 160)
     files = {"pair.py": SPEC, "counts.py": CODE, "adapter.py": ADAPTER, "manifest.toml": MANIFEST}
     for name, text in files.items():
         Path(name).write_text(text)
@@ -106,10 +106,10 @@ def test_the_small_pass_alone_says_so_and_the_full_amounts_follow_it_otherwise(c
     assert quick.status == 0
     assert "after every step in a small pass" in text(quick)
     assert "the runs after the small pass" in text(quick)
-    assert "small pass: 40 transitions" not in text(quick)
-    assert "after every step: 40 transitions" in text(conform())
+    assert "small pass: 40 of 40 transitions" not in text(quick)
+    assert "after every step: 40 of 40 transitions" in text(conform())
     tried = [conform(*x, "--json", "-").json["overlaps"] for x in (["--quick"], [])]
-    assert tried[0]["schedules"] <= 8 < tried[1]["schedules"]
+    assert 0 < tried[0]["schedules"] < tried[1]["schedules"]
 
 
 def test_a_saved_failure_runs_first_until_the_adapter_changes(conform):

@@ -54,7 +54,7 @@ def cut_short(limits, monkeypatch):
 )
 def test_every_caller_obeys_code_time(quorate, check_code, limits, setting, limit):
     put("clearing", settings=setting)
-    assert quorate("ci").status == 0
+    assert quorate("ci", "--no-cache").status == 0
     assert quorate("conform", "shelf").status == 0
     assert api.conform("shelf")
     check_code("shelf")

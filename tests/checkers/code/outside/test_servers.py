@@ -5,6 +5,7 @@ import asyncio
 import socket
 import sys
 import tempfile
+import threading
 from contextlib import closing, suppress
 from functools import partial
 from types import SimpleNamespace
@@ -18,7 +19,7 @@ from quorate.harness.replay import replay
 from quorate.language import instantiate
 from quorate.support.omissions import OmissionKind
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
-from quorate.tests.checkers.code.outside.waits import Adapter, Count
+from quorate.tests.checkers.code.outside.waits import Adapter, Count, Row
 
 __all__ = ["intercepted_once"]
 
@@ -150,7 +151,14 @@ def natively(address):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("threaded", [False, True])
-def test_a_pass_over_real_connections_has_a_doubt(address, threaded):
+def test_a_pass_over_real_connections_has_a_doubt(address, threaded, monkeypatch):
+    lock = threading.Lock()  # That of a file would block outside the scheduler.
+
+    def add(row):
+        with lock:
+            row.value = min(row.value + 1, 2)
+
+    monkeypatch.setattr(Row, "add", add)
     adapter = Adapter(also=lambda: natively(address).close(), threaded=threaded)
     adapter.concurrent = False
     verdict, doubts = checked(adapter)
@@ -161,8 +169,8 @@ def test_a_pass_over_real_connections_has_a_doubt(address, threaded):
 def test_workers_do_not_share_a_real_server(address, monkeypatch):
     asked = []
 
-    def searched(*_, workers, **__):
-        asked.append(workers)
+    def searched(tester, *_):
+        asked.append(tester.workers)
         raise KeyboardInterrupt
 
     monkeypatch.setattr(OverlapTester, "searched", searched)

@@ -21,7 +21,7 @@ from quorate.harness import Control, plain
         pass
 
 class Adapter:
-    control = Control.{control}
+    control, concurrent = Control.{control}, False
 
     def start(self, parameters, flaws):
         return Session()

@@ -31,7 +31,7 @@ from roles_service import Service
 from quorate.harness import Control, plain
 
 class Adapter:
-    control = Control.SCHEDULED
+    control, concurrent = Control.SCHEDULED, False
     def start(self, parameters, flaws): return Adapter()
     def begin(self, initial): self.service = Service()
     def project(self): return vars(self.service)
@@ -196,7 +196,7 @@ class Service:
 def test_three_steps_of_a_guessed_node_overlap():
     write(CREDITS, CROWDED_BANK)
     change("roles_adapter.py", "vars(self.service)", "dict(credit=self.service.credit)")
-    status, (doubt,) = campaign("overlaps", schedules=100)
+    status, (doubt,) = campaign("overlaps", schedules=600)
     assert status == 0
     assert "`Clients`" in doubt.subject
 

@@ -108,10 +108,10 @@ class Glue:
                 self.change(*arguments, "Nobody")
 
     def count_start(self):
-        """Forget later changes after more starts than a run without a crash in a restart has."""
+        """Forget later changes after more starts than the way to any case has."""
         with open(f"{self.folder}/starts", "a") as starts:
             starts.write("x")
-            if starts.tell() > 5:
+            if starts.tell() > 4:
                 self.store.put = lambda name, user: None
 
     def change(self, name, old, new):

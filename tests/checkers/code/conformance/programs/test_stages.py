@@ -79,8 +79,8 @@ def test_a_mistake_of_durability_is_found_and_replayed(run, conform, mistake, re
 @pytest.mark.slow
 def test_code_that_repeated_restarts_spoil_is_a_doubt(conform):
     ran = conform("keeps_power few_restarts", "crashes", "--json", "-")
-    doubts = {(doubt["kind"], doubt["subject"]) for doubt in ran.json["doubts"]}
-    assert ("unjudged_fault", "Recover") in doubts, ran
+    remedies = {x["remedy"] for x in ran.json["doubts"] if x["kind"] == "unjudged_fault"}
+    assert (ran.status, remedies) == (3, {"repair the code, or give each node a folder of its own"})
 
 
 POST = """
