@@ -24,7 +24,7 @@ from typing import Any
 
 from quorate.support.coverage_py.tracing import beside_coverage, is_of_coverage
 
-from ...evidence.probes import as_written
+from ...evidence.probes import as_written, written_instructions
 from ...servers.protocols import is_database_library
 from ...user_errors import is_foreign, is_own
 from ..scheduler import here
@@ -313,7 +313,7 @@ def _lines(code: CodeType, _file: str, *, every: bool) -> frozenset[int | None]:
 
     found = (
         instruction.positions
-        for instruction in dis.get_instructions(code)
+        for instruction in written_instructions(code)
         if every or changes(instruction)
     )
     return frozenset(position.lineno for position in found if position)

@@ -87,7 +87,6 @@ def traced(module, argument):
         sys.settrace(outer)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("argument", [0, 3, 5])
 def test_probes_agree_with_a_tracer_and_are_hidden_from_it(tmp_path, monkeypatch, argument):
     (tmp_path / "probed.py").write_text(SOURCE)
