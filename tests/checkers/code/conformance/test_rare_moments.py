@@ -289,7 +289,7 @@ class CannotLose(Right):
 def test_time_passes_within_a_step_and_messages_are_lost(
     quorate, monkeypatch, name, stage, status, words
 ):
-    monkeypatch.setenv("QUORATE_COUNTS", "runs=18,schedules=24")
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=18,schedules=60")
     Path("lease.py").write_text(LEASE)
     options = "--against", f"lease.py:{name}", "--stages", stage, "--workers", 1
     ran = quorate("conform", "lease.py", *options)

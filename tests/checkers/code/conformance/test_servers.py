@@ -111,7 +111,7 @@ def test_an_excuse_that_means_something_else_is_a_doubt(quorate, database, monke
     shutil.copytree(HERE / "seats", ".", dirs_exist_ok=True)
     monkeypatch.setenv("SEATS_URL", database("CREATE TABLE seats AS SELECT 2 AS free"))
     monkeypatch.setenv("SEATS_EXCUSE", excuse)
-    words = "--stages", "crashes,overlaps", "--schedules", 8, "--workers", 1, "--json", "-"
+    words = "--stages", "crashes,overlaps", "--schedules", 40, "--workers", 1, "--json", "-"
     ran = quorate("conform", "seats.py", "--against", "seat_adapter.py:Adapter", *words)
     said = " ".join(complaints(ran.json))
     for occasion in ("under contention", "after a lost answer"):
