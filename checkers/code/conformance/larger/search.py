@@ -63,6 +63,7 @@ _WIDEST = 256  # words of a state in such a size: a wider one takes too long to 
 _WORTH_COMPILING = 400  # steps in one size
 _RATION = 200  # steps of each size, if the code has a server
 _ON_SERVER = 5  # the cost of a run then, since it has few steps
+_WITH_THREADS = 3  # the cost of a run with threads or files
 _SMALL = 5  # A quick campaign takes one in so many runs of each size.
 _FEW_RUNS = 90  # which are all taken at once
 _FAULTS = Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION
@@ -151,6 +152,8 @@ def run_larger(
     is_rationed = plan.has_round_trips and not runs
     if is_rationed:
         cost = max(cost, _ON_SERVER)
+    elif plan.resources.cost > 1:
+        cost = max(cost, _WITH_THREADS)
     usual = min(RUNS // cost, plan.scaled(RUNS))
     plans = drawn_plans(len(sizes.example.ir.actions), runs or usual, seed)
     search = _Search(

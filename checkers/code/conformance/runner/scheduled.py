@@ -26,7 +26,6 @@ from quorate.harness.adapter import (
 from quorate.harness.event_loop.intercepting import (
     intercepting,
     number_newer_classes,
-    wrap_all_locks,
     wrap_all_locks_once,
 )
 from quorate.harness.event_loop.loop import SimulatedLoop
@@ -316,7 +315,8 @@ class CaseRunner(ABC):
         def share(first: int) -> list[R]:
             self._deadline = deadline
             with intercepting():
-                self._wrap_locks()
+                if self._threaded:
+                    wrap_all_locks_once()  # Usually the campaign has done it, for all its forks.
                 gc.disable()  # `run_case` collects at fixed points
                 gc.freeze()
                 return list(results(first))
@@ -335,12 +335,6 @@ class CaseRunner(ABC):
         self.was_interrupted |= bool(stopped[0])
         self.is_late |= len(found) < wanted and not stopped[0]
         return found
-
-    def _wrap_locks(self) -> None:
-        if self._threaded and self.plan.has_round_trips:
-            wrap_all_locks_once()  # The campaign has done it, for all its forks.
-        elif self._threaded:
-            wrap_all_locks()
 
     def _apart(self, work: Callable[[OverlapCase], R], case: OverlapCase) -> R:
         """Work on one case in another process, whatever the time."""

@@ -125,8 +125,8 @@ class TransitionSearch(Search):
             self._omissions.append(OmissionKind.UNSTARTED_INSTANCE.of(tester.explored.name, why))
 
     def _wrap_new_locks(self) -> None:
-        """The steps may have imported modules with locks. Rationed runs cannot each look."""
-        if self.work.plan.has_round_trips and is_threaded(self.work.adapter):
+        """The steps may have imported modules with locks. A search in each fork would be slow."""
+        if self.work.plan.is_scheduled and is_threaded(self.work.adapter):
             from quorate.harness.event_loop.intercepting import wrap_all_locks_once
 
             wrap_all_locks_once.cache_clear()
