@@ -17,6 +17,7 @@ from .resources import Point, PointKind, Resource, RunProfile
 from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
 from .sqlite_commits import CommitWatcher, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
+from .threaded.sqlite_privacy import PrivateConnections
 from .threaded.threads import current_group, local
 
 SQLITE = "sqlite"
@@ -55,6 +56,28 @@ class SqliteDatabases(Resource):
         """The hosts and threads with a commit that no point has followed yet."""
         self._unseen: dict[str, None] = {}
         self._unsynced: dict[str, None] = {}
+        self._private: PrivateConnections | None = None
+
+    @property
+    def private(self) -> PrivateConnections | None:
+        """Those of the step that is followed. A look at the state is no part of that."""
+        return None if self._loop.threads.is_peeking else self._private
+
+    def follow_step(self) -> None:
+        """See `Resource`."""
+        self._private = PrivateConnections()
+
+    def classes(self) -> tuple[type, ...]:
+        """See `Resource`."""
+        sqlite = sqlite_module()
+        return (sqlite.Connection, sqlite.Cursor, sqlite.Row) if sqlite else ()
+
+    def hears(self, function: Any) -> bool:
+        """See `Resource`."""
+        if self.private is None or not isinstance(function.__self__, self.classes()):
+            return False
+        self.unnoticed += self.private.hides(function)
+        return True
 
     def watch(self, *, is_on: bool) -> None:
         """See `Resource`."""
@@ -226,9 +249,12 @@ def sqlite_functions() -> dict[Any, Callable[..., Any]]:
 
 
 def _connect(real: Any, scheduler: Scheduler, /, *args: Any, **options: Any) -> Any:
-    if not scheduler.files.is_on:
-        return real(*args, **options)
-    return scheduler.databases.connect(real, *args, **options)
+    databases = scheduler.databases
+    connect = partial(databases.connect, real) if scheduler.files.is_on else real
+    connection = connect(*args, **options)
+    if databases.private is not None:
+        databases.unnoticed += databases.private.open(connection, (args, options))
+    return connection
 
 
 @cache

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import Enum
+from typing import Any
 
 from quorate.support.omissions import Omission
 
@@ -80,6 +81,19 @@ class Resource:
 
     name: str
     profile: RunProfile
+    unnoticed = 0
+    """The calls since `follow_step` that no other step can notice. By default there are none."""
+
+    def follow_step(self) -> None:
+        """Begin to count the `unnoticed` calls."""
+
+    def classes(self) -> tuple[type, ...]:
+        """The native classes whose methods it `hears` of."""
+        return ()
+
+    def hears(self, function: Any) -> bool:
+        """Hear that the code calls a native function. True if that is one of its own."""
+        return False
 
     def watch(self, *, is_on: bool) -> None:
         """Begin or end a step that a crash may interrupt at any of its points."""

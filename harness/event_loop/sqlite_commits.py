@@ -26,6 +26,7 @@ _CONTROL = re.compile(
     rf"{_COMMENTS}(?:SAVEPOINT\b{_COMMENTS})?({_NAME})",
     _FLAGS,
 )
+_WITH_STATEMENT = "execute", "executemany"
 _LEGACY = -1  # `Connection.autocommit`, from Python 3.12
 
 _Transaction = tuple[str, ...]
@@ -192,6 +193,11 @@ def is_in_transaction(connection: Any) -> bool:
         return False
 
 
+def is_write(sql: str) -> bool:
+    """True for a statement that takes the write lock."""
+    return bool(_WRITE.match(sql))
+
+
 def _after(transaction: _Transaction, sql: str) -> _Transaction:
     """The transaction after a statement. An unknown savepoint is taken to be the outermost."""
     if not (found := _CONTROL.match(sql)):
@@ -245,17 +251,25 @@ def _on_new_cursor(_: CommitWatcher, real: Any, connection: Any, *args: Any) -> 
 def _routed(real: Any, method: Callable[..., Any]) -> Callable[..., Any]:
     @wraps(real)
     def routed(*args: Any, **options: Any) -> Any:
-        if (scheduler := here.scheduler) is None or not scheduler.files.is_on:
+        if (scheduler := here.scheduler) is None:
             return real(*args, **options)
-        if (watcher := scheduler.databases.watcher()) is not None:
+        databases = scheduler.databases
+        private = databases.private
+        was_writing = private is not None and private.is_writing(args[0])
+        if scheduler.files.is_on and (watcher := databases.watcher()) is not None:
             try:
                 result = method(watcher, real, *args, **options)
             except sqlite_module().Error:
-                scheduler.databases.failed()
+                databases.failed()
                 raise
         else:
             result = real(*args, **options)
-        scheduler.databases.note(args[0], result)
+        if scheduler.files.is_on:
+            databases.note(args[0], result)
+        if private is not None:
+            private.note(args[0], args[1] if real.__name__ in _WITH_STATEMENT else "")
+            is_hidden = was_writing and private.is_writing(args[0])
+            databases.unnoticed += is_hidden and real.__name__ != "executescript"
         return result
 
     return routed

@@ -128,6 +128,14 @@ def _profile(frame: FrameType, event: str, function: Any) -> None:
         threads.real_locks.enter_call(frame, module)
 
 
+def reaches_outside(function: Any) -> bool:
+    """True unless a native function is known to work only on the program's objects."""
+    owner = function.__self__
+    module = owner.__name__ if type(owner) is ModuleType else _home(function)
+    package = _releasing_module(module, function.__name__)
+    return package not in ("", *_COMPUTING) or module in ("_random", "_socket", "_multiprocessing")
+
+
 def _home(method: Any) -> str:
     """The module of the native class that has a method, or of a function without a class."""
     if method.__module__:

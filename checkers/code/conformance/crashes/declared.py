@@ -35,6 +35,7 @@ from ..probes.probes import (
     point_moment,
     profiling,
 )
+from ..probes.sections import Sections
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.scheduled import LoneStep
 from ..runner.watching import CaseDriver
@@ -169,6 +170,7 @@ class HostProber:
         self._step = step
         self._lone = LoneStep(driver, step, self._at_await)
         self._changes = StateChanges(driver)
+        self._sections = Sections(driver)
         self._awaits: list[_Await] = []
         self._points: list[tuple[StepMoment, str]] = []
         self._stretches: list[_Stretch] = []
@@ -203,6 +205,7 @@ class HostProber:
             is_theirs = not hosts.isdisjoint(self._hosts.crashed[earlier:])
             hosts = frozenset(self._hosts.crashed[earlier:])
         awaits, others = self._moments(case, hosts)
+        awaits = self._sections.marked(awaits, has_ends=True)
         plain = [moment for moment in awaits if not moment.is_at_server]
         trips = [moment for moment in awaits if moment.is_at_server]
         most = _MOST_LINES if driver.loop.threads.service and not trips else MOST_AWAITS
@@ -266,6 +269,7 @@ class HostProber:
         working = moments.working()
         actors = tuple(self._actor(running, running.group) for running in working)
         moment = await_moment(self._lone, at, last)
+        self._sections.note(at)
         sender = moments.stop and self._actor(moments.stop.user, moments.stop.host).host
         self._awaits.append(_Await(moment, actors, frozenset(self._have_run), sender))
         for actor, stack in zip(actors, moments.stacks(), strict=True):
@@ -279,8 +283,9 @@ class HostProber:
         elif not all(map(is_adapters_frame, program_frames(sys._getframe()))):
             self._has_unowned_work = True
 
-    def _profile(self, frame: FrameType, event: str, _: object) -> None:
+    def _profile(self, frame: FrameType, event: str, function: object) -> None:
         """End a stretch whenever another actor, another host or the session's code begins."""
+        self._sections.profile(frame, event, function)
         if event not in ("call", "return"):
             return
         if self._servers.is_used and not is_programs_call(frame):

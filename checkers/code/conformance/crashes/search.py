@@ -47,6 +47,7 @@ from ..runner.watching import CaseDriver
 from .declared import HostProber
 from .trials import CrashInStep, FaultTrial
 
+_LOOKS = 8  # moments of a probe that cost as much as a run
 _UNJUDGED = AbortKind.ESCAPED, AbortKind.OUT_OF_TIME, AbortKind.STUCK, AbortKind.ENDLESS
 _CUT_SHORT = OmissionKind.STOPPED.of("some faults within a step, for lack of time")
 
@@ -81,6 +82,12 @@ class _StruckStep(NamedTuple):
     doubts: list[Omission]
     decisive: Sequence[_FaultRun] = ()
     """The failures that no other case can show to be harmless, or a wrong guess."""
+
+    @property
+    def cost(self) -> int:
+        """Its units of work. A probe looks at every moment, also at those that need no run."""
+        private = sum(moment.is_private for moment in self.probe.moments) if self.probe else 0
+        return len(self.runs) + private // _LOOKS
 
     @property
     def node(self) -> InferredNode:
@@ -188,7 +195,7 @@ class CrashTester(CaseRunner):
         tried = list(zip(cases, found, strict=False))
         self._tried += tried
         amount.progress.done.update(amount.progress.planned.intersection(x.kinds for x, _ in tried))
-        cost = sum(weight(case) * len(struck.runs) for case, struck in tried)
+        cost = sum(weight(case) * struck.cost for case, struck in tried)
         return None if self.has_stopped else cost
 
     @cached_property
@@ -340,7 +347,7 @@ class CrashTester(CaseRunner):
                 struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
         elif probe.is_theirs:
             self._probe = probe
-            moments = [moment for moment in probe.moments if not moment.is_repeat]
+            moments = [x for x in probe.moments if not (x.is_repeat or x.is_private)]
             if FaultTrial.kind_of(case) is CrashInStep:
                 moments.append(StepMoment(Moment()))  # right after the step
             for moment in chosen(moments):

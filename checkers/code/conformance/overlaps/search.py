@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, islice, repeat
-from typing import TypeVar
+from typing import NamedTuple
 
 from quorate.harness.adapter import concurrency
 from quorate.harness.event_loop.resources import Moment
@@ -43,8 +43,6 @@ from ..runner.skipped import Skipped, skipped
 from ..runner.watching import CaseDriver
 from .lanes import DELAY, LaneRun
 
-T = TypeVar("T")
-
 _FAILING = (
     "the code fails if steps of one node overlap, which counts only with `concurrent = True` "
     "in the adapter"
@@ -52,6 +50,13 @@ _FAILING = (
 _FEW = 8  # runs of code that never waits
 _LAST_RUNS = 0.5  # seconds for runs that begin at the time limit
 _NO_END = 1e9  # seconds
+
+
+class _ProbedStep(NamedTuple):
+    """The moments of a step, and True if it may write memory that steps share."""
+
+    moments: Sequence[StepMoment] | Skipped
+    may_write: bool = True
 
 
 @dataclass
@@ -211,7 +216,10 @@ class OverlapTester(CaseRunner):
         """Learn the moments of the first steps of some cases."""
         new = {key: case for case in cases if (key := _first_step(case)) not in search.moments}
         found = self.in_workers(self._first_moments, list(new.values()))
-        search.moments.update(zip(new, found, strict=False))
+        writing = search.amount.progress.may_write
+        for (key, case), (moments, may_write) in zip(new.items(), found, strict=False):
+            search.moments[key] = moments
+            writing[case.kinds[0]] = may_write or writing.get(case.kinds[0], False)
 
     def _meet(
         self,
@@ -229,7 +237,8 @@ class OverlapTester(CaseRunner):
         progress = search.amount.progress
         cases: list[OverlapCase] = []
         for pair, moments in zip(pairs, found, strict=True):
-            own = list(placed(pair, moments or ()))
+            can_tell = any(progress.may_write.get(kind, True) for kind in pair.kinds[1:])
+            own = list(placed(pair, [x for x in moments or () if can_tell or not x.is_private]))
             cases += (
                 case for case in own if not (case.is_tentative and self._has_possible_race(search))
             )
@@ -346,8 +355,8 @@ class OverlapTester(CaseRunner):
         (case,) = self.cases
         if group is None or case.strict or not case.is_of_restart:
             return found, group
-        moments = self._apart(self._first_moments, case) or ()
-        if any(moment.is_shown for moment in moments if moment.at == case.meeting):
+        moments, _ = self._apart(self._first_moments, case)
+        if any(moment.is_shown for moment in moments or () if moment.at == case.meeting):
             return found, group
         return Interleaving(schedules=1, different=1), None
 
@@ -419,26 +428,24 @@ class OverlapTester(CaseRunner):
         label = run.labels[length - 1] if length else None
         return length, divergence_of(stops[0].stopped, (), label)
 
-    async def _moments(self, case: OverlapCase, driver: CaseDriver) -> list[StepMoment]:
+    async def _moments(self, case: OverlapCase, driver: CaseDriver) -> _ProbedStep:
         """Take the first step, and return its moments."""
         (first,) = self._paths.lane(case.states[-1], case.steps[:1])
         way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
         crashes = (step.changes for step in way if step.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)
-        moments = await StepProber(driver, first, restored).for_overlap()
+        prober = StepProber(driver, first, restored)
+        moments = await prober.for_overlap()
         await driver.follow(first)
-        return [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
+        shown = [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
+        return _ProbedStep(shown, prober.may_write)
 
-    def _first_moments(self, case: OverlapCase) -> list[StepMoment] | Skipped:
-        return self._probed(case, partial(self._moments, case))
-
-    def _probed(
-        self, case: OverlapCase, probe: Callable[[CaseDriver], Awaitable[list[T]]]
-    ) -> list[T] | Skipped:
-        found, ending = self.run_case(case, probe)
+    def _first_moments(self, case: OverlapCase) -> _ProbedStep:
+        found, ending = self.run_case(case, partial(self._moments, case))
         if found is None and ending is not None and ending.signature != BLOCKS:
-            return Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
-        return found or []
+            why = Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
+            return _ProbedStep(why)
+        return found or _ProbedStep([])
 
     def _has_gate(self, case: OverlapCase) -> bool:
         """True if the code or the adapter keeps steps from a node that is down or starting."""

@@ -53,6 +53,8 @@ class StepMoment(NamedTuple):
     is_at_commit: bool = False
     is_gap: bool = True
     """False if the step has no work left, or has not yet begun any."""
+    is_private: bool = False
+    """True if only a step that writes shared memory could tell it from another: see `Sections`."""
 
     @property
     def is_at_server(self) -> bool:

@@ -12,7 +12,7 @@ import gc
 import inspect
 import sys
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field
 from functools import cache
 from itertools import filterfalse
@@ -59,6 +59,7 @@ from .probes import (
     profiling,
     projected,
 )
+from .sections import Sections
 from .writes import Invocation, WriteMoment, of_the_node
 
 _DEPTH = 4  # objects between a session and its nodes
@@ -94,6 +95,12 @@ class StepProber:
     _latest: int = 0
     _keeps_last: bool = False
     _has_skipped: bool = False
+    _sections: Sections | None = None
+
+    @property
+    def may_write(self) -> bool:
+        """False if the step was seen to leave the shared memory alone."""
+        return self._sections is None or self._sections.may_write
 
     def __post_init__(self) -> None:
         self._lone = LoneStep(self.driver, self.step, self._note)
@@ -101,6 +108,8 @@ class StepProber:
     @unprofiled()
     def _note(self, at: Moment) -> None:
         self._latest += 1
+        if self._sections is not None:
+            self._sections.note(at)
         moments = self._lone.moments
         moment = await_moment(self._lone, at, self._moments[-1] if self._moments else None)
         is_over = moment.is_answered and not moments.has_work(LATE, besides=[self._lone.task])
@@ -170,10 +179,13 @@ class StepProber:
     async def for_overlap(self) -> list[StepMoment]:
         """The moments at which another step can begin: not while it would reach a dead node."""
         if self.step.label.kind not in BY_ENVIRONMENT:
-            await self._lone.run()
+            sections = self._sections = Sections(self.driver)
+            with nullcontext() if sections.may_write else profiling(self.driver, sections.profile):
+                await self._lone.run()
+            sections.note()
             if self._lone.moments.has_blocked_loop:
                 note_omission(Variant.BLOCKING_REQUEST.of(self.step.label.action))
-            return list(self._moments)
+            return sections.marked(self._moments, has_ends=False)
         before = _held_by(self.driver.session)
         await self._lone.run()
         gone = _let_go(before, _held_by(self.driver.session))

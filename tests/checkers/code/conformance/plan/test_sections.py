@@ -1,0 +1,153 @@
+"""A threaded step has gaps only where another could notice, and keeps each that holds a race."""
+
+import os
+import textwrap
+from pathlib import Path
+
+import pytest
+
+from quorate.checkers.code.conformance.probes.sections import Sections
+from quorate.harness.event_loop.scheduler import unscheduled
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.cli.specs import write
+from quorate.tests.depth import quick_cases
+
+__all__ = ["intercepted_once", "own_imports", "quorate"]
+
+SPEC = """
+from quorate.language import *
+
+class Tally(Spec):
+    count: int = 0
+
+    @request
+    def add(self) -> None:
+        self.count = min(self.count + 1, 3)
+
+    @crash
+    def reboot(self) -> None: ...
+
+    @invariant
+    def small(self) -> bool:
+        return self.count <= 3
+"""
+CODE = """
+import array, itertools, sqlite3
+from contextlib import closing
+
+READ = "SELECT value FROM tally"
+WRITE = "UPDATE tally SET value = min(?, 3)"
+SCRATCH = dict()
+
+class Store:
+    scratch = None
+
+    def __init__(self, folder):
+        self.path = str(folder / "db")
+        with closing(self.connect()) as db:
+            db.execute("CREATE TABLE IF NOT EXISTS tally AS SELECT 0 AS value")
+        {start}
+
+    def connect(self):
+        db = sqlite3.connect(self.path, isolation_level=None)
+        db.row_factory = sqlite3.Row
+        return db
+
+    def count(self):
+        with closing(self.connect()) as db:
+            return db.execute(READ).fetchone()[0]
+
+    def add(self):
+        with closing(self.connect()) as db:
+{add}
+"""
+ADAPTER = """
+from store import Store
+from quorate.harness.system import System, host
+
+class Adapter(System):
+    concurrent = threaded = True
+
+    @host
+    def store(self, folder):
+        return Store(folder)
+
+    def add(self):
+        self.store.add()
+
+    def project(self):
+        return {"count": self.store.count()}
+"""
+READS = "value = db.execute(READ).fetchone()[0]\n"
+WRITES = "db.execute(WRITE, [value + 1])\n"
+BEGINS = 'db.execute("BEGIN IMMEDIATE")\n'
+RIGHT = f"{BEGINS}{READS}{WRITES}db.commit()"
+
+
+def through(place):
+    """Right but for a step that comes between two lines, neither of which has an operation."""
+    return f"{place} = 1\nstep = {place}\n{place} = 0\n" + RIGHT.replace("+ 1", "+ step")
+
+
+RACES = {
+    "two statements": ("", READS + WRITES),
+    "a read before the transaction": ("", f"{READS}{BEGINS}{WRITES}db.commit()"),
+    "a deferred transaction": ("", RIGHT.replace(" IMMEDIATE", "")),
+    "no patience": ("", f'db.execute("PRAGMA busy_timeout = 0")\n{RIGHT}'),
+    "an attribute": ("", through("self.scratch")),
+    "a class": ("", through("Store.scratch")),
+    "a module": ("", through("SCRATCH[0]")),
+    "an array": ('self.cells = array.array("b", [0])', through("self.cells[0]")),
+    "a native counter": (
+        "self.numbers = itertools.count(self.count())",
+        f"value = next(self.numbers)\n{BEGINS}{WRITES}db.commit()",
+    ),
+}
+
+
+@pytest.fixture
+def conform(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "")
+    monkeypatch.setattr("quorate.checkers.code.conformance.campaign_plan.SCHEDULES", 0)
+    monkeypatch.setattr("quorate.checkers.code.conformance.campaign_plan.CRASHES", 0)
+
+    def run(start, add, stage):
+        write(Path(), "tally.py", SPEC)
+        write(Path(), "store.py", CODE.format(start=start, add=textwrap.indent(add, " " * 12)))
+        write(Path(), "adapter.py", ADAPTER)
+        words = "--against", "adapter.py:Adapter", "--stages", f"transitions,{stage}"
+        return quorate("conform", "tally.py", *words, "--workers", 1, "--fail-fast", "--json", "-")
+
+    return run
+
+
+@quick_cases("two statements", "an attribute")
+@pytest.mark.parametrize("name", RACES)
+def test_the_plan_alone_finds_a_race(conform, name):
+    ran = conform(*RACES[name], "overlaps")
+    assert (ran.status, ran.json["stage"]) == (1, "overlaps")
+
+
+@pytest.mark.slow
+def test_the_plan_alone_finds_a_crash_between_two_transactions(conform):
+    ran = conform("", f"{READS}db.execute(WRITE, [2])\n{WRITES}", "crashes")
+    assert (ran.status, ran.json["stage"]) == (1, "crashes")
+
+
+@pytest.mark.parametrize(("stage", "moments"), [("crashes", 3), ("overlaps", 1)])
+def test_one_transaction_has_one_moment_within(conform, monkeypatch, stage, moments):
+    marked = Sections.marked
+    log = os.open("moments.log", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+
+    def logged(sections, every, has_ends):
+        found = marked(sections, every, has_ends=has_ends)
+        if not sections.may_write:  # as a restart does
+            with unscheduled():
+                os.write(log, b"%d " % sum(x.is_gap and not x.is_private for x in found))
+        return found
+
+    monkeypatch.setattr(Sections, "marked", logged)
+    assert conform("", f"{RIGHT}\nvalue = None", stage).status == 0
+    os.close(log)
+    assert set(Path("moments.log").read_text().split()) == {str(moments)}
