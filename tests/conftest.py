@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import ast
 import functools
 import gc
 import os
 import signal
+import sys
 from contextlib import nullcontext
 from pathlib import Path
 
@@ -56,6 +58,26 @@ for _name in ("COLUMNS", "LINES"):
 # that, and never end.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def _without_collections(function):
+    @functools.wraps(function)
+    def call(*args, **options):
+        was_enabled = gc.isenabled()
+        gc.disable()
+        try:
+            return function(*args, **options)
+        finally:
+            if was_enabled:
+                gc.enable()
+
+    return call
+
+
+# These versions raise a SystemError if a finalizer parses too, as one does that shows a traceback.
+# Earlier tests leave such garbage.
+if sys.version_info < (3, 11, 8):
+    ast.parse = _without_collections(ast.parse)
 
 
 @pytest.fixture(autouse=True, scope="module")
