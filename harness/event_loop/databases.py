@@ -15,9 +15,8 @@ from quorate.support.omissions import Omission, OmissionKind, Variant
 
 from .resources import Point, PointKind, Resource, RunProfile
 from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
-from .sqlite_commits import CommitWatcher, is_in_transaction
+from .sqlite_commits import CommitWatcher, PrivateConnections, is_in_transaction
 from .sqlite_locks import abort, close, sqlite_module
-from .threaded.sqlite_privacy import PrivateConnections
 from .threaded.threads import current_group, local
 
 SQLITE = "sqlite"
