@@ -31,7 +31,7 @@ from .coverage_py.forks import add_measurements, take_measurements
 from .errors import UsageError
 from .limits import NO_DEADLINE, Deadline, LimitReached, limited_overall
 from .stalls import StallWatch, flush_streams
-from .system import fork_obstacle, processor_seconds, shared_memory
+from .system import fork_obstacle, is_held_up, processor_seconds, shared_memory
 
 Task = TypeVar("Task")
 Result = TypeVar("Result")
@@ -356,6 +356,11 @@ class BackgroundTask(Generic[Result]):
         """The seconds for which its process has computed."""
         return 0.0 if self._worker is None else self._worker.cpu_time
 
+    @property
+    def is_held_up(self) -> bool:
+        """True if its process would compute if the machine let it."""
+        return self._worker is not None and self._worker.is_held_up
+
     def result(self, seconds: float) -> Result:
         """Wait for the result. Raises LimitReached, ProcessDied, or the error of the task."""
         if self._worker is None:
@@ -421,6 +426,10 @@ class _WorkerProcess:
     @property
     def cpu_time(self) -> float:
         return processor_seconds(self._process.pid or 0)
+
+    @property
+    def is_held_up(self) -> bool:
+        return is_held_up(self._process.pid or 0)
 
     def kill(self) -> None:
         self._process.kill()

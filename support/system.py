@@ -342,6 +342,12 @@ def processor_seconds(process: int) -> float:
     return 0.0
 
 
+def is_held_up(process: int) -> bool:
+    """True if a process waits for a core or the disk, or is suspended. Only Linux tells."""
+    fields = _read(_PROC / f"{process}/stat").rpartition(")")[2].split()
+    return bool(fields) and fields[0] in ("R", "D", "T")
+
+
 def processor_seconds_below(process: int) -> float:
     """The CPU time of all that a process has started, whether that has ended or not."""
     import psutil

@@ -57,7 +57,8 @@ def _result_within(task: BackgroundTask[Opinion], cpu_time: float) -> Opinion:
         except Limit.TIME.reached():
             before = used
             used = task.cpu_time
-            if not (task.is_running and before < used < cpu_time and seconds_to_wrap_up()):
+            is_blocked = used == before and not task.is_held_up
+            if is_blocked or used >= cpu_time or not (task.is_running and seconds_to_wrap_up()):
                 raise
 
 
