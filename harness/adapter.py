@@ -318,9 +318,15 @@ def concurrency(adapter: object) -> bool | None:
     return bool(adapter.concurrent) if isinstance(adapter, ConcurrentAdapter) else None
 
 
+def threading_of(adapter: object) -> bool | None:
+    """The adapter's `threaded`; None if it does not say."""
+    return bool(adapter.threaded) if isinstance(adapter, ThreadedAdapter) else None
+
+
 def is_threaded(adapter: object) -> bool:
     """True for an adapter with `threaded = True`, or one that is assumed to have it."""
-    return bool(adapter.threaded) if isinstance(adapter, ThreadedAdapter) else _assumes_threads
+    stated = threading_of(adapter)
+    return _assumes_threads if stated is None else stated
 
 
 @contextmanager

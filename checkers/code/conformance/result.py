@@ -167,6 +167,8 @@ class OverlapCoverage:
     on_two_keys: int = 0
     pairs: PlannedCases = field(default_factory=PlannedCases)
     """The pairs of kinds of step that can meet."""
+    should_wait: bool = True
+    """False if the adapter's options say that a step which never waits cannot be interrupted."""
 
 
 @dataclass(frozen=True)
@@ -374,7 +376,8 @@ class Conformance:
             yield OmissionKind.UNSCHEDULED.of(crashes)
         overlaps = self.overlaps
         if overlaps is not None and overlaps.search.trivial and not overlaps.search.schedules:
-            if all(x.variant is not Variant.BLOCKING_REQUEST for x in self.left_out):
+            is_explained = any(x.variant is Variant.BLOCKING_REQUEST for x in self.left_out)
+            if overlaps.should_wait and not is_explained:
                 yield Variant.UNINTERRUPTED.of()
         elif overlaps is None or not overlaps.cases:
             never = OmissionKind.NO_OVERLAP.of()

@@ -8,7 +8,7 @@ from functools import partial
 from itertools import chain, islice, repeat
 from typing import NamedTuple
 
-from quorate.harness.adapter import concurrency
+from quorate.harness.adapter import concurrency, threading_of
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER
@@ -388,6 +388,7 @@ class OverlapTester(CaseRunner):
             doubts=tuple(doubts),
             blind_actions=names,
             on_two_keys=sum(case.is_interrupted and case.second_key > 0 for case in search.ran),
+            should_wait=bool(concurrency(self.adapter)) or threading_of(self.adapter) is not False,
         )
 
     def _begin_together(self, case: OverlapCase) -> bool:

@@ -244,6 +244,21 @@ def test_a_schedule_counts_only_if_a_step_was_interrupted(tested, service, is_co
     assert ["threaded = True" in remedy for remedy in remedies] == ([] if is_counted else [True])
 
 
+@pytest.mark.parametrize(
+    ("options", "is_doubted"),
+    [
+        ({"concurrent": False}, True),  # Two processes may still share its store.
+        ({"concurrent": False, "threaded": False}, False),
+        ({"concurrent": True, "threaded": False}, True),
+    ],
+)
+def test_code_that_never_waits_is_no_doubt_once_the_adapter_rules_threads_out(
+    tested, options, is_doubted
+):
+    _, found, _ = tested("NeverWaits", stages="transitions,overlaps", **options)
+    assert ("untested_race" in kinds(found)) == is_doubted
+
+
 def test_a_stage_that_was_asked_for_and_cannot_run_is_a_doubt(tested):
     _, found, _ = tested("OneWrite", stages="transitions,crashes,overlaps", control="IN_PROCESS")
     assert kinds(found) == {"unrun_stage"}
