@@ -63,11 +63,11 @@ def read_text(path: str | Path, most: int = LARGEST, *, keep_stray: bool = False
 
     Raises OSError, also for one with more than `most` bytes, and UnicodeDecodeError.
     """
-    with open(path, "rb") as raw, decoded(raw, keep_stray=keep_stray) as file:
-        _require_size(os.fstat(raw.fileno()).st_size, path, most)
-        text = file.read(most + 1)  # a pipe has no size
-    _require_size(len(text), path, most)
-    return text
+    with open(path, "rb") as file:
+        _require_size(os.fstat(file.fileno()).st_size, path, most)
+        data = file.read(most + 1)  # a pipe has no size
+    _require_size(len(data), path, most)
+    return decode(data, keep_stray=keep_stray).replace("\r\n", "\n").replace("\r", "\n")
 
 
 def _require_size(size: int, path: str | Path, most: int) -> None:
@@ -76,16 +76,13 @@ def _require_size(size: int, path: str | Path, most: int) -> None:
 
 
 @contextlib.contextmanager
-def decoded(
-    file: BinaryIO, *, keep_stray: bool = False, newline: str | None = None
-) -> Iterator[TextIO]:
-    """The text of a stream of bytes, which stays open. `newline` is that of `open`."""
+def decoded(file: BinaryIO, *, keep_stray: bool = False) -> Iterator[TextIO]:
+    """The text of a stream of bytes, which stays open."""
     buffered = io.BufferedReader(cast(io.RawIOBase, file))
     try:
         encoding, mark = _encoding(buffered.peek(4))
         buffered.read(len(mark))
-        errors = "surrogateescape" if keep_stray and encoding == "utf-8" else "strict"
-        text = io.TextIOWrapper(buffered, encoding, errors, newline)
+        text = io.TextIOWrapper(buffered, encoding, _errors(encoding, keep_stray))
         try:
             yield text
         finally:
@@ -96,8 +93,13 @@ def decoded(
 
 def decode(data: bytes, *, keep_stray: bool = False) -> str:
     """The text in the bytes of a file, with its own ends of lines. Raises UnicodeDecodeError."""
-    with decoded(io.BytesIO(data), keep_stray=keep_stray, newline="") as file:
-        return file.read()
+    encoding, _ = _encoding(data)
+    # In one call and with the mark, so that an error counts bytes from the start of the file.
+    return data.decode(encoding, _errors(encoding, keep_stray)).removeprefix(_MARK)
+
+
+def _errors(encoding: str, keep_stray: bool) -> str:
+    return "surrogateescape" if keep_stray and encoding == "utf-8" else "strict"
 
 
 def encode_like(text: str, original: bytes) -> bytes:

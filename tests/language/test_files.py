@@ -47,6 +47,19 @@ def test_other_bytes_are_no_text(tmp_path: Path) -> None:
         read_python(tmp_path / "file")
 
 
+@pytest.mark.parametrize("mark", [b"", b"\xef\xbb\xbf"], ids=["plain", "marked"])
+@pytest.mark.parametrize("before", [5, 50_000])
+def test_a_stray_byte_is_counted_from_the_start_of_the_file(
+    tmp_path: Path, mark: bytes, before: int
+) -> None:
+    saved = mark + b"a" * before + b"\xe9\n"
+    (tmp_path / "file").write_bytes(saved)
+    for read in (lambda: read_text(tmp_path / "file"), lambda: decode(saved)):
+        with pytest.raises(UnicodeDecodeError) as caught:
+            read()
+        assert caught.value.start == saved.index(b"\xe9")
+
+
 @pytest.mark.parametrize(
     "saved",
     [b"\xe9\r\n\xe8", b"\xef\xbb\xbf\xe9", b"\xfe\xff\0a", "é\r".encode("utf-32"), b""],
