@@ -28,6 +28,8 @@ def _gzip(file: io.BufferedReader) -> Generator[bytes]:
         with gzip.open(file) as content:
             yield from iter(content.read1, b"")
     except (zlib.error, gzip.BadGzipFile) as error:
+        if str(error).endswith(r"(b'\x1f')"):  # The file ends within the mark of a later member.
+            raise EOFError from None
         raise ValueError(error) from None
 
 
@@ -44,11 +46,22 @@ def _zstd(file: io.BufferedReader) -> Generator[bytes]:
         try:
             cramjam.zstd.decompress_into(cramjam.File(str(packed)), cramjam.File(str(content)))
         except cramjam.DecompressionError as error:
-            fault = EOFError() if str(error) == "incomplete frame" else ValueError(error)
+            fault = _zstd_fault(str(error))
         with content.open("rb") as blocks:
             yield from iter(blocks.read1, b"")
     if fault:
         raise fault
+
+
+def _zstd_fault(message: str) -> Exception:
+    """The error that a message of cramjam stands for. It has one class for all of them."""
+    if message == "incomplete frame":
+        return EOFError()
+    if "(os error " in message:
+        return OSError(f"cannot be unpacked into the temporary folder: {message}")
+    if "requires too much memory" in message:
+        return OSError("compressed with zstd --long, in a window above 128 MB: unpack it first")
+    return ValueError(message)
 
 
 _FORMATS: dict[bytes, tuple[str, _Unpacker | None]] = {

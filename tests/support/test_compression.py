@@ -52,6 +52,34 @@ def test_lz4_that_is_cut_between_two_blocks_is_cut_short():
         assert content.read() == TEXT
 
 
+@pytest.mark.parametrize("pack", [gzip.compress, zstd_frame], ids=["gzip", "zstd"])
+def test_a_later_member_is_cut_short_at_any_byte(pack):
+    member = pack(TEXT)
+    for size in range(1, len(member)):
+        with pytest.raises(OSError, match="cut short"):
+            read(member + member[:size])
+        with unpacked(io.BytesIO(member + member[:size]), may_be_cut=True) as (content, _):
+            assert content.read().startswith(TEXT)
+
+
+def test_a_window_that_zstd_refuses_is_not_called_damage():
+    # From `echo a | zstd --long=31 --no-check`.
+    with pytest.raises(OSError, match=r"^compressed with zstd --long, .*: unpack it first"):
+        read(bytes.fromhex("28b52ffd00a8110000610a"))
+
+
+def test_a_full_temporary_folder_is_not_called_damage():
+    resource = pytest.importorskip("resource")
+    packed = zstd_frame(bytes(1 << 16)) * 2
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (len(packed) + 100, limits[1]))
+    try:
+        with pytest.raises(OSError, match=r"^cannot be unpacked into the temporary folder"):
+            read(packed)
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+
+
 def test_the_frames_of_pzstd_are_read():
     frame = zstd_frame(TEXT)
     assert read((struct.pack("<III", 0x184D2A50, 4, len(frame)) + frame) * 2) == TEXT * 2
