@@ -24,14 +24,13 @@ import tempfile
 import threading
 import time
 import uuid
-from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures._base import LOGGER
 from contextlib import ExitStack, contextmanager, suppress
 from datetime import UTC, datetime
 from functools import cache, partial, wraps
-from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorType, ModuleType
+from types import BuiltinFunctionType, FunctionType, ModuleType
 from typing import Any
 
 from quorate.language.base.sources import file_of_globals
@@ -60,7 +59,6 @@ from .unretrieved import GATHERING_FUTURE, init_gathering
 
 __tracebackhide__ = True  # for pytest
 _MISSING = object()
-_HEAP_TYPE = 1 << 9
 _gmtime = time.gmtime
 _localtime = time.localtime
 _asctime = time.asctime
@@ -284,7 +282,7 @@ def _set(owner: Any, name: str, value: Any) -> None:
 
 def _force(owner: Any, name: str, value: Any) -> None:
     """`_set`, also in a class that is written in C."""
-    if isinstance(owner, type) and not owner.__flags__ & _HEAP_TYPE:
+    if isinstance(owner, type) and not owner.__flags__ & heap.HEAP_TYPE:
         _undo.callback(_forget_methods, owner)
         _put(_dictionary(owner), name, value)
         _forget_methods(owner)
@@ -298,7 +296,7 @@ def _put(holder: dict[Any, Any], key: Any, value: Any) -> None:
 
 
 def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[object] = ()) -> bool:
-    """Replace objects in all variables, attributes, closures and default arguments.
+    """Replace objects in all variables, attributes, containers, closures and arguments.
 
     Return True if any of these held one.
     """
@@ -309,21 +307,14 @@ def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[objec
         if type(virtual := vars(replacement).get("_virtual")) is partial:
             ours.add(id(virtual.args))
     ours.add(id(old))
-    holders = [referrer for referrer in heap.referrers(old) if id(referrer) not in ours]
-    tuples = [holder for holder in holders if type(holder) is tuple]
+    holders = heap.holders_of(old, ours)
     was_held = False
-    # Not within the display below: the list that builds it would be found, and come to hold itself.
-    outer_holders = heap.referrers(tuples)
-    for holder in (*holders, *outer_holders):
+    for holder in holders.values():
         replaced = []
-        for value, put in [*_contents(holder)]:
-            if type(value) is tuple and any(id(item) in new for item in value):
-                put(now := tuple(new.get(id(item), item) for item in value))
-            elif id(value) in new:
-                put(now := new[id(value)])
-            else:
-                continue
-            replaced.append((now, partial(put, value)))
+        for value, put in [*heap.places_in(holder)]:
+            if (now := heap.with_replacements(value, new, holders)) is not value:
+                put(now)
+                replaced.append((now, partial(put, value)))
         if replaced:
             _undo.callback(_restore, holder, replaced)
             was_held = True
@@ -331,45 +322,11 @@ def _replace(new: dict[int, Any], old: Collection[Any], spared: Collection[objec
 
 
 def _restore(holder: Any, replaced: Sequence[tuple[Any, Callable[[], object]]]) -> None:
-    held = {id(value) for value, _ in _contents(holder)}  # the program may have changed them
+    held = {id(value) for value, _ in heap.places_in(holder)}  # The program may have changed them.
     for now, put_back in replaced:
         if id(now) in held:
             with suppress(IndexError):
                 put_back()
-
-
-def _contents(holder: Any) -> Iterator[tuple[Any, Callable[[Any], object]]]:
-    """The values that an object refers to, each with a way to put another in its place."""
-    kind = type(holder)
-    if kind is defaultdict:
-        yield holder.default_factory, partial(setattr, holder, "default_factory")
-    if kind in (dict, defaultdict, list):
-        pairs = enumerate(holder) if kind is list else [*holder.items()]
-        yield from ((value, partial(holder.__setitem__, key)) for key, value in pairs)
-    elif kind in (CellType, FunctionType):
-        name = "cell_contents" if kind is CellType else "__defaults__"
-        yield getattr(holder, name), partial(setattr, holder, name)
-    elif kind is staticmethod:
-        yield holder.__func__, holder.__init__
-    elif kind is partial:
-        yield (
-            holder.func,
-            lambda function: holder.__setstate__(
-                (function, holder.args, holder.keywords, vars(holder))
-            ),
-        )
-    elif kind.__flags__ & _HEAP_TYPE and not isinstance(holder, type):
-        if kind.__dictoffset__:
-            yield from _contents(object.__getattribute__(holder, "__dict__"))
-        slots = (
-            member
-            for base in kind.__mro__
-            if "__slots__" in vars(base)
-            for member in vars(base).values()
-        )
-        for slot in (slot for slot in slots if type(slot) is MemberDescriptorType):
-            with suppress(AttributeError):
-                yield slot.__get__(holder), partial(slot.__set__, holder)
 
 
 def _forget_methods(base: type = object) -> None:

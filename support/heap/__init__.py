@@ -10,13 +10,18 @@ One that native code holds, as Cython does `open`, costs a pass of the collector
 """
 
 from .freezing import is_slow_to_search, of_types, set_aside, thaw_for_full_collections
+from .holders import HEAP_TYPE, holders_of, places_in, with_replacements
 from .searching import all_objects, referrers
 
 __all__ = [
+    "HEAP_TYPE",
     "all_objects",
+    "holders_of",
     "is_slow_to_search",
     "of_types",
+    "places_in",
     "referrers",
     "set_aside",
     "thaw_for_full_collections",
+    "with_replacements",
 ]
