@@ -244,7 +244,8 @@ def parse_json(text: str, path: str) -> Json:
         return json.loads(text, object_pairs_hook=unique, parse_constant=no_constant)
     except json.JSONDecodeError as error:
         place = f"line {error.lineno}, column {error.colno}"
-        raise TraceError(f"{path}: not JSON, or cut off: {error.msg} at {place}") from None
+        problem = error.msg.removesuffix(" at")
+        raise TraceError(f"{path}: not JSON, or cut off: {problem} at {place}") from None
     except TraceError:
         raise
     except RecursionError:
