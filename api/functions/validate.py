@@ -19,6 +19,7 @@ from quorate.language.instance import Instance
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, OmissionKind, as_limits, collected, sentences
+from quorate.support.omissions.lists import stopped
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult
 from quorate.support.suggestions import unknown
@@ -278,7 +279,7 @@ def _verdict(report: LogCheckReport) -> CommandResult[LogCheckReport]:
         reason = f"every run that matches the log breaks {found.broken}, at the latest in {event}"
     omissions = report.omissions
     if found.limit:
-        omissions += (OmissionKind.STOPPED.of(found.limit),)
+        omissions += (stopped(found.limit),)
     return CommandResult(
         status=found.verdict.status,
         outcome=outcome,

@@ -35,6 +35,8 @@ from quorate.language import (
 )
 from quorate.language.cpython_fallback import uncompiled
 from quorate.support.errors import UsageError
+from quorate.support.limits import Cause
+from quorate.support.omissions import OmissionKind
 from quorate.support.results import Status
 
 
@@ -246,6 +248,22 @@ def test_claims_of_a_module(
     assert result.status is status
     assert words in result.reason
     assert bool(result.document()["broken_claims"]) is (status is Status.VIOLATED)
+
+
+@pytest.mark.parametrize(
+    ("fill", "claim"),
+    [('Assert(level < 1, "full") /\\ level', ""), ("level", "INVARIANT Known")],
+    ids=["assertion", "claim"],
+)
+def test_a_failure_of_the_spec_is_no_lack_of_time(fill: str, claim: str, tmp_path: Path) -> None:
+    module = MODULE.replace("Integers", "Integers, TLC").replace("Fill == level", f"Fill == {fill}")
+    (tmp_path / "Tank.tla").write_text(module)
+    (tmp_path / "Tank.cfg").write_text(f"INIT Init NEXT Next {claim}\n")
+    result = api.validate([event("Fill")] * 2, str(tmp_path / "Tank.tla"))
+    assert result.status is Status.INCONCLUSIVE
+    (stop,) = (one for one in result.omissions if one.kind is OmissionKind.STOPPED)
+    assert stop.cause is not Cause.OUT_OF_TIME
+    assert "limit" not in stop.remedy
 
 
 @pytest.mark.slow
