@@ -1,6 +1,7 @@
 """An exception that lies in a future at the end of a run is named, however it has got there."""
 
 import asyncio
+import gc
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -193,6 +194,41 @@ def test_an_interleaved_program_has_it_for_a_future_that_it_drops(program, named
     with intercepting(), recording() as record:
         assert run(program, DelayChooser(Schedule()), patience=10_000, limit=60).ending is None
     assert are_named(doubt.subject for doubt in record.doubts()) == named
+
+
+class Lease:
+    def __init__(self, *, is_in_a_cycle=False):
+        self.owner = self if is_in_a_cycle else None
+
+    def __del__(self):
+        fail()
+
+
+async def drops_a_lease():
+    Lease()
+
+
+async def drops_a_cycle():
+    Lease(is_in_a_cycle=True)
+
+
+async def fails_beside_a_lease():
+    Lease()
+    raise KeyError
+
+
+@pytest.mark.parametrize(
+    ("program", "named"),
+    [(drops_a_lease, [True]), (drops_a_cycle, [True]), (fails_beside_a_lease, [])],
+)
+def test_a_run_that_ends_well_has_it_for_a_finalizer(program, named, monkeypatch):
+    passed_on = []
+    monkeypatch.setattr("sys.unraisablehook", lambda ignored: passed_on.append(ignored.exc_type))
+    gc.collect()  # The cycle is to be in the youngest generation when the run ends.
+    with intercepting(), recording() as record:
+        run(program, DelayChooser(Schedule()), patience=10_000, limit=60)
+    assert are_named(doubt.subject for doubt in record.doubts()) == named
+    assert passed_on == [RuntimeError]
 
 
 async def leaves_a_thread():

@@ -38,6 +38,7 @@ from quorate.support.stalls import OVERTIME, ending_within
 from quorate.traces.statements import StatementRow
 
 from .alarm import BLOCKING, SPINS, Alarm
+from .finalizers import watching_finalizers
 from .strategies import MAIN_DELAY, BaselineRunSize, RandomDelayChooser
 from .timeline import TimelineRecorder, TimelineRow, told
 
@@ -188,6 +189,7 @@ def run(
         contexts.callback(os.chdir, os.getcwd())
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
+        contexts.enter_context(watching_finalizers(scheduler))
         contexts.enter_context(alarm.set())
         contexts.enter_context(loop.entered())
         if table is not None:
