@@ -1,4 +1,4 @@
-"""Follows the transactions of SQLite: each commit is a point, and little before it can be seen."""
+"""Follows the transactions of SQLite: each commit is a point."""
 
 from __future__ import annotations
 
@@ -27,7 +27,6 @@ _CONTROL = re.compile(
     _FLAGS,
 )
 _LOCKS_AT_ONCE = re.compile(rf"{_COMMENTS}BEGIN\s+(?:IMMEDIATE|EXCLUSIVE)\b", _FLAGS)
-_WITH_STATEMENT = "execute", "executemany"
 _LEGACY = -1  # `Connection.autocommit`, from Python 3.12
 
 _Transaction = tuple[str, ...]
@@ -182,50 +181,9 @@ class CommitWatcher:
             return real(cursor, part)
 
 
-class PrivateConnections:
-    """The connections that a step has opened, by their `id`, since a reference would keep a lock.
-
-    While one of them holds the write lock, only the end of its transaction shows anything.
-    """
-
-    def __init__(self) -> None:
-        self._opened: set[int] = set()
-        self._writing: set[int] = set()
-
-    def open(self, connection: Any, database: object) -> bool:
-        """Hear of a new connection. False if others can read what it has not committed."""
-        self._writing.discard(id(connection))
-        if is_private := "cache=shared" not in str(database):
-            self._opened.add(id(connection))
-        return is_private
-
-    def note(self, subject: Any, sql: str) -> None:
-        """Hear that a method of a connection or a cursor has returned."""
-        connection = _connection_of(subject)
-        if not is_in_transaction(connection):
-            self._writing.discard(id(connection))
-        elif id(connection) in self._opened and (_LOCKS_AT_ONCE.match(sql) or _WRITE.match(sql)):
-            self._writing.add(id(connection))
-
-    def is_writing(self, subject: Any) -> bool:
-        """True if a connection, or that of a cursor, is private and holds the write lock."""
-        connection = _connection_of(subject)
-        return id(connection) in self._writing and is_in_transaction(connection)
-
-    def hides(self, method: Any) -> bool:
-        """True if a native method of a row, a cursor or a connection is about to be private."""
-        if isinstance(method.__self__, sqlite_module().Row):
-            return True
-        connection = _connection_of(method.__self__)
-        if id(connection) not in self._opened:
-            return False
-        if method.__self__ is connection and method.__name__ == "close":
-            return not is_in_transaction(connection)
-        return self.is_writing(connection) or method.__name__ in ("cursor", "__enter__")
-
-
-def _connection_of(subject: Any) -> Any:
-    return subject.connection if isinstance(subject, sqlite_module().Cursor) else subject
+def takes_write_lock(sql: str) -> bool:
+    """True for a statement after which its transaction is known to hold the write lock."""
+    return bool(_LOCKS_AT_ONCE.match(sql) or _WRITE.match(sql))
 
 
 def _autocommit(connection: Any) -> int:
@@ -297,7 +255,7 @@ def _routed(real: Any, method: Callable[..., Any]) -> Callable[..., Any]:
             return real(*args, **options)
         databases = scheduler.databases
         private = databases.private
-        was_writing = private is not None and private.is_writing(args[0])
+        was_writing = private is not None and private.begin(args[0])
         if scheduler.files.is_on and (watcher := databases.watcher()) is not None:
             try:
                 result = method(watcher, real, *args, **options)
@@ -309,9 +267,8 @@ def _routed(real: Any, method: Callable[..., Any]) -> Callable[..., Any]:
         if scheduler.files.is_on:
             databases.note(args[0], result)
         if private is not None:
-            private.note(args[0], args[1] if real.__name__ in _WITH_STATEMENT else "")
-            is_hidden = was_writing and private.is_writing(args[0])
-            databases.unnoticed += is_hidden and real.__name__ != "executescript"
+            is_writing = private.end(args[0], real.__name__, args[1:], result)
+            databases.unnoticed += was_writing and is_writing
         return result
 
     return routed

@@ -4,6 +4,9 @@ Each line of a thread is a moment, but most lines only compute. An *operation* i
 reaches something outside the program's memory, such as a lock, the clock or a database. The
 moments between two operations are alike, as long as the step writes no memory that steps share.
 Once it does, or does anything that is not understood, each further moment counts.
+
+They are alike only for a second step that writes no such memory either. That step comes in states
+which no probe has seen, so for it every store counts that it could make: see `stores`.
 """
 
 from __future__ import annotations
@@ -22,6 +25,7 @@ from quorate.harness.user_errors import is_foreign, is_own, is_quorates
 
 from .probes import StepMoment
 from .shared_memory import Snapshot, snapshot
+from .stores import Stores
 
 _NO_OPERATIONS = "quorate.harness.evidence.", "quorate.harness.system.hosts"
 
@@ -32,26 +36,41 @@ class Sections:
     def __init__(self, driver: SessionDriver) -> None:
         self._glue = driver.glue
         self._resources = driver.loop.hosts.resources
+        self._databases = driver.loop.scheduler.databases
         self._first = self._snapshot() if driver.loop.threads.service else None
         self._prober = asyncio.current_task()
         self._thread: object = None
         self._stand_in: tuple[FrameType, int] | None = None
         self._operations = 0
+        self._had_open_query = False
         self._counts: dict[Moment, int] = {}
         self._is_understood = self._first is not None
-        self.may_write = self._first is None
-        """True unless the step has left the shared memory as it was, at each moment."""
+        self._shared = self._first.objects if self._first else set()
+        self._stores = Stores(self._shared, self._classes())
         for resource in self._resources if self._is_understood else ():
             resource.follow_step()
 
+    @property
+    def may_write(self) -> bool:
+        """False if the step leaves the shared memory alone, also in the middle of another."""
+        if not self._is_understood or self._stores.may_be_shared:
+            return True
+        connections = self._databases.private
+        return connections is not None and not connections.used.isdisjoint(self._shared)
+
+    def _classes(self) -> tuple[type, ...]:
+        return tuple(kind for resource in self._resources for kind in resource.classes())
+
     def _snapshot(self) -> Snapshot | None:
-        return snapshot(self._glue, tuple(x for one in self._resources for x in one.classes()))
+        return snapshot(self._glue, self._classes())
 
     def _unnoticed(self) -> int:
         return sum(resource.unnoticed for resource in self._resources)
 
     def profile(self, frame: FrameType, event: str, function: Any) -> None:
         """Count the operations of the program, and of Python's library on its behalf."""
+        if event == "return":
+            self._stores.leave(frame)
         if not self._is_understood:
             return
         if self._stand_in is not None and event == "return" and frame is self._stand_in[0]:
@@ -62,6 +81,7 @@ class Sections:
         elif event == "call":
             self._enter(frame)
         elif event == "c_call" and self._thread and _works_for_program(frame):
+            self._stores.call(function.__self__, function.__name__)
             before = self._unnoticed()
             if any(resource.hears(function) for resource in self._resources):
                 self._operations += self._unnoticed() == before
@@ -77,17 +97,25 @@ class Sections:
                 self._thread = self._thread or local.thread
                 is_alone = local.thread is not None and local.thread is self._thread
                 self._is_understood = is_in_sight and is_alone
+                self._stores.enter(frame)
         elif self._thread and self._stand_in is None and _is_stand_in(frame):
             self._stand_in = frame, self._unnoticed()
 
     def note(self, at: Moment | None = None) -> None:
         """Hear of a moment, or of the end of the step."""
-        if not self.may_write:
+        if self._is_understood:
             with unprofiled():
-                self.may_write = self._snapshot() != self._first
-        self._is_understood &= not self.may_write
+                self._is_understood = self._snapshot() == self._first
+                self._look()
         if at is not None and self._is_understood and self._thread and self._stand_in is None:
             self._counts[at] = self._operations
+
+    def _look(self) -> None:
+        self._stores.look()
+        if self._had_open_query:  # The line since the last moment may have fetched a row.
+            self._operations += 1
+        connections = self._databases.private
+        self._had_open_query = connections is not None and connections.has_open_query()
 
     def marked(self, moments: Sequence[StepMoment], *, has_ends: bool) -> list[StepMoment]:
         """The moments, of which the first after each operation is no `is_private` one.

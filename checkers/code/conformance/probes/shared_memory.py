@@ -26,22 +26,26 @@ _UNSHARED = logging.Logger, threading.local
 
 
 class Snapshot(NamedTuple):
-    """The `contents` of the objects, and the `id` of the variables of each module among them."""
+    """The `contents` of the objects, the `id` of each, and that of each module's variables."""
 
     contents: list[object]
+    objects: set[int]
     modules: set[int]
 
 
 def snapshot(root: object, of_resources: tuple[type, ...] = ()) -> Snapshot | None:
-    """All that an object leads to, apart from objects `of_resources`. None if some is hidden."""
-    found = Snapshot([], set())
+    """All that an object leads to, but not into those `of_resources`. None if some is hidden."""
+    found = Snapshot([], set(), set())
     seen: dict[int, object] = {}
     waiting = [root]
     while waiting:
         one = waiting.pop()
         kind: Any = type(one)
         found.contents.append(one if kind in _VALUES else id(one))
-        if kind in _VALUES or id(one) in seen or issubclass(kind, (*_UNSHARED, *of_resources)):
+        if kind in _VALUES or id(one) in seen or issubclass(kind, _UNSHARED):
+            continue
+        found.objects.add(id(one))
+        if issubclass(kind, of_resources):
             continue
         seen[id(one)] = one
         if (parts := _parts(one, found.modules)) is None or len(seen) > _MOST:

@@ -151,3 +151,28 @@ def test_one_transaction_has_one_moment_within(conform, monkeypatch, stage, mome
     assert conform("", f"{RIGHT}\nvalue = None", stage).status == 0
     os.close(log)
     assert set(Path("moments.log").read_text().split()) == {str(moments)}
+
+
+PRIVATE_STORES = """
+notes = {"rows": []}
+for row in db.execute(READ).fetchall():
+    notes["rows"].append(row)
+    notes[SCRATCH.get("key")] = self.local.note = row
+"""
+
+
+@pytest.mark.slow
+def test_stores_into_a_steps_own_objects_are_no_shared_writes(conform, monkeypatch):
+    marked = Sections.marked
+    log = os.open("writes.log", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+
+    def logged(sections, every, has_ends):
+        with unscheduled():
+            os.write(log, b"%d " % sections.may_write)
+        return marked(sections, every, has_ends=has_ends)
+
+    monkeypatch.setattr(Sections, "marked", logged)
+    start = "import threading; self.local = threading.local()"
+    assert conform(start, RIGHT + PRIVATE_STORES, "overlaps").status == 0
+    os.close(log)
+    assert set(Path("writes.log").read_text().split()) == {"0"}
