@@ -40,6 +40,8 @@ class Hosts:
         """The latest life of each host that an adapter has declared."""
         self.crashed: list[str] = []
         """The declared hosts that the adapter has crashed, in that order."""
+        self.has_death = False
+        """True once any host has crashed, for whatever reason."""
         self.owner: Callable[[str], TaskGroup | None] = lambda _: threads.current_group()
         """Tells a resource, by its name, which host uses it now. None is no host."""
         self.on_point: Callable[[TaskGroup, Point], None] = lambda *_: None
@@ -135,6 +137,7 @@ class Hosts:
     def freeze(self, host: TaskGroup, *, jobs_run: bool = False) -> None:
         """Begin a crash: the host's code stands still, but nobody can notice that yet."""
         loop = self._loop
+        self.has_death = True
         host.dead = True
         host.held = False
         self.frozen.add(host.name)

@@ -13,7 +13,7 @@ import pytest
 from quorate import api
 from quorate.checkers.code.conformance import conform
 from quorate.checkers.code.interleaving.running import run
-from quorate.harness import Control
+from quorate.harness import Control, Host
 from quorate.harness.event_loop.intercepting import intercepting
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
@@ -217,9 +217,20 @@ async def fails_beside_a_lease():
     raise KeyError
 
 
+async def crashes_beside_a_lease():
+    with Host("owner"):
+        Lease()
+    Host("owner").crash()
+
+
 @pytest.mark.parametrize(
     ("program", "named"),
-    [(drops_a_lease, [True]), (drops_a_cycle, [True]), (fails_beside_a_lease, [])],
+    [
+        (drops_a_lease, [True]),
+        (drops_a_cycle, [True]),
+        (fails_beside_a_lease, []),
+        (crashes_beside_a_lease, []),
+    ],
 )
 def test_a_run_that_ends_well_has_it_for_a_finalizer(program, named, monkeypatch):
     passed_on = []

@@ -13,15 +13,14 @@ from contextlib import contextmanager
 
 from quorate.harness import outside
 from quorate.harness.event_loop.frames import innermost_line
-from quorate.harness.event_loop.schedule import DEATHS
-from quorate.harness.event_loop.scheduler import Scheduler
+from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.language.base.attributes import replaced
 from quorate.support.installation import Owner, file_owner
 from quorate.support.omissions import OmissionKind
 
 
 @contextmanager
-def watching_finalizers(scheduler: Scheduler) -> Iterator[None]:
+def watching_finalizers(loop: SimulatedLoop) -> Iterator[None]:
     """Note the exceptions within a block. The present `sys.unraisablehook` still gets them."""
     names: set[str] = set()
     outer = sys.unraisablehook
@@ -36,7 +35,6 @@ def watching_finalizers(scheduler: Scheduler) -> Iterator[None]:
 
     with replaced(sys, "unraisablehook", hear):
         yield
-    has_death = any(decision.kind in DEATHS for decision, _ in scheduler.taken)
-    if scheduler.ending is None and not has_death:
+    if loop.scheduler.ending is None and not loop.hosts.has_death:
         for name in sorted(names):
             outside.note_omission(OmissionKind.STORED_EXCEPTION.of(name))

@@ -189,7 +189,7 @@ def run(
         contexts.callback(os.chdir, os.getcwd())
         contexts.callback(asyncio.set_event_loop, None)
         asyncio.set_event_loop(loop)
-        contexts.enter_context(watching_finalizers(scheduler))
+        contexts.enter_context(watching_finalizers(loop))
         contexts.enter_context(alarm.set())
         contexts.enter_context(loop.entered())
         if table is not None:
