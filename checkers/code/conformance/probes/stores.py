@@ -5,8 +5,8 @@ stores an equal value then, and a store under `if self.lock.locked():` does not 
 store in a function that the step enters counts, whether it runs or not, unless its target is seen
 to be the step's own, as in `db.row_factory = Row`. The functions that these name count too.
 
-A call is followed only as far as its variables and attributes lead. So a branch that no lone step
-takes can hide a call such as `self.queues[key].append(job)`.
+A call counts as a store if it can change a shared collection or something taken from one, as
+`self.queues[key].append(job)` does, or if its object is a variable that no probe has seen bound.
 """
 
 from __future__ import annotations
@@ -96,10 +96,17 @@ class Stores:
             self.call(_path(operand, lookup)[-1], "update")
         for callee in sites.callees:
             *owners, function = _path(callee, lookup)
-            owner = owners[-1] if owners else MISSING
             if isinstance(callee, ast.Attribute):
-                self.call(owner, callee.attr)
-            self._examine_named(function, owner)
+                self._examine_method(callee, owners)
+            self._examine_named(function, owners[-1] if owners else MISSING)
+
+    def _examine_method(self, callee: ast.Attribute, owners: list[object]) -> None:
+        for owner in owners:
+            self.call(owner, callee.attr)
+        if isinstance(callee.value, ast.Name) and callee.attr not in _READING:
+            self._targets.add(callee)
+            if owners[-1] is not MISSING and owners[-1] is not None:
+                self._private.add(callee)
 
     def _examine_target(self, target: ast.AST, lookup: _Lookup) -> None:
         path = _path(target, lookup)
@@ -129,6 +136,10 @@ def _path(node: ast.AST, lookup: _Lookup) -> list[object]:
     """The values of `a`, `a.b` and `a.b.c`. Each is MISSING if only running code could tell it."""
     if isinstance(node, ast.Name):
         return [lookup(node.id)]
+    if isinstance(node, ast.Subscript):
+        return [*_path(node.value, lookup), MISSING]
+    if isinstance(node, ast.Call):
+        return [*_path(node.func, lookup), MISSING]
     if not isinstance(node, ast.Attribute):
         return [MISSING]
     path = _path(node.value, lookup)

@@ -44,6 +44,7 @@ class Store:
         self.lock = threading.Lock()
         self.flag = False
         self.flags = dict(busy=False)
+        self.queues = dict(jobs=[])
         self.db = self.connect()
         self.db.execute("CREATE TABLE numbers AS SELECT 1 AS value UNION SELECT 2")
         self.db.execute("CREATE TABLE uses AS SELECT 0 AS is_used")
@@ -116,6 +117,14 @@ RACES = {
     "a method that no lone step reaches": (
         reads_twice("len(self.flags)"),
         if_busy("self.flags.clear()"),
+    ),
+    "an item that no lone step reaches": (
+        reads_twice('len(self.queues["jobs"])'),
+        if_busy('self.queues["jobs"].append(1)'),
+    ),
+    "an alias that no lone step reaches": (
+        reads_twice('len(self.queues["jobs"])'),
+        if_busy('jobs = self.queues.get("jobs"); jobs.append(1)'),
     ),
     "a helper that no lone step reaches": (reads_twice("self.flag"), if_busy("self.mark()")),
     "an attribute of a shared connection": (
