@@ -19,6 +19,10 @@ from .searching import referrers
 HEAP_TYPE = 1 << 9
 """The flag of a class whose attributes can be set."""
 
+_SEARCHES = 5
+"""One more than the depth of nested tuples. Without a bound, a wrapper of `gc.get_referrers` would
+keep the search going, since the tuple of its arguments is a new holder each time."""
+
 Place = tuple[Any, Callable[[Any], object]]
 """A value, and a way to put another in its place."""
 
@@ -27,8 +31,8 @@ def holders_of(objects: Collection[Any], spared: Container[int]) -> dict[int, An
     """By their `id`, what holds some objects, and what holds each tuple among that."""
     holders: dict[int, Any] = {}
     wanted = objects
-    while wanted:
-        found = referrers(wanted)
+    for _ in range(_SEARCHES):
+        found = referrers(wanted) if wanted else []
         new = [one for one in found if not (one is wanted or id(one) in spared)]
         wanted = [one for one in new if _is_tuple(one) and id(one) not in holders]
         holders.update(zip(map(id, new), new, strict=True))
