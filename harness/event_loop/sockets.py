@@ -313,6 +313,10 @@ class SocketEndpoint:
 
     def bind(self, address: Any) -> None:
         """Take an address."""
+        self._take(address)
+        self._serve()
+
+    def _take(self, address: Any) -> None:
         network = self.network
         address = self._address(address, binding=True)
         if isinstance(address, tuple) and not address[1]:
@@ -331,17 +335,22 @@ class SocketEndpoint:
         self.local = address
         self.home = self.home or shown(address)
         network.bound[self.kind, address] = self
-        place = address[1] if isinstance(address, tuple) else address
-        network.refused[place] = ""
-        network._homes[place] = self.group.name if self.group else ""
+
+    def _serve(self) -> None:
+        """Make the address the program's own. A client's port may also be a real server's."""
+        place = self.local[1] if isinstance(self.local, tuple) else self.local
+        self.network.refused[place] = ""
+        self.network._homes[place] = self.group.name if self.group else ""
 
     def _source(self) -> Any:
         if self.family == socket.AF_UNIX:
             return self.local or ""
         if self.local is None:
             home = self.home
-            self.bind((_LOOPBACK[self.family], 0))
+            self._take((_LOOPBACK[self.family], 0))
             self.home = home
+            if self.kind == socket.SOCK_DGRAM:  # It gets the answers there.
+                self._serve()
         return self._address(self.local)
 
     def getsockname(self) -> Any:
@@ -360,6 +369,7 @@ class SocketEndpoint:
     def listen(self, backlog: int = 0, /) -> None:
         """Take connections."""
         self._source()
+        self._serve()
         self._listens = True
 
     def accept(self) -> tuple[Any, Any]:

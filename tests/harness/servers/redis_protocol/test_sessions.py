@@ -118,6 +118,16 @@ def test_blocked_clients_wake_in_order_or_time_out(run):
         assert await waiting == [("b", 100), ("a", 100), (None, 603)]
 
 
+def test_a_client_with_the_port_of_the_server_does_not_hide_it(run):
+    @run
+    def _(client):
+        pool = client.connection_pool
+        here.scheduler.loop.network.ports = pool.connection_kwargs["port"] - 1
+        client.set("key", 1)
+        pool.disconnect()
+        assert client.get("key") == "1"
+
+
 def test_streams_follow_virtual_time(run):
     @run
     def _(client):
