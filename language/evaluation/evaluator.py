@@ -16,7 +16,7 @@ from itertools import islice, product
 from typing import NamedTuple, assert_never
 
 from ..ir.analysis.guard_values import candidates_of
-from ..ir.analysis.guarded_parameters import drawn_from
+from ..ir.analysis.guarded_parameters import drawn_after_locals, drawn_from
 from ..ir.capacity import MOST_STEPPED, RANGE, Capacity, OutOfCapacity, exceeds, is_open
 from ..ir.nodes import (
     Action,
@@ -80,6 +80,7 @@ class IREvaluator:
     """The transition system of a spec; the meaning of each method is said in `Semantics`.
 
     `left_out` counts the steps that ended at a bound of the model, by what lies beyond it.
+    `tried` counts the bindings of parameters with which an action has run.
     """
 
     def __init__(self, spec: SpecIR, universe: Universe | None = None) -> None:
@@ -92,6 +93,7 @@ class IREvaluator:
         self._expressions = ExpressionEvaluator(self.universe)
         self._value = self._expressions.value
         self.left_out: Counter[str] = Counter()
+        self.tried = 0
         self._cut_after: list[tuple[Value, ...]] | None = None  # the choices before each bound
         self._sources: dict[tuple[str, int], Expr | None] = {}
         self._every_binding = cache(self._listed_bindings)
@@ -292,6 +294,7 @@ class IREvaluator:
         self, action: Action, binding: dict[str, Value], variables: dict[str, Value]
     ) -> Iterator[Transition]:
         """The steps of an action with these values of its parameters."""
+        self.tried += 1
         for outcome in self._outcomes(action.body, variables, binding):
             label = Label(action.name, action.kind, tuple(binding.items()), outcome.choices)
             yield Transition(label, self._target(outcome))
@@ -312,7 +315,7 @@ class IREvaluator:
         """The collection that a guard draws a parameter from, if any."""
         place = action.name, depth
         if place not in self._sources:
-            self._sources[place] = drawn_from(action, depth)
+            self._sources[place] = drawn_from(action, depth) or drawn_after_locals(action, depth)
         return self._sources[place]
 
     def candidates(self, action: Action, depth: int, frame: EvaluationFrame) -> Iterator[Value]:

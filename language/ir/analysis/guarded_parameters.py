@@ -7,7 +7,7 @@ one value for `n`.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import takewhile
 
 from ..capacity import is_open
@@ -60,6 +60,23 @@ def drawn_from(action: Action, depth: int) -> Expr | None:
         if not defined(condition, known):
             return None
         known = known.after(condition, True)
+    return None
+
+
+def drawn_after_locals(action: Action, depth: int) -> Expr | None:
+    """Like `drawn_from`, for guards that follow assignments such as `node = message.to`.
+
+    Those cannot trap and set no parameter, and the collection does not read them.
+    """
+    parameters = {parameter.name for parameter in action.parameters}
+    assigned = set[str]()
+    for at, stmt in enumerate(action.body):
+        if not isinstance(stmt, Bind):
+            source = drawn_from(replace(action, body=action.body[at:]), depth)
+            return source if source and assigned.isdisjoint(locals_read(source)) else None
+        if stmt.name in parameters or not defined(stmt.value, KnownFacts()):
+            break
+        assigned.add(stmt.name)
     return None
 
 

@@ -395,6 +395,25 @@ def test_a_parameter_drawn_from_a_set_gives_what_its_whole_domain_gives() -> Non
     assert [t.label.parameters for t in short.successors(initial)] == [(("p", 1),), (("p", 3),)]
 
 
+@pytest.mark.parametrize(
+    ("first", "source", "tried"),
+    [
+        ("(bind n :(int 0 4) p)", "self.x", 2),
+        ("(bind n :(set (int 0 4)) self.x)", "n", 5),
+        ("(bind n :(int -999 999) (floordiv 4 p))", "self.x", 5),
+    ],
+    ids=["harmless", "read by the guard", "may trap"],
+)
+def test_a_guard_after_an_assignment_gives_what_the_whole_domain_gives(first, source, tried):
+    body = f"{first} (require (contains {source} p)) (discard! self.x p)"
+    state = "(variable x (set (int 0 4)) (set :(set (int 0 4)) 3 1))"
+    short = evaluator(state, f"(action a internal ((p (int 0 4))) {body})")
+    full = evaluator(state, f"(action a internal ((p (int 0 4))) (require #true) {body})")
+    (initial,) = short.initial_states()
+    assert short.successors(initial) == full.successors(initial)
+    assert (short.tried, full.tried) == (tried, 5)
+
+
 PING_TYPE = RecordType("Ping", (("flag", BOOL), ("round", IntType(0, 1))))
 ACK_TYPE = RecordType("Ack", ())
 
