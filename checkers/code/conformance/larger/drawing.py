@@ -230,7 +230,9 @@ class RunDrawer:
         held: dict[Hashable, int] = {}
         length = max(self._length, min(len(walk.steps) + self._length // 2, 2 * self._length))
         try:
-            while len(walk.steps) < length and (move := self._move(walk, plan, chance, held)):
+            while len(walk.steps) < length and self._work < self._most_work:
+                if (move := self._move(walk, plan, chance, held)) is None:
+                    break
                 self._take(walk, move)
         except SpecFailed:
             if self.failing is None or len(walk.steps) < len(self.failing.labels):
@@ -290,8 +292,10 @@ class RunDrawer:
         return sorted(range(len(times)), key=times.__getitem__)
 
     def _moves(self, state: Any, action: int) -> list[Move]:
-        moves = self._stepper.moves(state, action)
-        self._work += len(moves) * (self._stepper.words + _MOVE)
+        stepper = self._stepper
+        before = stepper.tried
+        moves = stepper.moves(state, action)
+        self._work += max(len(moves), stepper.tried - before) * (stepper.words + _MOVE)
         return moves
 
 
@@ -347,8 +351,6 @@ class PilingDrawer(RunDrawer):
         self, walk: _Walk, plan: RunPlan, chance: random.Random, held: dict[Hashable, int]
     ) -> Move | None:
         self._deadline.check()
-        if self._work >= self._most_work:
-            return None
         if chance.random() < _READS[self._times == 1]:
             actions = chance.sample(range(len(self._stepper.actions)), len(self._stepper.actions))
             if move := self._least_taken(walk.last, actions, chance, changes=False):

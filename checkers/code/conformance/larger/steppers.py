@@ -12,6 +12,7 @@ from quorate.checkers.errors import InternalDisagreement
 from quorate.checkers.specs.stateful.code import CompiledCodeTrapped
 from quorate.checkers.specs.stateful.instrumentation import with_condition_branches
 from quorate.checkers.specs.stateful.stepper import CompiledStepper
+from quorate.language.evaluation.evaluator import IREvaluator
 from quorate.language.instance import Instance
 from quorate.language.ir.bounds import bounds_of
 from quorate.language.ir.nodes import Property, PropertyKind
@@ -45,6 +46,8 @@ class Stepper(Protocol):
     """The actions that are known to have a `within`."""
     words: int
     """The size of a state, by which the cost of a step grows. 0 if it is not packed."""
+    tried: int
+    """The bindings that the evaluator has tried for `moves` so far. Most may have had no step."""
 
     def starts(self) -> Sequence[Any]:
         """The initial states."""
@@ -75,7 +78,7 @@ class InterpretedStepper:
         self.semantics = semantics_of(instance.ir, instance.universe)
         self.actions = [action.name for action in instance.ir.actions]
         self.bounded: set[int] = set()
-        self.words = 0
+        self.words = self.tried = 0
         self._claims = claims
 
     def starts(self) -> list[State]:
@@ -92,6 +95,8 @@ class InterpretedStepper:
         steps, is_cut = self.semantics.steps_of(self.actions[action], state)
         if is_cut:
             self.bounded.add(action)
+        if isinstance(self.semantics, IREvaluator):
+            self.tried = self.semantics.tried
         return [Move(action, step.label, step.target) for step in steps]
 
     def moves_as(self, state: State, label: Label) -> list[Move]:
@@ -160,6 +165,7 @@ class NativeStepper:
         self.bounded = {at for at, action in enumerate(ir.actions) if any(bounds_of(action.body))}
         self.code = code = CompiledStepper(instance, with_condition_branches(ir))
         self.words = max(code.masks, default=0).bit_length() // 64
+        self.tried = 0
         given = code.given(-1)  # These bits lie above the state's, and small numbers hash faster.
         self._shift = max((given & -given).bit_length() - 1, 0)
         self._given = given >> self._shift

@@ -10,8 +10,9 @@ import pytest
 
 from quorate.benchmarks.mistakes.planting import planted, project_named
 from quorate.checkers.code.conformance import conform
-from quorate.checkers.code.conformance.larger import RUNS, run_larger
+from quorate.checkers.code.conformance.larger import RUNS, drawing, run_larger
 from quorate.checkers.code.conformance.larger.sizes import InstanceSizes
+from quorate.checkers.code.conformance.larger.steppers import InterpretedStepper
 from quorate.checkers.code.conformance.result import LargerCoverage
 from quorate.harness import IGNORE, Control, StepRefused
 from quorate.harness.replay import follow, replay
@@ -546,3 +547,21 @@ def test_a_variable_that_is_never_written_is_no_size():
     assert not bound_names(Unwritten).is_bound("count")
     found = run_larger(lambda given: under_cpython(Unwritten, given), [{}], Ticking(), (), runs=8)
     assert (found.finding, list(found.reached)) == (None, ["rounds"])
+
+
+class Safe(Spec):
+    """Only one of many numbers opens it, and no guard says which."""
+
+    opened: int = 0
+
+    @request
+    def guess(self, number: Annotated[int, between(0, 999)]) -> None:
+        require(number * 7 % 1000 == self.opened)
+        self.opened += 1
+
+
+def test_the_bindings_that_give_no_step_count_as_work(monkeypatch):
+    monkeypatch.setattr(drawing, "_WORK", 1_000_000)
+    stepper = InterpretedStepper(instantiate(Safe, {}))
+    (run,) = drawing.RunDrawer(stepper, 100).runs([drawing.RunPlan((1,), 0, "seed")] * 2)
+    assert (len(run.labels), stepper.tried) == (5, 5000)
