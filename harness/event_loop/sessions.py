@@ -31,6 +31,7 @@ from ..adapter import (
     NondeterministicStep,
     StepRefused,
     ThreadedAdapter,
+    concurrency,
     is_threaded,
 )
 from ..evidence.record import current_record
@@ -103,6 +104,8 @@ class SessionDriver:
             self.session.attach(self, spec)
         if (service := self.loop.threads.service) is not None:
             service.atomic = tuple(f"{base.__qualname__}." for base in type(self.glue).__mro__)
+            if not service.takes_steps and concurrency(adapter):  # Only threads can overlap them.
+                service.takes_steps = _has_only_plain_methods(type(self.glue))
 
     @property
     def glue(self) -> Any:
@@ -372,6 +375,11 @@ def differs(expected: Named, shown: Named) -> bool:
 def process_name(move: ProcessStep) -> str:
     """The name of the task for an instance of a process."""
     return f"{move.process.name}({', '.join(map(show, move.arguments))})"
+
+
+def _has_only_plain_methods(kind: type) -> bool:
+    coroutines = inspect.getmembers(kind, inspect.iscoroutinefunction)
+    return all(method.__module__.startswith("quorate.harness.") for _, method in coroutines)
 
 
 def _is_awaitable(found: Any) -> bool:

@@ -81,7 +81,7 @@ class CampaignPlan:
     3. `can_grow` is true if there are larger instances.
     4. With `fail_fast`, a search ends at its first sure failure.
     5. A campaign that `is_quick` has the plan, and a small part of the amounts.
-    6. Code `has_free_threads` if it has run in a thread, and its adapter lacks `threaded`.
+    6. Code `may_have_threads` if its adapter lacks `threaded`.
     7. `statements` is the size of the code, if all its work is in sight.
     """
 
@@ -94,7 +94,7 @@ class CampaignPlan:
     is_program: bool = False
     is_concurrent: bool = False
     is_quick: bool = False
-    has_free_threads: bool = False
+    may_have_threads: bool = False
     statements: int | None = None
 
     def scaled(self, amount: int) -> int:
@@ -132,7 +132,7 @@ class CampaignPlan:
             if self.allows(pair[0].work) and pair[0].work.stage in chosen
         ]
         yield from (in_small for in_small, _ in searches)
-        for part, _ in searches if self.has_free_threads else ():
+        for part, _ in searches if self.may_have_threads else ():
             if part.work is Work.OVERLAPS:
                 yield replace(part, work=Work.THREADS, amount=1 + part.amount // _QUICK)
         if has_larger:

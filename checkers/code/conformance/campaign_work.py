@@ -8,9 +8,9 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, ClassVar, Self
 
 from quorate.harness import outside
-from quorate.harness.adapter import Adapter, Control, ThreadedAdapter
+from quorate.harness.adapter import Adapter, Control, threading_of
 from quorate.harness.event_loop.resources import RunProfile
-from quorate.harness.evidence.record import Fact, current_record
+from quorate.harness.evidence.record import current_record
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.external import ExternalAdapter
 from quorate.language.base.kinds import Kind
@@ -110,6 +110,7 @@ class CampaignWork:
             can_grow=self.family is not None,
             fail_fast=options.fail_fast,
             is_quick=options.quick,
+            may_have_threads=threading_of(self.adapter) is None,
         )
         self.whole = StartStates(self.instances[0], self.instances[0].graph.instance)
         """Stands for all instances, in a stage that has a single search."""
@@ -117,12 +118,9 @@ class CampaignWork:
     def revise_plan(self) -> None:
         """Take into account what the runs so far have shown about the code."""
         record = current_record()
-        has_threads = record is not None and record.table.has(Fact.IN_THREAD)
-        are_free = has_threads and not isinstance(self.adapter, ThreadedAdapter)
         self.plan = replace(
             self.plan,
             resources=RunProfile.noted(),
-            has_free_threads=are_free,
             statements=record.statements() if record else None,
         )
         if outside.has_connected():  # Workers would disturb each other on that server.

@@ -6,14 +6,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Self
 
-from quorate.harness.adapter import assuming_threads
+from quorate.harness.adapter import assuming_threads, concurrency
 from quorate.harness.event_loop.scheduler import AbortKind
+from quorate.harness.evidence.record import Fact, current_record
 from quorate.support.limits import reworded
 from quorate.support.omissions import OmissionKind
 
 from ...stages import CampaignStage
-from ..campaign_plan import Work
-from ..campaign_work import CampaignWork, with_omissions
+from ..campaign_plan import Part, Work
+from ..campaign_work import CampaignWork, StartStates, with_omissions
 from ..case_search import CaseSearch
 from ..plan.rounds import Amount
 from ..plan.states import SampledStates
@@ -85,6 +86,16 @@ class ThreadSearch(OverlapSearch):
     """The same with switches between the code's threads, of which the adapter says nothing."""
 
     assumed_option = "threaded"
+
+    @classmethod
+    def starts(cls, work: CampaignWork, part: Part) -> Sequence[StartStates]:
+        """The code has run in a thread, or needs threads to be as `concurrent` as it says."""
+        record = current_record()
+        has_threads = record is not None and record.table.has(Fact.IN_THREAD)
+        progress = work.progress.get(Work.OVERLAPS)
+        never_waits = progress is not None and not any(progress.waits.values())
+        is_wanted = has_threads or (never_waits and concurrency(work.adapter))
+        return super().starts(work, part) if is_wanted else ()
 
     def run(self) -> None:
         """See `Search`."""

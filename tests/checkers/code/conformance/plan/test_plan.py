@@ -224,6 +224,20 @@ def test_assumed_threads_leave_the_plain_methods_of_the_adapter_on_the_loop(conf
     assert (ran.status, ran.json["doubts"]) == (0, [])
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("method", "kinds"), [("add", ["possible_race"]), ("add_with_lock", [])])
+def test_plain_steps_that_are_concurrent_overlap_in_threads(conform, quorate, method, kinds):
+    conform("overlaps", AT_ONCE, option="concurrent = True")
+    adapter = Path("adapter.py").read_text().replace("knob.turn", f"knob.{method}")
+    write(Path(), "adapter.py", adapter.replace("async ", "").replace("await ", ""))
+    write(Path(), "knob.py", Path("knob.py").read_text().replace("async def clear", "def clear"))
+    ran = conform.again("overlaps")
+    assert [doubt["kind"] for doubt in ran.json["doubts"]] == kinds
+    assert ran.status == (3 if kinds else 0)
+    for doubt in ran.json["doubts"]:
+        assert quorate(*shlex.split(re.search(r"see `quorate (.*?)`", doubt["text"])[1])).status
+
+
 def cases(*names):
     return [OverlapCase((), (), (), kinds=(name,)) for name in names]
 
