@@ -29,7 +29,7 @@ _CALLERS = tuple(
 """Places whose frames only forward an adapter's exceptions."""
 STAND_INS = frozenset(
     f"{_OURS}/harness/event_loop/{module}.py"
-    for module in ("files", "intercepting", "sqlite_commits", "escapes", "threaded/native")
+    for module in ("files", "intercepting", "sqlite/commits", "escapes", "threaded/native")
 )
 """The files whose functions pass a call of the program on to native code."""
 _TOOLS = "_pytest", "pytest", "pluggy", "coverage", "ipykernel"

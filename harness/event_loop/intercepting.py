@@ -41,7 +41,6 @@ from quorate.support.system import POLLIN, POLLOUT
 from ..servers.postgres import pool
 from ..user_errors import is_own
 from . import escapes, hosts
-from .databases import sqlite_functions
 from .drivers.patching import changing_drivers
 from .escapes import escaping
 from .files import file_functions
@@ -50,8 +49,9 @@ from .scheduler import NEVER, Scheduler, here, unscheduled
 from .servers.sockets import is_remote_server, unresolved
 from .set_order import hash_by_number, keep_hashes
 from .sockets import FIRST_FD, SimulatedSocket, is_local
-from .sqlite_commits import sqlite_methods
-from .sqlite_locks import reporting_commits, reporting_syncs, sleeping_virtually
+from .sqlite.commits import sqlite_methods
+from .sqlite.databases import sqlite_functions
+from .sqlite.locks import reporting_commits, reporting_syncs, sleeping_virtually
 from .threaded import native, pools, switching, threads
 from .threaded.affinity import affinity_functions
 from .threaded.tracing import untraced

@@ -26,7 +26,6 @@ from quorate.support.system import POLLIN, POLLOUT
 from .. import outside
 from ..servers.errors import is_disconnect
 from ..user_errors import STAND_INS, is_own, place
-from .databases import SqliteDatabases
 from .drivers.runs import DriverState
 from .faults import FaultTargets
 from .files import FileWatcher
@@ -62,6 +61,7 @@ from .servers.faults import ServerFaults
 from .servers.sockets import RelayingNetwork, is_relayed, is_remote_server, unresolved
 from .set_order import NumberedFuture
 from .sockets import FIRST_FD, Pollable, SimulatedNetwork, SimulatedSocket
+from .sqlite.databases import SqliteDatabases
 from .threaded import threads
 from .threaded.waking import LoopSleep
 from .unretrieved import StoredExceptions, follows_a_death, group_of, wrap_unheeding

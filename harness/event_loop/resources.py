@@ -95,6 +95,14 @@ class Resource:
         """Hear that the code calls a native function. True if that is one of its own."""
         return False
 
+    def has_used(self, objects: set[int]) -> bool:
+        """True if the followed step may have changed one of some objects, given by their `id`."""
+        return False
+
+    def can_act_unheard(self) -> bool:
+        """True if the followed step's next line can use it without a call, as a `for` on rows."""
+        return False
+
     def watch(self, *, is_on: bool) -> None:
         """Begin or end a step that a crash may interrupt at any of its points."""
 
@@ -108,6 +116,10 @@ class Resource:
 
     def is_held_by(self, host: TaskGroup) -> bool:
         """True if `release` could not take everything back. Then the crash is no real one."""
+        return False
+
+    def is_lock_error(self, error: Exception) -> bool:
+        """True if it has raised an error because of a lock, which a dead host may still hold."""
         return False
 
     def lose_power(self, host: TaskGroup, way: int) -> int:

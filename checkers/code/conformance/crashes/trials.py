@@ -17,7 +17,6 @@ from quorate.harness.event_loop.resources import Moment, Point, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, ScheduleDecision
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.event_loop.sessions import StepBlocked
-from quorate.harness.event_loop.sqlite_locks import is_locked
 from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Reboot
 from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
@@ -262,10 +261,15 @@ class FaultTrial:
                 await self.driver.step(*step, expected=step.before)
             except Exception as error:
                 is_stop = step.label.kind is Kind.CRASH and len(self.case.then) > 1
-                is_imitation = is_stop or _is_held(error) or self._is_cut_off(error)
+                is_imitation = is_stop or self._is_held(error) or self._is_cut_off(error)
                 if raised_by_code(error, self.subjects.adapter) and not is_imitation:
                     raise
                 raise NondeterministicStep(f"{step.label.action}: {error_line(error)}") from None
+
+    def _is_held(self, error: Exception) -> bool:
+        """True for the error of a lock or a port that the system would have taken from the dead."""
+        is_taken = isinstance(error, OSError) and error.errno in (errno.EADDRINUSE, errno.EAGAIN)
+        return is_taken or any(x.is_lock_error(error) for x in self.driver.loop.hosts.resources)
 
     def _is_cut_off(self, error: Exception) -> bool:
         """True for the error of a connection that the adapter has kept although it has crashed."""
@@ -308,7 +312,7 @@ class FaultTrial:
         try:
             await self.driver.shown()
         except Exception as error:  # noqa: BLE001 - whatever the adapter raises
-            if _is_held(error) or self._is_cut_off(error):
+            if self._is_held(error) or self._is_cut_off(error):
                 raise NondeterministicStep(f"project: {error_line(error)}") from None
             self._diverge(f"and then the adapter can show no state: {error_line(error)}")
             return None
@@ -675,9 +679,3 @@ def _value_text(found: FieldDiff, adverb: str) -> str:
         return f"`{found.field}` is {adverb} {next(iter(found.right), 'absent')}"
     verb, elements = ("has", found.right) if found.right else ("lacks", found.left)
     return f"`{found.field}` {adverb} {verb} {elements[-1]}"
-
-
-def _is_held(error: Exception) -> bool:
-    """True for the error of a lock or a port that the system would have taken from the dead."""
-    is_taken = isinstance(error, OSError) and error.errno in (errno.EADDRINUSE, errno.EAGAIN)
-    return is_taken or is_locked(error)

@@ -36,13 +36,12 @@ class Sections:
     def __init__(self, driver: SessionDriver) -> None:
         self._glue = driver.glue
         self._resources = driver.loop.hosts.resources
-        self._databases = driver.loop.scheduler.databases
         self._first = self._snapshot() if driver.loop.threads.service else None
         self._prober = asyncio.current_task()
         self._thread: object = None
         self._stand_in: tuple[FrameType, int] | None = None
         self._operations = 0
-        self._had_open_query = False
+        self._could_act = False
         self._counts: dict[Moment, int] = {}
         self._is_understood = self._first is not None
         self._shared = self._first.objects if self._first else set()
@@ -55,8 +54,7 @@ class Sections:
         """False if the step leaves the shared memory alone, also in the middle of another."""
         if not self._is_understood or self._stores.may_be_shared:
             return True
-        connections = self._databases.private
-        return connections is not None and not connections.used.isdisjoint(self._shared)
+        return any(resource.has_used(self._shared) for resource in self._resources)
 
     def _classes(self) -> tuple[type, ...]:
         return tuple(kind for resource in self._resources for kind in resource.classes())
@@ -112,10 +110,9 @@ class Sections:
 
     def _look(self) -> None:
         self._stores.look()
-        if self._had_open_query:  # The line since the last moment may have fetched a row.
+        if self._could_act:  # The line since the last moment may have used a resource.
             self._operations += 1
-        connections = self._databases.private
-        self._had_open_query = connections is not None and connections.has_open_query()
+        self._could_act = any(resource.can_act_unheard() for resource in self._resources)
 
     def marked(self, moments: Sequence[StepMoment], *, has_ends: bool) -> list[StepMoment]:
         """The moments, of which the first after each operation is no `is_private` one.

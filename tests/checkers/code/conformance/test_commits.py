@@ -11,7 +11,7 @@ from quorate.harness.event_loop.intercepting import intercepting
 from quorate.harness.event_loop.loop import SimulatedLoop
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser, HostDied, TaskGroup, here
-from quorate.harness.event_loop.sqlite_commits import CommitWatcher
+from quorate.harness.event_loop.sqlite.commits import CommitWatcher
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import when_deep

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import gc
 import os
-import re
 import sys
 from collections.abc import Callable
 from contextlib import suppress
@@ -14,19 +13,18 @@ from weakref import WeakKeyDictionary, WeakSet
 
 from quorate.support.omissions import Omission, OmissionKind, Variant
 
-from .resources import Point, PointKind, Resource, RunProfile
-from .scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
-from .sqlite_commits import CommitWatcher, is_in_transaction, takes_write_lock
-from .sqlite_locks import abort, close, sqlite_module
-from .threaded.threads import current_group, local
+from ..resources import Point, PointKind, Resource, RunProfile
+from ..scheduler import HostDied, Scheduler, TaskGroup, here, unscheduled
+from ..threaded.threads import current_group, local
+from .commits import CommitWatcher, is_in_transaction
+from .locks import abort, close, is_locked, sqlite_module
+from .private import PrivateConnections
 
 SQLITE = "sqlite"
 _FACTORY = 4  # the position of that argument of `connect`, after the database
 _SUFFIXES = "", "-journal", "-wal", "-shm"
 _SYNCHRONOUS = "OFF", "NORMAL"  # the levels below FULL
 _OTHER_BINDINGS = "apsw", "pysqlite3", "sqlcipher3", "sqlean"  # Each may bring its own SQLite.
-_SECOND_DATABASE = re.compile(r"\b(?:ATTACH|TEMP|TEMPORARY)\b", re.IGNORECASE)
-"""With one, a write may lock only a part of what its transaction goes on to read."""
 
 
 class SqliteDatabases(Resource):
@@ -80,6 +78,14 @@ class SqliteDatabases(Resource):
             return False
         self.unnoticed += self.private.hides(function)
         return True
+
+    def has_used(self, objects: set[int]) -> bool:
+        """See `Resource`."""
+        return self.private is not None and not self.private.used.isdisjoint(objects)
+
+    def can_act_unheard(self) -> bool:
+        """See `Resource`."""
+        return self.private is not None and self.private.has_open_query()
 
     def watch(self, *, is_on: bool) -> None:
         """See `Resource`."""
@@ -217,91 +223,16 @@ class SqliteDatabases(Resource):
         """True if a transaction is still open that a host has worked in."""
         return host in self.watchers and bool(self.watchers[host].unfinished())
 
+    def is_lock_error(self, error: Exception) -> bool:
+        """See `Resource`."""
+        return is_locked(error)
+
     def doubts(self, *, power_loss: bool) -> list[Omission]:
         """See `Resource`."""
         found = Variant.UNSEEN_WRITE.each(self._unseen)
         if power_loss:
             found += OmissionKind.UNSYNCED_COMMIT.each(self._unsynced)
         return found
-
-
-class PrivateConnections:
-    """The connections that a step has opened, by their `id`, since a reference would keep a lock.
-
-    While one of them holds the write lock, only the end of its transaction shows anything.
-    """
-
-    def __init__(self) -> None:
-        self.used: set[int] = set()
-        """All connections and cursors that have run a statement, private or not."""
-        self._opened: set[int] = set()
-        self._writing: set[int] = set()
-        self._cursors = WeakSet[Any]()
-
-    def open(self, connection: Any, database: object) -> bool:
-        """Hear of a new connection. False if others can read what it has not committed."""
-        self._writing.discard(id(connection))
-        self._opened.discard(id(connection))
-        if is_private := "cache=shared" not in str(database):
-            self._opened.add(id(connection))
-        return is_private
-
-    def begin(self, subject: Any) -> bool:
-        """Hear that a method of a connection or a cursor is called. True if it `is_writing`."""
-        connection = _connection_of(subject)
-        self.used |= {id(subject), id(connection)}
-        if not is_in_transaction(connection):  # A statement that has failed may have ended it.
-            self._writing.discard(id(connection))
-        return self.is_writing(connection)
-
-    def end(self, subject: Any, method: str, arguments: tuple[Any, ...], result: Any) -> bool:
-        """Hear that the method has returned. True if the connection `is_writing`."""
-        connection = _connection_of(subject)
-        sql = arguments[0] if method.startswith("execute") else ""
-        if isinstance(result, sqlite_module().Cursor):
-            self._cursors.add(result)
-        if _SECOND_DATABASE.search(sql):
-            self._opened.discard(id(connection))
-        is_statement = method in ("execute", "executemany")
-        if not is_statement or id(connection) not in self._opened:
-            self._writing.discard(id(connection))  # It may have committed, and begun anew.
-        elif takes_write_lock(sql) and (method == "execute" or result.rowcount > 0):
-            self._writing.add(id(connection))
-        return self.is_writing(connection)
-
-    def is_writing(self, subject: Any) -> bool:
-        """True if a connection, or that of a cursor, is private and holds the write lock."""
-        connection = _connection_of(subject)
-        return id(connection) in self._writing and is_in_transaction(connection)
-
-    def hides(self, method: Any) -> bool:
-        """True if a native method of a row, a cursor or a connection is about to be private."""
-        if isinstance(method.__self__, sqlite_module().Row):
-            return True
-        connection = _connection_of(method.__self__)
-        if id(connection) not in self._opened:
-            return False
-        if method.__self__ is connection and method.__name__ == "close":
-            return not is_in_transaction(connection)
-        return self.is_writing(connection) or method.__name__ in ("cursor", "__enter__")
-
-    def has_open_query(self) -> bool:
-        """True if a cursor has rows left, outside a private transaction with the write lock.
-
-        Others can notice its progress, and that takes no call: a `for` fetches rows, and the last
-        row or the loss of the last reference frees the read lock.
-        """
-        return any(_has_rows_left(x) and not self.is_writing(x) for x in self._cursors)
-
-
-def _connection_of(subject: Any) -> Any:
-    return subject.connection if isinstance(subject, sqlite_module().Cursor) else subject
-
-
-def _has_rows_left(cursor: Any) -> bool:
-    """A cursor lets go of its statement when it fetches the last row."""
-    kinds = map(type, gc.get_referents(cursor))
-    return any((kind.__module__, kind.__name__) == ("sqlite3", "Statement") for kind in kinds)
 
 
 def _unsafe_setting(connection: Any) -> str:

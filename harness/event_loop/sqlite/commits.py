@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from functools import wraps
 from typing import Any
 
-from .scheduler import here
-from .sqlite_locks import sqlite_module
+from ..scheduler import here
+from .locks import sqlite_module
 
 _FLAGS = re.IGNORECASE | re.DOTALL
 _COMMENTS = r"(?:[\s;]|--[^\n]*+|/\*.*?\*/)*+"

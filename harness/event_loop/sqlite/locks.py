@@ -14,8 +14,8 @@ from contextlib import ExitStack, suppress
 from functools import cache
 from typing import Any
 
-from .scheduler import TaskGroup, here, unscheduled
-from .threaded import threads
+from ..scheduler import TaskGroup, here, unscheduled
+from ..threaded import threads
 
 _Sleep = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_int)
 _CommitHook = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)
