@@ -140,6 +140,7 @@ class StepOverlap:
     6. Unless `second_key` is 0, a second key has come the same way. The lane with that number,
        counted from 1, is that key's, if there is one.
     7. With `threaded`, threads were switched, although the adapter does not ask for that.
+    8. `queries` are requests that change nothing. They follow the lanes or the recovery.
     """
 
     start: int
@@ -153,6 +154,7 @@ class StepOverlap:
     resource: str = ""
     second_key: int = 0
     threaded: bool = False
+    queries: tuple[Label, ...] = ()
 
 
 @dataclass(frozen=True)

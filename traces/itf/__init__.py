@@ -3,8 +3,9 @@
 If the spec ran under CPython, `#meta` has `selfDescribing` instead of `varTypes`, and each value
 names its own kind, as in `{"node": "rm1", "sort": "rms"}`. If steps overlapped in the code, or a
 fault struck inside one, `overlap` has the steps, the `moment` of the first at which that happened,
-the `resource` whose points it counts if that is no `await`, and their schedule. If the code ran
-with several keys, the states are those of the key that failed, and `keys` has the steps of all.
+the `resource` whose points it counts if that is no `await`, their schedule, and the `queries` that
+were asked afterwards. If the code ran with several keys, the states are those of the key that
+failed, and `keys` has the steps of all.
 `needsResult` marks a trace whose last step has returned a wrong result.
 
 The trace of a TLA+ module has plain ITF values, with objects for records and arrays for functions

@@ -127,6 +127,8 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         raise fail(f"{where}, fault", '"crash", "cancel", "lost-answer" or ""', fault)
     if type(then) is not list or (fault == "crash" and not then):
         raise fail(f"{where}, then", "a list of steps", then)
+    if type(queries := item.get("queries", [])) is not list:
+        raise fail(f"{where}, queries", "a list of steps", queries)
     if type(messages) is not list or not all(type(message) is str for message in messages):
         raise fail(f"{where}, messages", "a list of variables", messages)
     second_key = _index(item.get("second_key", 0), f"{where}, second_key", "the number of a lane")
@@ -144,6 +146,7 @@ def _overlap(found: Json, where: str, label: Callable[[Json, str], Label]) -> St
         resource=resource,
         second_key=second_key,
         threaded=item.get("threaded") is True,
+        queries=tuple(label(step, f"{where}, queries") for step in queries),
     )
 
 

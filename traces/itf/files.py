@@ -103,8 +103,9 @@ def _encode_meta(meta: TraceMeta, ir: SpecIR, codec: ValueCodec) -> dict[str, Js
         lanes = [[_encode_label(label, ir, codec) for label in lane] for lane in overlap.lanes]
         then = [_encode_label(label, ir, codec) for label in overlap.then]
         item["overlap"] = {**vars(overlap), "lanes": lanes, "then": then}
+        item["overlap"]["queries"] = [_encode_label(label, ir, codec) for label in overlap.queries]
         item["overlap"]["messages"] = list(overlap.messages)
-        for key in "second_key", "threaded":
+        for key in "second_key", "threaded", "queries":
             if not item["overlap"][key]:
                 del item["overlap"][key]
     if (keys := meta.keys) is not None:

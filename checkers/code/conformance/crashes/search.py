@@ -164,9 +164,13 @@ class CrashTester(CaseRunner):
 
     def _strike_all(self, states: SampledStates, amount: Amount) -> None:
         """Take the plan. A crash that comes during an overlap, or beside a key, is on top of it."""
-        known = amount.progress.done
         planner = CasePlanner(
-            states, self.seed, self._trusted, concurrent=self.concurrent, known=known
+            states,
+            self.seed,
+            self._trusted,
+            concurrent=self.concurrent,
+            known=amount.progress.done,
+            answering=self._subjects.answering,
         )
         take = partial(self._strike, amount)
         units = amount.units

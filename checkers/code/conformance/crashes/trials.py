@@ -27,8 +27,8 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.traces.differences import FieldDiff, state_differences
-from quorate.traces.formatting import step_text
-from quorate.traces.partial_states import Named
+from quorate.traces.formatting import show, step_text
+from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Outcome
 
 from ...judge import Judgement
@@ -441,8 +441,8 @@ class CrashBesideKey(FaultTrial):
 class CrashInStep(FaultTrial):
     """After the recovery, the step has happened wholly or not at all.
 
-    That must also be true of what the adapter hides. So the step is taken again, as by a client
-    that has had no answer, and the node crashes once more.
+    That must also be true of what the adapter hides. So the queries are asked, the step is taken
+    again, as by a client that has had no answer, and the node crashes once more.
     """
 
     async def _go_on(self, judgement: Judgement) -> None:
@@ -451,15 +451,29 @@ class CrashInStep(FaultTrial):
         is_undone = len(judgement.order) == len(self._then)
         if is_undone and self.victim.has_unheard_reply and self._lasting:
             self.doubts.append(Variant.UNHEARD_REPLY.of(label.action))
-        if self._is_after or not judgement.is_exact:
+        if not judgement.is_exact:
             return
         self._order = judgement.order
+        if not await self._answers_queries() or self._is_after:
+            return
         if not is_undone and self._is_between_commits:
             await self._walk_on()
         elif self._ends(*self._order, label) and self._may_retry():
             self._text += ", the step is taken again"
             if await self._agrees_on(label) and is_undone:
                 await self._survive_a_crash()
+
+    async def _answers_queries(self) -> bool:
+        """False if a query has ended the run. One with a right result is left out of its story."""
+        before = self._history, self._order, self._text
+        for label in self.case.queries:
+            self._history = self._history.then()
+            self._text += f", then {step_text(label)} is asked"
+            await self._agrees_on(label, is_query=True)
+            if self.driver.loop.scheduler.ending is not None:
+                return False
+            self._history, self._order, self._text = before
+        return True
 
     def _may_retry(self) -> bool:
         """False if the step may have happened unseen, and is trusted not to come again then."""
@@ -488,12 +502,12 @@ class CrashInStep(FaultTrial):
             if not judgement or judgement.order != self._order:
                 break
 
-    async def _agrees_on(self, label: Label) -> Judgement | None:
+    async def _agrees_on(self, label: Label, *, is_query: bool = False) -> Judgement | None:
         """Take one more step. Return the judgement, if the code has taken it as the spec does."""
         self._order = *self._order, label
         step = self._lane(*self._order)[-1]
         try:
-            await self.driver.step(*step)
+            result = await self.driver.step(*step)
         except StepBlocked as blocked:
             self._diverge(f"and it is blocked: {blocked}")
         except Exception as error:  # The adapter may not expect the step after half of one.
@@ -503,8 +517,9 @@ class CrashInStep(FaultTrial):
                 raise
             await self.driver.look(step)
         else:
-            self._history.add_answered(label)
-            return await self._observe("and the state is not the spec's")
+            self._history.add_answered(label, result if is_query else IGNORE)
+            complaint = f"returns {show(result)}" if is_query else "the state is not the spec's"
+            return await self._observe(f"and {complaint}")
         return None
 
 

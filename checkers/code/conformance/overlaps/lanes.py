@@ -375,12 +375,20 @@ class LaneRun:
         _, state = self._nearest(shown, ())
         network = {name: x for name, x in self._paths.named(state).items() if name in case.messages}
         # Past a bound, the code has messages that a further step would not be told of.
-        if case.then and not state_differences(network, shown):
-            for step in self._paths.lane(state, case.then):
-                await self._take(step.label, partial(driver.step, *step))
+        if not state_differences(network, shown):
+            await self._go_on(state)
+
+    async def _go_on(self, state: State) -> None:
+        """Ask the queries, and take the steps that follow. Right answers stay out of the story."""
+        before = self.history
+        for labels in filter(None, (self.case.queries, self.case.then)):
+            self.history = before.then()
+            for step in self._paths.lane(state, labels):
+                await self._take(step.label, partial(self.driver.step, *step))
             judgement, shown = await self._observe()
             if not judgement:
-                self._diverge(shown, case.then)
+                self._diverge(shown, labels)
+                return
 
     async def _observe(self) -> tuple[Judgement, Named]:
         judgement, self.history = await observed(self.driver, self._judge, self.history, exact=True)

@@ -91,9 +91,13 @@ class OverlapTester(CaseRunner):
     ) -> tuple[OverlapCoverage, DivergenceGroup | None]:
         """Begin each kind of step in each gap of each kind, and then an amount of further cases."""
         states = sampled(spec, self.seed)
-        known = amount.progress.done
         planner = CasePlanner(
-            states, self.seed, self._trusted, concurrent=self.concurrent, known=known
+            states,
+            self.seed,
+            self._trusted,
+            concurrent=self.concurrent,
+            known=amount.progress.done,
+            answering=self._subjects.answering,
         )
         search = _OverlapSearch(amount)
         has_gaps = self._take_plan(search, planner)

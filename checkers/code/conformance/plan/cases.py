@@ -7,7 +7,7 @@ each does to the other. They get their states in turn, first those in which the 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Container, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from itertools import chain, islice, product, zip_longest
@@ -39,6 +39,7 @@ _TRIED = 12  # states among which the first of a case is chosen
 _WIDTH = 40  # steps out of one state that are paired
 _DEPENDENT = 200  # states in which steps are paired for a crash or a takeover
 _FORCED = 2  # crashes in each kind of step after which the spec has none
+_QUERIES = 3  # that are asked at the end of a case
 _SHAPES = (1, 2), (1, 2), (1, 3), (2, 2), (1, 1, 1)
 _STARTS = Kind.RESTART, Kind.CRASH
 
@@ -65,6 +66,7 @@ class CasePlanner:
 
     A `concurrent` node takes several steps at once. If that is None, it may: the cases that need it
     are tentative. So are those whose steps are only guessed to be of one node.
+    Only the `answering` actions serve as queries.
     """
 
     def __init__(
@@ -75,12 +77,14 @@ class CasePlanner:
         *,
         concurrent: bool | None = False,
         known: Container[Hashable] = (),
+        answering: Collection[str] = (),
     ) -> None:
         self._trusted = trusted
         self._states = states
         self._chance = Random(seed)
         self._concurrent = concurrent
         self._known = known
+        self._answering = answering
         self._guess = cache(partial(guess_behind, roles=states.instance.roles))
         self._way = cache(states.way)
         self._dependent_choices: list[tuple[Hashable, _Choice]] | None = None
@@ -149,6 +153,30 @@ class CasePlanner:
         """The states after a step; None unless each of the states allows it."""
         steps = [self._states.step(state, label) for state in states]
         return None if None in steps else [step.target for step in steps if step]
+
+    def _queried(self, case: OverlapCase, start: int, ends: Sequence[int]) -> OverlapCase:
+        """The case with queries about the arguments of its steps. They show what `project` hides.
+
+        A query changes nothing in any of the `ends` in which the steps can leave the spec.
+        """
+        later: Sequence[int] | None = ends
+        for label in case.recovery:
+            later = later and self._after(later, label)
+        if not (later and self._answering):
+            return case
+        steps = self._working(start)
+        reading = {*self._answering} - {step.label.action for step in steps if step.changes}
+        arguments = [value for label in case.steps for _, value in label.parameters]
+
+        def is_query(label: Label) -> bool:
+            return label.action in reading and self._after(later, label) == later
+
+        def distance(label: Label) -> tuple[int, int]:
+            others = sum(value not in arguments for _, value in label.parameters)
+            return others, others - len(label.parameters)
+
+        nearest = sorted((step.label for step in steps), key=distance)
+        return replace(case, queries=tuple(islice(filter(is_query, nearest), _QUERIES)))
 
     # -- overlaps ----------------------------------------------------------------------------------
 
@@ -312,7 +340,8 @@ class CasePlanner:
             ways = [(step.label,) for step in steps if self._after(ends, step.label)] or ways
         then = self._chance.choice(ways) if ways else ()
         followed = choice._replace(then=self._reads(choice)[:1] or then)
-        return self._case(followed if self._is_admitted(followed) else choice)
+        case = self._case(followed if self._is_admitted(followed) else choice)
+        return self._queried(case, choice.state, ends)
 
     def _reads(self, choice: _Choice) -> tuple[Label, ...]:
         """The requests that change nothing. Only asking again shows what they leave in a cache."""
@@ -356,8 +385,12 @@ class CasePlanner:
 
         The step may also be that restart. It begins in a state in which it has something to lose.
         """
-        made = partial(self._case, fault=CRASH)
-        return self._rounds(self._mixed(self._crashes()), made, _has_history)
+        return self._rounds(self._mixed(self._crashes()), self._crashed, _has_history)
+
+    def _crashed(self, choice: _Choice) -> OverlapCase:
+        case = self._case(choice, CRASH)
+        done = None if case.is_of_restart else self._after([choice.state], case.steps[0])
+        return self._queried(case, choice.state, [choice.state, *done]) if done else case
 
     def forced_crashes(self) -> list[OverlapCase]:
         """A few cases for each kind of step that a crash can precede, but never follow."""

@@ -57,7 +57,7 @@ class OverlapCase:
     3. With `strict`, the code must refuse a step that the spec forbids, and may not just ignore it;
        processes must end as the spec's do.
     4. A case `is_blind` if an order of its steps leaves the spec's types, and so explains anything.
-    5. `moment`, `fault`, `then`, `messages` and `second_key` are those of `StepOverlap`.
+    5. `moment`, `fault`, `then`, `queries`, `messages` and `second_key` are those of `StepOverlap`.
     6. `kinds` are that of the first step, and those of the other steps or of the fault.
     7. A restart `is_shown` if at that moment the adapter shows the node as up.
     8. It `is_interrupted` unless its run has shown that the steps merely follow each other.
@@ -71,6 +71,7 @@ class OverlapCase:
     moment: Moment = field(default_factory=Moment)
     fault: str = ""
     then: tuple[Label, ...] = ()
+    queries: tuple[Label, ...] = ()
     messages: tuple[str, ...] = ()
     second_key: int = 0
     kinds: tuple[Hashable, ...] = ()
@@ -93,11 +94,18 @@ class OverlapCase:
         assert saved is not None
         states = trace.states[: saved.start + 1]
         labels = trace.labels[: saved.start]
-        case = cls(
-            states, labels, saved.lanes, saved.strict, then=saved.then, messages=saved.messages
+        return cls(
+            states,
+            labels,
+            saved.lanes,
+            saved.strict,
+            moment=Moment(saved.resource, saved.moment),
+            fault=saved.fault,
+            then=saved.then,
+            queries=saved.queries,
+            messages=saved.messages,
+            second_key=saved.second_key,
         )
-        moment = Moment(saved.resource, saved.moment)
-        return replace(case, moment=moment, fault=saved.fault, second_key=saved.second_key)
 
     def saved(self, schedule: Mapping[str, Any]) -> StepOverlap:
         """The form in which a trace has it."""
@@ -109,6 +117,7 @@ class OverlapCase:
             moment=self.moment.number,
             fault=self.fault,
             then=self.then,
+            queries=self.queries,
             messages=self.messages,
             resource=self.moment.resource,
             second_key=self.second_key,
@@ -117,6 +126,11 @@ class OverlapCase:
     def at(self, sent: OverlapCase) -> OverlapCase:
         """A worker's case with the states that it was sent. Under CPython, copies have no steps."""
         return replace(self, states=sent.states)
+
+    @property
+    def sequel(self) -> tuple[Label, ...]:
+        """The steps after the lanes. A further step could repair what the queries would show."""
+        return (*self.then, *self.queries) if self.recovery else (*self.queries, *self.then)
 
     @property
     def steps(self) -> tuple[Label, ...]:
@@ -269,8 +283,8 @@ class LabelFollower:
         """A case at the end of another way; None if its steps are not as possible there."""
 
         def possible(case: OverlapCase) -> list[int]:
-            ways = orders(case.lanes)
-            return [len(self.taken(case.states[-1], (*way, *case.then))) for way in (*ways, ())]
+            ways = ((*way, *case.sequel) for way in (*orders(case.lanes), ()))
+            return [len(self.taken(case.states[-1], way)) for way in ways]
 
         taken = self.taken(case.states[0], labels)
         states = case.states[0], *(state for _, state in taken)
@@ -281,7 +295,7 @@ class LabelFollower:
         """The spec's runs through the steps of a case, and their beginnings, the shortest first."""
         runs = {}
         for order in orders(case.lanes):
-            run = self.run_of(case, (*order, *case.then))
+            run = self.run_of(case, (*order, *case.sequel))
             for length in range(len(case.labels), len(run.labels) + 1):
                 runs[run.labels[:length]] = run.until(length)
         return sorted(runs.values(), key=lambda run: len(run.labels))

@@ -131,6 +131,12 @@ class TrialSubjects:
         trusted = TrustedSteps(instance, adapter, paths)
         return cls(adapter, instance, Judge(observable(instance)), paths, trusted, **more)
 
+    @property
+    def answering(self) -> set[str]:
+        """The requests that have a result."""
+        actions = self.instance.ir.actions
+        return {x.name for x in actions if x.kind is Kind.REQUEST and self.judge.returns(x.name)}
+
     def sways(self, case: OverlapCase, step: Label, other: Label) -> bool:
         """True if, in the state of a case, one step changes the result of another."""
         return self.judge.sways(self.paths.history(case), step, other)

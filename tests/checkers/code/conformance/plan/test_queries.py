@@ -1,0 +1,139 @@
+"""Queries at the end of a case show damage that `project` leaves out."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.cli.specs import write
+
+__all__ = ["intercepted_once", "own_imports", "quorate"]
+
+SPEC = """
+from quorate.language import *
+
+class Album(Spec):
+    photos: Nodes = parameter(2)
+    listed: set[Node] = set()
+
+    @request
+    def add(self, photo: Node) -> None:
+        self.listed.add(photo)
+
+    @request
+    def drop(self, photo: Node) -> None:
+        self.listed.discard(photo)
+
+    @request
+    def view(self, photo: Node) -> str:
+        return "picture" if photo in self.listed else "missing"
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+    @invariant
+    def few(self) -> bool:
+        return len(self.listed) <= len(self.photos)
+"""
+ADAPTER = """
+from gallery import Gallery
+from quorate.harness.system import System, host
+
+class Adapter(System):
+    concurrent = True
+
+    def setup(self):
+        self.index, self.files = set(), set()
+
+    @host(crash="reboot")
+    def gallery(self):
+        return Gallery(self.index, self.files)
+
+    async def add(self, photo):
+        await self.gallery.add(photo)
+
+    async def drop(self, photo):
+        await self.gallery.drop(photo)
+
+    def view(self, photo):
+        return self.gallery.view(photo)
+
+    def project(self):
+        return dict(listed=set(self.index))
+"""
+RIGHT = """
+import asyncio
+
+async def stored(change, photo):
+    await asyncio.sleep(0.001)
+    change(photo)
+
+class Gallery:
+    def __init__(self, index, files):
+        self.index, self.files = index, files
+        self.lock = asyncio.Lock()
+
+    async def add(self, photo):
+        async with self.lock:
+            await stored(self.files.add, photo)
+            await stored(self.index.add, photo)
+
+    async def drop(self, photo):
+        async with self.lock:
+            await stored(self.index.discard, photo)
+            await stored(self.files.discard, photo)
+
+    def view(self, photo):
+        if photo not in self.index:
+            return "missing"
+        return "picture" if photo in self.files else "broken"
+"""
+INDEX_FIRST = RIGHT.replace(
+    "files.add, photo)\n            await stored(self.index.add",
+    "index.add, photo)\n            await stored(self.files.add",
+)
+LATE_REMOVAL = RIGHT.replace(
+    "    await stored(self.files.discard", "await stored(self.files.discard"
+)
+CODE = "album.py", "--against", "adapter.py:Adapter", "--workers", 1
+
+
+@pytest.fixture
+def conform(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "")
+
+    def run(code, stages):
+        for name, text in {"album.py": SPEC, "adapter.py": ADAPTER, "gallery.py": code}.items():
+            write(Path(), name, text)
+        return quorate("conform", *CODE, "--stages", f"transitions,{stages}", "--json", "-")
+
+    return run
+
+
+@pytest.mark.slow
+def test_right_code_answers_all_queries(conform):
+    assert conform(RIGHT, "crashes,overlaps").status == 0
+
+
+@pytest.mark.parametrize(
+    ("code", "stage"),
+    [(INDEX_FIRST, "crashes"), pytest.param(LATE_REMOVAL, "overlaps", marks=pytest.mark.slow)],
+    ids=["crash", "race"],
+)
+def test_a_query_shows_a_listed_photo_without_its_file(conform, quorate, code, stage):
+    ran = conform(code, stage)
+    assert (ran.status, ran.json["stage"]) == (1, stage)
+    (trace,) = Path().rglob("*.itf.json")
+    assert '"queries"' in trace.read_text()
+    replay = "replay", trace, "--against", "adapter.py:Adapter", "--fixed"
+    assert quorate(*replay).status == 1
+    write(Path(), "gallery.py", RIGHT)
+    assert quorate(*replay).status == 0
+
+
+@pytest.mark.slow
+def test_a_result_that_is_always_wrong_is_blamed_on_no_crash(conform):
+    ran = conform(RIGHT.replace('"picture" if', '"image" if'), "crashes")
+    assert (ran.status, ran.json["stage"]) == (1, "transitions")
