@@ -57,6 +57,14 @@ class Part:
     """True if each case of the plan runs, and the amount comes on top."""
 
     @property
+    def title(self) -> str:
+        """Its name in a line of progress."""
+        title = self.work.stage.value
+        if self.work in (Work.THREADS, Work.LOST_ANSWERS):
+            title += f" with {self.work.value}"
+        return f"{title} in larger instances" if self.is_in_larger else title
+
+    @property
     def share(self) -> int:
         """Its usual share of a campaign's time, relative to other parts."""
         return 1 if self.is_in_larger else _SHARES.get(self.work, 1)

@@ -158,8 +158,8 @@ class Tasks:
         """Report the stage, and how much of its work is done."""
         if self._check_overrun:
             self._check_overrun()
-        if self.all and (stage := self.all[-1].part.work.stage) in self._work.options.stages:
-            self._say(progress_line(stage.value, detail, self._work.deadline))
+        if self.all and (part := self.all[-1].part).work.stage in self._work.options.stages:
+            self._say(progress_line(part.title, detail, self._work.deadline))
 
 
 def _fraction(task: Task) -> float:

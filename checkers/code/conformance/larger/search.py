@@ -34,6 +34,7 @@ from quorate.support.limits import (
 from quorate.support.omissions import INTERRUPTION, Omission, OmissionKind, Variant
 from quorate.support.omissions.lists import has_interrupt
 from quorate.support.plurals import counted
+from quorate.support.system import shared_memory
 from quorate.traces.formatting import step_text
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, setting_text
@@ -252,6 +253,7 @@ class _Search:
         self._count = len(self.sizes.chosen())
         self._left = list(range(self._count))
         self._ahead: dict[int, _SizeResult] = {}  # sizes that workers have done out of order
+        self._done = shared_memory(self._count)  # a flag for each size
 
     def result(self) -> LargerRuns:
         """Search, and sum up."""
@@ -301,7 +303,7 @@ class _Search:
                 yield AgreedRuns(instance, own, result.paths)
 
     def _tell(self, steps: int) -> None:
-        sizes = f"{self._count - len(self._left)} of {counted(self._count, 'size')}"
+        sizes = f"{sum(self._done[: self._count])} of {counted(self._count, 'size')}"
         self.progress(f"{sizes}, {counted(self.counts.steps + steps, 'step')}")
 
     def _searched(self) -> LargerFinding | None:
@@ -409,6 +411,7 @@ class _Search:
             found[at] = self._tried(sizes[at], plans, counting)
             if found[at].failure or found[at].stopped:
                 break
+            self._done[at] = True
         return found
 
     def _plans_of(self, at: int, sizes: Sequence[Size]) -> Sequence[RunPlan]:
