@@ -48,6 +48,8 @@ _FAILING = (
     "in the adapter"
 )
 _FEW = 8  # runs of code that never waits
+_QUICK_RUNS = 1000  # of the plan, in a quick campaign
+_COMPARED = 500  # runs that are all taken for the plainest failure; more end at the first
 _LAST_RUNS = 0.5  # seconds for runs that begin at the time limit
 _NO_END = 1e9  # seconds
 
@@ -275,8 +277,9 @@ class OverlapTester(CaseRunner):
         """Take cases without delays, and note how they end. See `Taker`."""
         if search.failed:
             return None
-        is_hasty = self.plan.fail_fast or self.plan.has_round_trips
-        results = self.in_workers(self._judged, cases, _is_race if is_hasty else lambda _: False)
+        wanted = cases[:_QUICK_RUNS] if self.plan.is_quick else cases
+        is_hasty = self.plan.fail_fast or self.plan.has_round_trips or len(wanted) > _COMPARED
+        results = self.in_workers(self._judged, wanted, _is_race if is_hasty else lambda _: False)
         search.leave_out(cases, (judged for judged, _ in results))
         for case, (judged, has_failed) in zip(cases, results, strict=False):
             if judged:
