@@ -8,6 +8,7 @@ from unittest.mock import Mock
 import pytest
 
 from quorate.checkers.code.conformance import campaign_plan
+from quorate.checkers.code.conformance.campaign_plan import Work
 from quorate.checkers.code.conformance.larger.drawing import RunDrawer
 from quorate.checkers.code.conformance.tasks import Tasks
 from quorate.checkers.code.conformance.transitions import search
@@ -154,7 +155,7 @@ def test_a_soak_goes_on_until_its_time_has_ended(conform, manual_clock, monkeypa
 
     def timed(tasks, task, run):
         take(tasks, task, run)
-        manual_clock.advance(100 * task.is_extra)
+        manual_clock.advance(100 * (task.is_extra and task.part.work is not Work.THREADS))
 
     monkeypatch.setattr(Tasks, "_take", timed)
     ran = conform("--soak", "--time-limit", 650, "--json", "-")
