@@ -372,16 +372,19 @@ class LaneRun:
                 text = f"{fields_of(found)} changed after {steps} had ended{pending}"
                 data = ClosestOrder(case.steps, found)
                 driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
-        _, state = self._nearest(shown, ())
+        nearest, state = self._nearest(shown, ())
         network = {name: x for name, x in self._paths.named(state).items() if name in case.messages}
         # Past a bound, the code has messages that a further step would not be told of.
         if not state_differences(network, shown):
-            await self._go_on(state)
+            # If a step has given way, the state may be one that allows no query.
+            is_foreseen = not nearest.differences and len(nearest.order) == len(case.steps)
+            await self._go_on(state, case.queries if is_foreseen else ())
 
-    async def _go_on(self, state: State) -> None:
+    async def _go_on(self, state: State, queries: Sequence[Label]) -> None:
         """Ask the queries, and take the steps that follow. Right answers stay out of the story."""
         before = self.history
-        for labels in filter(None, (self.case.queries, self.case.then)):
+        allowed = [query for query in queries if self._paths.taken(state, [query])]
+        for labels in filter(None, (allowed, self.case.then)):
             self.history = before.then()
             for step in self._paths.lane(state, labels):
                 await self._take(step.label, partial(self.driver.step, *step))

@@ -33,7 +33,7 @@ def keyed_cases(case: OverlapCase, adapter: AnyAdapter, paths: LabelFollower) ->
     if case.fault == CRASH and len(case.steps) == 1:
         return [replace(case, second_key=2)]
     if not case.fault and len(case.steps) == 2:
-        return [replace(case, second_key=lane, then=()) for lane in (1, 2)]
+        return [replace(case, second_key=lane, then=(), queries=()) for lane in (1, 2)]
     return []
 
 

@@ -137,3 +137,84 @@ def test_a_query_shows_a_listed_photo_without_its_file(conform, quorate, code, s
 def test_a_result_that_is_always_wrong_is_blamed_on_no_crash(conform):
     ran = conform(RIGHT.replace('"picture" if', '"image" if'), "crashes")
     assert (ran.status, ran.json["stage"]) == (1, "transitions")
+
+
+STACK = {
+    "album.py": """
+from quorate.language import *
+
+class Stack(Spec):
+    count: int = 0
+
+    @request
+    def put(self) -> None:
+        self.count = min(self.count + 1, 2)
+
+    @request
+    def take(self) -> None:
+        require(self.count > 0)
+        self.count -= 1
+
+    @request
+    def peek(self) -> str:
+        require(self.count > 0)
+        return "item"
+
+    @invariant
+    def few(self) -> bool:
+        return self.count <= 2
+""",
+    "stacks.py": """
+import asyncio, collections
+
+class Stacks:
+    def __init__(self):
+        self.items = collections.defaultdict(list)
+
+    async def put(self, key):
+        await asyncio.sleep(0.001)
+        self.items[key] = [*self.items[key], "item"][:2]
+
+    async def take(self, key):
+        await asyncio.sleep(0.001)
+        return self.items[key] and self.items[key].pop()
+
+    def peek(self, key):
+        return self.items[key][0]
+""",
+    "adapter.py": """
+from stacks import Stacks
+from quorate.harness import StepRefused
+from quorate.harness.system import System, current_key, host
+
+class Adapter(System):
+    concurrent = True
+    shared_steps = ()
+    trusted = ("peek",)
+
+    @host
+    def stacks(self):
+        return Stacks()
+
+    async def put(self):
+        await self.stacks.put(current_key())
+
+    async def take(self):
+        if not await self.stacks.take(current_key()):
+            raise StepRefused
+
+    def peek(self):
+        return self.stacks.peek(current_key())
+
+    def project(self):
+        return dict(count=len(self.stacks.items[current_key()]))
+""",
+}
+
+
+@pytest.mark.slow
+def test_a_query_is_not_asked_if_another_key_has_taken_the_step_that_allows_it(conform, quorate):
+    for name, text in STACK.items():
+        write(Path(), name, text)
+    ran = quorate("conform", *CODE, "--stages", "transitions,overlaps", "--json", "-")
+    assert (ran.status, ran.json["overlaps"]["schedules"] > 0) == (0, True)
