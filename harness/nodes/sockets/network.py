@@ -99,10 +99,10 @@ class _HostEndpoint(SocketEndpoint):
     """The node at the other end of its connection, unless that is its own."""
     _stream: Hashable = None
 
-    def bind(self, address: Any) -> None:
+    def _take(self, address: Any) -> None:
         cluster = self.network.cluster
         self.network.ports = cluster.last_port
-        super().bind(address)
+        super()._take(address)
         cluster.last_port = self.network.ports
         if isinstance(self.local, tuple):
             cluster.owners.setdefault(self.local[1], self.network.name)
