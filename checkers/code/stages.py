@@ -12,13 +12,13 @@ from quorate.support.limits import Deadline
 from quorate.support.plurals import counted
 from quorate.support.suggestions import brief, unknown
 
-STEPS = 40_000
+STEPS = 20_000
 """The default number of steps for the transitions, if the code keeps its state in memory."""
-CRASHES = 400
+CRASHES = 200
 """The default number of crashes beyond those of the plan."""
-SCHEDULES = 600
+SCHEDULES = 300
 """The default number of runs with overlapping steps, beyond those of the plan."""
-GUARD_STEPS = 15_000
+GUARD_STEPS = 8_000
 """The default number of steps in which guards are tested."""
 SOAK_SEEDS = 3
 """The further seeds of a soak that has no time limit."""

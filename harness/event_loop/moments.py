@@ -262,6 +262,11 @@ class StepMoments:
         loop.call_soon(int)
         wait(loop.scheduler, lambda: thread not in stopped or loop.threads.is_main_waiting, None)
 
+    @property
+    def stopped(self) -> Collection[ScheduledThread]:
+        """The threads that stand at a point, while a moment is told of."""
+        return self._stopped
+
     def preempt(self) -> None:
         """Keep the threads that have stopped at this moment there, until nothing else can run.
 

@@ -95,9 +95,9 @@ class Resource:
         """Hear that the code calls a native function. True if that is one of its own."""
         return False
 
-    def has_used(self, objects: set[int]) -> bool:
-        """True if the followed step may have changed one of some objects, given by their `id`."""
-        return False
+    def used(self) -> set[int]:
+        """The `id` of those of its objects that the followed step may have changed."""
+        return set()
 
     def can_act_unheard(self) -> bool:
         """True if the followed step's next line can use it without a call, as a `for` on rows."""

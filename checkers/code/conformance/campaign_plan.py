@@ -15,7 +15,7 @@ from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, STEPS, CampaignCounts, Cam
 
 _IN_LARGER = 3
 """For so many crashes and schedules of an amount, one more runs in larger instances."""
-_QUICK = 4
+_QUICK = 2
 """A quick campaign takes one in so many of them."""
 _FULL_SIZE = 60
 """Code with fewer statements gets a share of the amounts, but at least a quarter."""

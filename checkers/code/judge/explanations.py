@@ -118,7 +118,8 @@ class OrderSearch:
         elif call.is_interrupted:
             yield from self._of_interrupted(before, call)
         else:
-            yield from self._as_answered(self._with_uncertainty(before, call), call)
+            for view in self._as_read(self._with_uncertainty(before, call), call):
+                yield from self._as_answered(view, call)
         is_silent = not call.is_acknowledged and (call.result is None or call.result is IGNORE)
         if call.may_be_dropped and is_silent:
             yield replace(self._lossy(before, call), is_whole=False)
@@ -161,6 +162,14 @@ class OrderSearch:
                 has_result and result_differences(result, call.result)
             ):
                 yield before.after(label, target)
+
+    def _as_read(self, before: Explanation, call: CallSpan) -> Iterator[Explanation]:
+        """The states from which a result may come. A caller's variables may be on either side."""
+        yield before
+        if call.result is not IGNORE and self._spec.semantics.returns(call.label.action):
+            for side in before.sides:
+                lagging = self._spec.changes(before.state, side) & before.unsure & before.free
+                yield from (mixed for _, mixed in self._mixed(before, side, lagging))
 
     def _with_uncertainty(self, before: Explanation, call: CallSpan) -> Explanation:
         """Compare nothing any more if a step depends on a variable that a fault has left unsure."""

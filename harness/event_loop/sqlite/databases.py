@@ -79,9 +79,9 @@ class SqliteDatabases(Resource):
         self.unnoticed += self.private.hides(function)
         return True
 
-    def has_used(self, objects: set[int]) -> bool:
+    def used(self) -> set[int]:
         """See `Resource`."""
-        return self.private is not None and not self.private.used.isdisjoint(objects)
+        return self._private.used if self._private else set()
 
     def can_act_unheard(self) -> bool:
         """See `Resource`."""

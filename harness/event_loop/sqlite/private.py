@@ -22,7 +22,7 @@ class PrivateConnections:
 
     def __init__(self) -> None:
         self.used: set[int] = set()
-        """All connections and cursors that have run a statement, private or not."""
+        """All connections and cursors whose methods were called, private or not."""
         self._opened: set[int] = set()
         self._writing: set[int] = set()
         self._cursors = WeakSet[Any]()
@@ -68,6 +68,7 @@ class PrivateConnections:
         if isinstance(method.__self__, sqlite_module().Row):
             return True
         connection = _connection_of(method.__self__)
+        self.used |= {id(method.__self__), id(connection)}
         if id(connection) not in self._opened:
             return False
         if method.__self__ is connection and method.__name__ == "close":

@@ -31,6 +31,7 @@ from ..scheduler import here
 from .threads import SimulatedLock, ThreadScheduler, local
 from .tracing import LAYS_POINTS
 
+PLAIN_LOCKS = SimulatedLock, vars(threading)["_PyRLock"]
 _HEEDING = {"result", "exception", "cancel", "_get_snapshot"} & vars(Future).keys()
 """The ways to ask for the outcome of a job. From Python 3.15, asyncio takes a snapshot."""
 _STORING_EXCEPTIONS = "/asyncio/futures.py", "/concurrent/futures/thread.py"
@@ -204,6 +205,12 @@ def _with_points(real: Any, owner: type) -> Any:
         return result
 
     return operation
+
+
+def synchronizing_class(frame: FrameType) -> type | None:
+    """The class whose method a frame stands in for, if it is one of the `operations`."""
+    is_operation = frame.f_code.co_qualname == "_with_points.<locals>.operation"
+    return frame.f_locals["owner"] if is_operation else None
 
 
 def is_servers_library(frame: FrameType, threads: ThreadScheduler) -> bool:

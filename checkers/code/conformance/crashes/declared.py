@@ -170,7 +170,7 @@ class HostProber:
         self._step = step
         self._lone = LoneStep(driver, step, self._at_await)
         self._changes = StateChanges(driver)
-        self._sections = Sections(driver)
+        self._sections = Sections(driver, self._lone.moments)
         self._awaits: list[_Await] = []
         self._points: list[tuple[StepMoment, str]] = []
         self._stretches: list[_Stretch] = []
@@ -205,7 +205,7 @@ class HostProber:
             is_theirs = not hosts.isdisjoint(self._hosts.crashed[earlier:])
             hosts = frozenset(self._hosts.crashed[earlier:])
         awaits, others = self._moments(case, hosts)
-        awaits = self._sections.marked(awaits, has_ends=True)
+        awaits = self._sections.marked(awaits)
         plain = [moment for moment in awaits if not moment.is_at_server]
         trips = [moment for moment in awaits if moment.is_at_server]
         most = _MOST_LINES if driver.loop.threads.service and not trips else MOST_AWAITS

@@ -38,6 +38,7 @@ from ..plan.rounds import Amount, weight, work_through
 from ..plan.states import SampledStates, sampled
 from ..probes.probes import InferredNode, StepMoment, StepProbe
 from ..probes.probing import StepProber
+from ..probes.sections import is_like_last
 from ..result import CrashCoverage, DivergenceGroup
 from ..runner.cases import OverlapCase
 from ..runner.scheduled import CaseRunner, TrialSubjects
@@ -86,8 +87,8 @@ class _StruckStep(NamedTuple):
     @property
     def cost(self) -> int:
         """Its units of work. A probe looks at every moment, also at those that need no run."""
-        private = sum(moment.is_private for moment in self.probe.moments) if self.probe else 0
-        return len(self.runs) + private // _LOOKS
+        alike = sum(map(is_like_last, self.probe.moments)) if self.probe else 0
+        return len(self.runs) + alike // _LOOKS
 
     @property
     def node(self) -> InferredNode:
@@ -351,7 +352,7 @@ class CrashTester(CaseRunner):
                 struck.doubts.append(OmissionKind.UNGUARDED_OVERLAP.of(order))
         elif probe.is_theirs:
             self._probe = probe
-            moments = [x for x in probe.moments if not (x.is_repeat or x.is_private)]
+            moments = [x for x in probe.moments if not (x.is_repeat or is_like_last(x))]
             if FaultTrial.kind_of(case) is CrashInStep:
                 moments.append(StepMoment(Moment()))  # right after the step
             for moment in chosen(moments):

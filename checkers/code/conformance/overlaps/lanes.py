@@ -16,7 +16,7 @@ from quorate.harness.event_loop.moments import StepMoments
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER, LATE, process_name
-from quorate.harness.event_loop.threaded.threads import actor
+from quorate.harness.event_loop.threaded.threads import ScheduledThread, actor
 from quorate.harness.history import (
     Answer,
     Call,
@@ -95,6 +95,8 @@ class LaneRun:
         """True if a pause has led to something of which the spec does not speak."""
         self.is_interrupted = False
         """True if a step has begun while another was at work."""
+        self.before_others: Callable[[list[ScheduledThread]], None] = lambda _: None
+        """Is told of the first step's threads that stand at a point as the others begin."""
 
     async def one_by_one(self, order: Sequence[OverlappingStep]) -> bool:
         """Take the steps in an order, without overlap, and observe the state after each."""
@@ -145,8 +147,10 @@ class LaneRun:
 
         def start_others(moment: Moment) -> None:
             while starts and moment == case.meeting:
+                stopped = [*moments.stopped]
                 moments.preempt()
                 moments.end()
+                self.before_others(stopped)
                 may_hold = case.moment.resource == HELD and not moments.is_within_turn
                 is_held = may_hold and moments.suspend()
                 if is_held:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from contextlib import ExitStack, closing
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, islice, repeat
@@ -12,6 +13,7 @@ from quorate.harness.adapter import concurrency, threading_of
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import AbortReason
 from quorate.harness.event_loop.sessions import ADAPTER
+from quorate.harness.event_loop.threaded.threads import ScheduledThread
 from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT, AllowedStep
 from quorate.harness.outside import note_limit
@@ -35,8 +37,9 @@ from ..plan.rounds import Amount, weight, work_through
 from ..plan.states import SampledStates, sampled
 from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
+from ..probes.sections import Interruption, can_conflict, joined
 from ..result import Divergence, DivergenceGroup, OverlapCoverage, campaign_trace, divergence_of
-from ..runner.cases import HELD, OverlapCase, OverlappingStep, orders
+from ..runner.cases import HELD, Footprint, OverlapCase, OverlappingStep, orders
 from ..runner.scheduled import CaseRunner
 from ..runner.second_key import keyed_cases
 from ..runner.skipped import Skipped, skipped
@@ -48,17 +51,24 @@ _FAILING = (
     "in the adapter"
 )
 _FEW = 8  # runs of code that never waits
-_QUICK_RUNS = 1000  # of the plan, in a quick campaign
 _COMPARED = 500  # runs that are all taken for the plainest failure; more end at the first
 _LAST_RUNS = 0.5  # seconds for runs that begin at the time limit
 _NO_END = 1e9  # seconds
 
 
-class _ProbedStep(NamedTuple):
-    """The moments of a step, and True if it may write memory that steps share."""
+class _Gap(NamedTuple):
+    """A case, and the footprint of its first step `since` the gap before it."""
 
-    moments: Sequence[StepMoment] | Skipped
-    may_write: bool = True
+    case: OverlapCase
+    since: Footprint = None
+
+
+class _Run(NamedTuple):
+    """A case as it can be judged, and the `footprint` of what has come between its first step."""
+
+    judged: OverlapCase | Skipped
+    has_failed: bool
+    footprint: Footprint = None
 
 
 @dataclass
@@ -205,7 +215,7 @@ class OverlapTester(CaseRunner):
             work_through(planner.takeovers(), units // 3, partial(self._meet, search, self._pauses))
         writes = [x for x in search.ran if not x.then or x.then[:1] not in x.lanes]
         keyed = (keyed_cases(case, self.adapter, self._paths) for case in writes)
-        work_through(chain.from_iterable(keyed), units // 3, partial(self._take, search))
+        work_through(chain.from_iterable(keyed), units // 3, partial(self._take_each, search))
         return True
 
     def _is_within_bounds(self, case: OverlapCase) -> bool:
@@ -222,15 +232,12 @@ class OverlapTester(CaseRunner):
         """Learn the moments of the first steps of some cases."""
         new = {key: case for case in cases if (key := _first_step(case)) not in search.moments}
         found = self.in_workers(self._first_moments, list(new.values()))
-        writing = search.amount.progress.may_write
-        for (key, case), (moments, may_write) in zip(new.items(), found, strict=False):
-            search.moments[key] = moments
-            writing[case.kinds[0]] = may_write or writing.get(case.kinds[0], False)
+        search.moments.update(zip(new, found, strict=False))
 
     def _meet(
         self,
         search: _OverlapSearch,
-        placed: Callable[[OverlapCase, Sequence[StepMoment]], Iterable[OverlapCase]],
+        placed: Callable[[OverlapCase, Sequence[StepMoment]], Iterable[_Gap]],
         pairs: list[OverlapCase],
     ) -> int | None:
         """Take pairs at each place in their first steps. See `Taker`."""
@@ -241,47 +248,57 @@ class OverlapTester(CaseRunner):
         found = [search.moments.get(_first_step(pair)) for pair in pairs]
         search.leave_out(pairs, found)
         progress = search.amount.progress
-        cases: list[OverlapCase] = []
+        rows = []
         for pair, moments in zip(pairs, found, strict=True):
-            can_tell = any(progress.may_write.get(kind, True) for kind in pair.kinds[1:])
-            own = list(placed(pair, [x for x in moments or () if can_tell or not x.is_private]))
-            cases += (
-                case for case in own if not (case.is_tentative and self._has_possible_race(search))
-            )
+            own = list(placed(pair, moments or ()))
+            is_needless = self._has_possible_race(search)
+            rows.append([gap for gap in own if not (gap.case.is_tentative and is_needless)])
             if moments is not None and not own and pair.kinds not in progress.done:
                 progress.planned.discard(pair.kinds)
-        return self._take(search, cases)
+        return self._take(search, list(filter(None, rows)))
 
     def _has_possible_race(self, search: _OverlapSearch) -> bool:
         return self.concurrent is None and bool(search.tentative or self.possible_race)
 
-    def _gaps(self, pair: OverlapCase, moments: Sequence[StepMoment]) -> Iterator[OverlapCase]:
+    def _gaps(self, pair: OverlapCase, moments: Sequence[StepMoment]) -> Iterator[_Gap]:
         """A pair in each gap of its first step in which the second can begin."""
         return self._placed(pair, meetings(moments, may_hold=not pair.is_of_restart))
 
-    def _pauses(self, pair: OverlapCase, moments: Sequence[StepMoment]) -> Iterator[OverlapCase]:
+    def _pauses(self, pair: OverlapCase, moments: Sequence[StepMoment]) -> Iterator[_Gap]:
         return self._placed(pair, pauses(moments))
 
-    def _placed(self, pair: OverlapCase, moments: Iterable[StepMoment]) -> Iterator[OverlapCase]:
+    def _placed(self, pair: OverlapCase, moments: Iterable[StepMoment]) -> Iterator[_Gap]:
         """A node that takes its steps in turn is free for the next once it has answered."""
         must_wait = self._take_turns(pair)
         may_overlap = not must_wait or self.concurrent is None or self._guess_behind(pair)
+        passed: list[Footprint] = []
         for moment in moments:
+            passed.append(moment.since)
             if moment.is_gap and (may_overlap or moment.is_answered):
                 is_tentative = must_wait and not moment.is_answered
-                yield replace(
-                    pair, moment=moment.at, is_shown=moment.is_shown, is_tentative=is_tentative
-                )
+                case = replace(pair, moment=moment.at, is_shown=moment.is_shown)
+                yield _Gap(replace(case, is_tentative=is_tentative), joined(passed))
+                passed = []
 
-    def _take(self, search: _OverlapSearch, cases: list[OverlapCase]) -> int | None:
-        """Take cases without delays, and note how they end. See `Taker`."""
+    def _take_each(self, search: _OverlapSearch, cases: list[OverlapCase]) -> int | None:
+        """See `Taker`."""
+        return self._take(search, [[_Gap(case)] for case in cases])
+
+    def _take(self, search: _OverlapSearch, rows: list[list[_Gap]]) -> int | None:
+        """Take pairs in their gaps without delays, and note how they end. See `Taker`."""
         if search.failed:
             return None
-        wanted = cases[:_QUICK_RUNS] if self.plan.is_quick else cases
-        is_hasty = self.plan.fail_fast or self.plan.has_round_trips or len(wanted) > _COMPARED
-        results = self.in_workers(self._judged, wanted, _is_race if is_hasty else lambda _: False)
-        search.leave_out(cases, (judged for judged, _ in results))
-        for case, (judged, has_failed) in zip(cases, results, strict=False):
+        is_long = sum(map(len, rows)) > _COMPARED
+        is_hasty = self.plan.fail_fast or self.plan.has_round_trips or is_long
+
+        def is_last(runs: dict[int, _Run]) -> bool:
+            return is_hasty and any(map(_is_race, runs.values()))
+
+        results = self.in_workers(self._swept, rows, is_last)
+        every = zip(rows, results, strict=False)
+        taken = [(row[at].case, run) for row, runs in every for at, run in runs.items()]
+        search.leave_out((case for case, _ in taken), (run.judged for _, run in taken))
+        for case, (judged, has_failed, _) in taken:
             if judged:
                 search.ran.append(judged.at(case))
             if judged and has_failed and case.is_tentative:
@@ -289,9 +306,9 @@ class OverlapTester(CaseRunner):
             elif judged and has_failed and not self._is_too_early(search, judged.at(case)):
                 search.failed.append(judged.at(case))
         progress = search.amount.progress
-        unfinished = {case.kinds for case in cases[len(results) :]}
-        progress.done |= progress.planned.intersection(case.kinds for case in cases) - unfinished
-        return None if search.failed or self.has_stopped else sum(map(weight, cases))
+        kinds = [row[0].case.kinds for row in rows]
+        progress.done |= progress.planned.intersection(kinds).difference(kinds[len(results) :])
+        return None if search.failed or self.has_stopped else sum(weight(x) for x, _ in taken)
 
     def _at_random(self, search: _OverlapSearch, planner: CasePlanner, most: int) -> Interleaving:
         """Run processes, pairs and longer cases under random delays."""
@@ -362,7 +379,7 @@ class OverlapTester(CaseRunner):
         (case,) = self.cases
         if group is None or case.strict or not case.is_of_restart:
             return found, group
-        moments, _ = self._apart(self._first_moments, case)
+        moments = self._apart(self._first_moments, case)
         if any(moment.is_shown for moment in moments or () if moment.at == case.meeting):
             return found, group
         return Interleaving(schedules=1, different=1), None
@@ -436,24 +453,21 @@ class OverlapTester(CaseRunner):
         label = run.labels[length - 1] if length else None
         return length, divergence_of(stops[0].stopped, (), label)
 
-    async def _moments(self, case: OverlapCase, driver: CaseDriver) -> _ProbedStep:
+    async def _moments(self, case: OverlapCase, driver: CaseDriver) -> list[StepMoment]:
         """Take the first step, and return its moments."""
         (first,) = self._paths.lane(case.states[-1], case.steps[:1])
         way = self._paths.steps(case.states, case.labels) if case.is_of_restart else ()
         crashes = (step.changes for step in way if step.label.kind is Kind.CRASH)
         restored = first.changes & set().union(*crashes)
-        prober = StepProber(driver, first, restored)
-        moments = await prober.for_overlap()
+        moments = await StepProber(driver, first, restored).for_overlap()
         await driver.follow(first)
-        shown = [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
-        return _ProbedStep(shown, prober.may_write)
+        return [moment._replace(is_shown=moment.is_shown or not restored) for moment in moments]
 
-    def _first_moments(self, case: OverlapCase) -> _ProbedStep:
+    def _first_moments(self, case: OverlapCase) -> Sequence[StepMoment] | Skipped:
         found, ending = self.run_case(case, partial(self._moments, case))
         if found is None and ending is not None and ending.signature != BLOCKS:
-            why = Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
-            return _ProbedStep(why)
-        return found or _ProbedStep([])
+            return Skipped(case.steps[0], case.actions, OmissionKind.SEQUENTIAL_FAILURE)
+        return found or []
 
     def _has_gate(self, case: OverlapCase) -> bool:
         """True if the code or the adapter keeps steps from a node that is down or starting."""
@@ -464,20 +478,41 @@ class OverlapTester(CaseRunner):
         )
         return any(self.run_case(case, probe)[0] for probe in probes)
 
-    def _judged(self, case: OverlapCase) -> tuple[OverlapCase | Skipped, bool]:
-        """Run a case without delays. Return it as it can be judged, and True if it fails."""
-        is_interrupted, ending = self.run_case(case, partial(self._test, case))
+    def _swept(self, gaps: Sequence[_Gap]) -> dict[int, _Run]:
+        """Run a pair in its gaps, up to a race. Return the runs by the numbers of their gaps.
+
+        A gap needs no run if the lines since the last run commute with what came between in that.
+        """
+        runs: dict[int, _Run] = {}
+        footprint = None
+        for at, gap in enumerate(gaps):
+            if can_conflict(gap.since, footprint):
+                can_save = any(following.since is not None for following in gaps[at + 1 : at + 2])
+                run = runs[at] = self._judged(gap.case, with_footprint=can_save)
+                footprint = run.footprint
+                if _is_race(run):
+                    break
+        return runs
+
+    def _judged(self, case: OverlapCase, *, with_footprint: bool = False) -> _Run:
+        """Run a case without delays."""
+        seen = list[Interruption]()
+        test = partial(self._test, case, interruptions=seen if with_footprint else None)
+        is_interrupted, ending = self.run_case(case, test)
         if ending is None or ending.signature == BLOCKS:  # The campaign names a line that blocks.
-            return replace(self._with_sight(case), is_interrupted=bool(is_interrupted)), False
+            judged = replace(self._with_sight(case), is_interrupted=bool(is_interrupted))
+            return _Run(judged, has_failed=False, footprint=seen[-1].footprint if seen else None)
         fair = self._fair(replace(case, fails_in_adapter=ending.raised_by == ADAPTER), every=True)
         if not fair:
             note_limit(OmissionKind.UNJUDGED_STATE, (step.action for step in case.steps))
         if not fair or fair.strict == case.strict:
-            return fair, True
-        return fair, self.run_case(fair, partial(self._test, fair))[1] is not None
+            return _Run(fair, has_failed=True)
+        has_failed = self.run_case(fair, partial(self._test, fair))[1] is not None
+        return _Run(fair, has_failed, seen[-1].footprint if seen else None)
 
     def _fails(self, case: OverlapCase) -> bool:
-        return self._judged(case) == (case, True)
+        run = self._judged(case)
+        return run.has_failed and run.judged == case
 
     def _fair(self, case: OverlapCase, *, every: bool = False) -> OverlapCase | Skipped:
         """The case as it can be judged, unless the code fails it even one step at a time.
@@ -488,10 +523,15 @@ class OverlapTester(CaseRunner):
         self._watch_way(case)
         if case.second_key or self._is_of_processes(case) or len(case.lanes) < 2:
             return case
-        for order in orders(self._paths.lanes(case)):
-            taken = self._paths.taken(case.states[-1], (step.label for step in order))
-            if every or len(taken) < len(order):
+        start = case.states[-1]
+        for steps in orders(self._paths.lanes(case)):
+            taken = self._paths.taken(start, (step.label for step in steps))
+            is_forbidden = len(taken) < len(steps)
+            if every or is_forbidden:
                 runs = list[LaneRun]()
+                # The code may only have put off a forbidden step. Those that follow show that.
+                then = case.then if every and is_forbidden else ()
+                order = *steps, *self._paths.lane(taken[-1][1] if taken else start, then)
                 done, ending = self.run_case(
                     case, partial(self._one_by_one, case, order, runs.append)
                 )
@@ -520,12 +560,22 @@ class OverlapTester(CaseRunner):
         begun(run := LaneRun(self._subjects, case, driver))
         return await run.one_by_one(order)
 
-    async def _test(self, case: OverlapCase, driver: CaseDriver) -> bool:
-        """Return True if a step was interrupted."""
+    async def _test(
+        self, case: OverlapCase, driver: CaseDriver, interruptions: list[Interruption] | None = None
+    ) -> bool:
+        """Return True if a step was interrupted. That is added to the `interruptions`, if given."""
         run = LaneRun(self._subjects, case, driver)
         driver.loop.scheduler.fault_free = False
-        for task in await (run.run_processes() if self._is_of_processes(case) else run.overlap()):
-            task.cancel()
+        with ExitStack() as undo:
+
+            def follow(stopped: list[ScheduledThread]) -> None:
+                if interruptions is not None:
+                    interruptions.append(undo.enter_context(closing(Interruption(driver, stopped))))
+
+            run.before_others = follow
+            work = run.run_processes if self._is_of_processes(case) else run.overlap
+            for task in await work():
+                task.cancel()
         if run.is_interrupted:
             count_trial(Fact.OVERLAPS, case.steps)
         return run.is_interrupted
@@ -540,9 +590,9 @@ def _plainness(case: OverlapCase) -> tuple[bool, int]:
     return case.fails_in_adapter, len(case.labels)
 
 
-def _is_race(judged: tuple[OverlapCase | Skipped, bool]) -> bool:
+def _is_race(run: _Run) -> bool:
     """True for a failure that cannot turn out to be a mere doubt, and is the code's."""
-    case, has_failed = judged
+    case, has_failed, _ = run
     return (
         has_failed
         and isinstance(case, OverlapCase)

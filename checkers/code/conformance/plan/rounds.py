@@ -31,8 +31,6 @@ class Progress:
     planned: set[Hashable] = field(default_factory=set)
     waits: dict[Hashable, bool] = field(default_factory=dict)
     """For each kind of step that was probed, True if it has a gap."""
-    may_write: dict[Hashable, bool] = field(default_factory=dict)
-    """For each of them, False if no probe has seen it write memory that steps share."""
 
 
 @dataclass(frozen=True)

@@ -26,7 +26,7 @@ from quorate.harness.lockstep.line_tracing import projection_now
 from quorate.harness.user_errors import is_own
 from quorate.traces.partial_states import Named
 
-from ..runner.cases import OverlapCase
+from ..runner.cases import Footprint, OverlapCase
 from ..runner.scheduled import LoneStep
 from .power_loss import OwnedFiles
 
@@ -53,8 +53,8 @@ class StepMoment(NamedTuple):
     is_at_commit: bool = False
     is_gap: bool = True
     """False if the step has no work left, or has not yet begun any."""
-    is_private: bool = False
-    """True if only a step that writes shared memory could tell it from another: see `Sections`."""
+    since: Footprint = None
+    """The footprint of the step since the moment before."""
 
     @property
     def is_at_server(self) -> bool:

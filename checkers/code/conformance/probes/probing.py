@@ -12,7 +12,7 @@ import gc
 import inspect
 import sys
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import cache
 from itertools import filterfalse
@@ -97,11 +97,6 @@ class StepProber:
     _has_skipped: bool = False
     _sections: Sections | None = None
 
-    @property
-    def may_write(self) -> bool:
-        """False if the step was seen to leave the shared memory alone."""
-        return self._sections is None or self._sections.may_write
-
     def __post_init__(self) -> None:
         self._lone = LoneStep(self.driver, self.step, self._note)
 
@@ -179,13 +174,12 @@ class StepProber:
     async def for_overlap(self) -> list[StepMoment]:
         """The moments at which another step can begin: not while it would reach a dead node."""
         if self.step.label.kind not in BY_ENVIRONMENT:
-            sections = self._sections = Sections(self.driver)
-            with nullcontext() if sections.may_write else profiling(self.driver, sections.profile):
+            sections = self._sections = Sections(self.driver, self._lone.moments)
+            with sections.with_reads(self.driver):
                 await self._lone.run()
-            sections.note()
             if self._lone.moments.has_blocked_loop:
                 note_omission(Variant.BLOCKING_REQUEST.of(self.step.label.action))
-            return sections.marked(self._moments, has_ends=False)
+            return sections.marked(self._moments)
         before = _held_by(self.driver.session)
         await self._lone.run()
         gone = _let_go(before, _held_by(self.driver.session))

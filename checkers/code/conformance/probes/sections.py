@@ -1,145 +1,261 @@
-"""Divides a step of a threaded service into sections, in which no other step can notice anything.
+"""Divides a step of a threaded service into sections, from what it reads and writes.
 
-Each line of a thread is a moment, but most lines only compute. An *operation* is a call that
-reaches something outside the program's memory, such as a lock, the clock or a database. The
-moments between two operations are alike, as long as the step writes no memory that steps share.
-Once it does, or does anything that is not understood, each further moment counts.
+Each line of a thread is a moment, but most lines only compute. A *footprint* names what some code
+has used: variables that steps share, locks, and the things outside the program's memory, such as
+the clock or a database. It is None if the code may have done anything.
 
-They are alike only for a second step that writes no such memory either. That step comes in states
-which no probe has seen, so for it every store counts that it could make: see `stores`.
+A crash can tell two moments apart only if the step has written or acted between them. A second step
+can do so only if its footprint meets that of the lines between. Its footprint is taken in the very
+run in which it comes between, since it may wait there, or take a path that it never takes alone.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from types import FrameType
 from typing import Any
 
+from quorate.harness.event_loop.frames import is_tools_frame
+from quorate.harness.event_loop.moments import StepMoments
 from quorate.harness.event_loop.resources import Moment
+from quorate.harness.event_loop.scheduler import SLACK
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.event_loop.threaded.native import reaches_outside
-from quorate.harness.event_loop.threaded.threads import local
+from quorate.harness.event_loop.threaded.switching import PLAIN_LOCKS, synchronizing_class
+from quorate.harness.event_loop.threaded.threads import ScheduledThread, local
 from quorate.harness.event_loop.threaded.tracing import unprofiled
 from quorate.harness.user_errors import is_foreign, is_own, is_quorates
 
-from .probes import StepMoment
-from .shared_memory import Snapshot, snapshot
-from .stores import Stores
+from ..runner.cases import Footprint
+from .probes import StepMoment, profiling
+from .reads import ReadFollower
+from .shared_memory import ANY_VARIABLE, LEADS_TO_CODE, SharedMemory
 
-_NO_OPERATIONS = "quorate.harness.evidence.", "quorate.harness.system.hosts"
+LOCKS = "any lock"
+OUTSIDE = "anything outside"
+"""In a footprint, these stand for all locks, and for all other things that are no variables."""
+_ACTS = frozenset({LOCKS, OUTSIDE})
+_EVIDENCE = "quorate.harness.evidence."
 
 
-class Sections:
-    """Follows a step through its `profile` function, and is told of each moment."""
+def joined(footprints: Iterable[Footprint]) -> Footprint:
+    """The footprint of several stretches of code."""
+    some = list(footprints)
+    return None if None in some else frozenset[str]().union(*filter(None, some))
+
+
+def can_conflict(first: Footprint, second: Footprint) -> bool:
+    """True unless two stretches of code give the same in either order."""
+    return first is None or second is None or not first.isdisjoint(second)
+
+
+class _Recorder:
+    """Follows the program through a `profile` function. It gives up at code that it cannot see."""
 
     def __init__(self, driver: SessionDriver) -> None:
-        self._glue = driver.glue
-        self._resources = driver.loop.hosts.resources
-        self._first = self._snapshot() if driver.loop.threads.service else None
-        self._prober = asyncio.current_task()
-        self._thread: object = None
+        loop = driver.loop
+        self._scheduler = loop.scheduler
+        self._resources = loop.hosts.resources
+        classes = tuple(kind for resource in self._resources for kind in resource.classes())
+        self._memory = SharedMemory(driver.glue, classes)
+        self.is_understood = loop.threads.service is not None and self._memory.look() is not None
+        self._acts: set[str] = set()
+        self._threads: set[ScheduledThread | None] = set()
         self._stand_in: tuple[FrameType, int] | None = None
-        self._operations = 0
-        self._could_act = False
-        self._counts: dict[Moment, int] = {}
-        self._is_understood = self._first is not None
-        self._shared = self._first.objects if self._first else set()
-        self._stores = Stores(self._shared, self._classes())
-        for resource in self._resources if self._is_understood else ():
+        self._began = self._scheduler.now
+        for resource in self._resources if self.is_understood else ():
             resource.follow_step()
 
-    @property
-    def may_write(self) -> bool:
-        """False if the step leaves the shared memory alone, also in the middle of another."""
-        if not self._is_understood or self._stores.may_be_shared:
-            return True
-        return any(resource.has_used(self._shared) for resource in self._resources)
-
-    def _classes(self) -> tuple[type, ...]:
-        return tuple(kind for resource in self._resources for kind in resource.classes())
-
-    def _snapshot(self) -> Snapshot | None:
-        return snapshot(self._glue, self._classes())
+    def profile(self, frame: FrameType, event: str, value: Any) -> None:
+        """Hear of the calls of the program, and of Python's library on its behalf."""
+        if not self.is_understood:
+            return
+        if event == "c_call" and _works_for_program(frame):
+            self._call_native(value)
+        elif event in ("call", "return"):
+            if is_foreign(frame.f_code.co_filename) and not is_tools_frame(frame):
+                self._pass_program(frame)
+            elif _is_called_by_program(frame) and _module(frame) != LEADS_TO_CODE:
+                self._pass_stand_in(frame, event)
 
     def _unnoticed(self) -> int:
         return sum(resource.unnoticed for resource in self._resources)
 
-    def profile(self, frame: FrameType, event: str, function: Any) -> None:
-        """Count the operations of the program, and of Python's library on its behalf."""
-        if event == "return":
-            self._stores.leave(frame)
-        if not self._is_understood:
-            return
-        if self._stand_in is not None and event == "return" and frame is self._stand_in[0]:
-            self._operations += self._unnoticed() == self._stand_in[1]
-            self._stand_in = None
-        elif local.thread is None and asyncio.current_task() is self._prober:
-            return  # It reads the state.
+    def _call_native(self, function: Any) -> None:
+        before = self._unnoticed()
+        if not any(resource.hears(function) for resource in self._resources):
+            self.is_understood = not reaches_outside(function)
+        elif self._unnoticed() == before:
+            self._acts.add(OUTSIDE)
+
+    def _pass_program(self, frame: FrameType) -> None:
+        """A function of the program begins or ends. Its caller may be in the midst of an act."""
+        self._threads.add(local.thread)
+        self.is_understood = is_own(frame.f_code.co_filename) and self._memory.has(frame.f_globals)
+        caller = frame.f_back
+        if not (caller is None or _works_for_program(caller) or _module(caller) == LEADS_TO_CODE):
+            self._call_back(caller)
+
+    def _call_back(self, caller: FrameType) -> None:
+        self._acts.add(OUTSIDE)
+
+    def _pass_stand_in(self, frame: FrameType, event: str) -> None:
+        """A function of ours begins or ends, which the program takes for the system's."""
+        if (owner := synchronizing_class(frame)) in PLAIN_LOCKS:
+            self._acts |= {LOCKS} if event == "call" else set()
+        elif owner is not None:
+            self._acts |= _ACTS
         elif event == "call":
-            self._enter(frame)
-        elif event == "c_call" and self._thread and _works_for_program(frame):
-            self._stores.call(function.__self__, function.__name__)
-            before = self._unnoticed()
-            if any(resource.hears(function) for resource in self._resources):
-                self._operations += self._unnoticed() == before
-            elif reaches_outside(function):
-                self._is_understood = False
-
-    def _enter(self, frame: FrameType) -> None:
-        file = frame.f_code.co_filename
-        if is_foreign(file):
-            assert self._first is not None
-            is_in_sight = is_own(file) and id(frame.f_globals) in self._first.modules
-            if is_in_sight or self._thread is not None:  # Tools may wrap the start of a thread.
-                self._thread = self._thread or local.thread
-                is_alone = local.thread is not None and local.thread is self._thread
-                self._is_understood = is_in_sight and is_alone
-                self._stores.enter(frame)
-        elif self._thread and self._stand_in is None and _is_stand_in(frame):
+            self._leave_stand_in()
             self._stand_in = frame, self._unnoticed()
+        elif (
+            self._stand_in and self._stand_in[0] is frame and self._unnoticed() > self._stand_in[1]
+        ):
+            self._stand_in = None
+        else:
+            self._acts.add(OUTSIDE)
+            self._stand_in = None
 
-    def note(self, at: Moment | None = None) -> None:
-        """Hear of a moment, or of the end of the step."""
-        if self._is_understood:
-            with unprofiled():
-                self._is_understood = self._snapshot() == self._first
-                self._look()
-        if at is not None and self._is_understood and self._thread and self._stand_in is None:
-            self._counts[at] = self._operations
+    def _leave_stand_in(self) -> None:
+        """A call that has not returned is an act."""
+        if self._stand_in is not None:
+            self._acts.add(OUTSIDE)
+        self._stand_in = None
 
-    def _look(self) -> None:
-        self._stores.look()
-        if self._could_act:  # The line since the last moment may have used a resource.
-            self._operations += 1
-        self._could_act = any(resource.can_act_unheard() for resource in self._resources)
-
-    def marked(self, moments: Sequence[StepMoment], *, has_ends: bool) -> list[StepMoment]:
-        """The moments, of which the first after each operation is no `is_private` one.
-
-        Unless the step `has_ends`, all moments before its first operation and after its last are.
-        """
-        last = [self._operations] if self._is_understood else []
-        seen = set() if has_ends else {0, *last}
-        found = []
-        for moment in moments:
-            count = self._counts.get(moment.at)
-            found.append(moment._replace(is_private=count in seen))
-            seen |= set() if count is None else {count}
-        return found
+    def _cut(self) -> tuple[set[str], set[str]] | None:
+        """End a stretch. Return its acts, and the variables that it has changed."""
+        with unprofiled():
+            changed = self._memory.look() if self.is_understood else None
+        self._leave_stand_in()
+        acts = self._acts
+        if self._scheduler.now >= self._began + SLACK:  # Time-outs have come nearer.
+            acts |= _ACTS
+        self._acts = {OUTSIDE} if any(x.can_act_unheard() for x in self._resources) else set()
+        self._threads = set()
+        self._began = self._scheduler.now
+        self.is_understood = changed is not None
+        return None if changed is None else (acts, changed)
 
 
-def _is_stand_in(frame: FrameType) -> bool:
-    """True for a function of ours that the program has called in place of the system's."""
-    if not is_quorates(frame.f_code.co_filename) or not _works_for_program(frame.f_back):
-        return False
-    return not frame.f_globals["__name__"].startswith(_NO_OPERATIONS)
+class Sections(_Recorder):
+    """Follows a step that runs alone, and is told of each of its `moments`."""
+
+    def __init__(self, driver: SessionDriver, moments: StepMoments) -> None:
+        super().__init__(driver)
+        self._moments = moments
+        self._prober = asyncio.current_task()
+        self._reads = ReadFollower(self._memory)
+        self._stopped: set[ScheduledThread] = set()
+        self._footprints: dict[Moment, Footprint] = {}
+
+    @contextmanager
+    def with_reads(self, driver: SessionDriver) -> Iterator[None]:
+        """Follow the step, and also its instructions. Otherwise it may have read any variable."""
+        with ExitStack() as undo:
+            if self.is_understood:
+                undo.enter_context(self._reads.following())
+                undo.enter_context(profiling(driver, self.profile))
+            yield
+
+    def profile(self, frame: FrameType, event: str, value: Any) -> None:
+        """See `_Recorder`. The prober's own task only reads the state."""
+        if not self.is_understood:
+            return
+        if local.thread is None and asyncio.current_task() is self._prober:
+            return
+        super().profile(frame, event, value)
+        if not self._reads.is_on or local.thread is None:
+            return
+        if event == "return":
+            self._reads.leave(frame, value)
+        elif event == "call" and _works_for_program(frame):
+            self._reads.enter(frame)
+        elif event == "call" and _is_called_by_program(frame):
+            self._reads.hand_over(frame.f_locals.values())
+
+    def note(self, at: Moment) -> None:
+        """Hear of a moment. A footprint needs one thread that has run from a point to a point."""
+        stopped = set(self._moments.stopped)
+        is_alone = len(stopped) == 1 and stopped == self._stopped >= self._threads
+        self._stopped = stopped
+        acts, changed = self._cut() or (None, None)
+        read = self._reads.since_last(next(iter(stopped), None))
+        is_known = is_alone and acts is not None and not changed
+        self._footprints[at] = frozenset({*(acts or ()), *read}) if is_known else None
+
+    def marked(self, moments: Sequence[StepMoment]) -> list[StepMoment]:
+        """Some of the moments, each with the footprint of the step since the one before it."""
+        kept = {moment.at for moment in moments}
+        since: dict[Moment, Footprint] = {}
+        passed: list[Footprint] = [None]
+        for at, footprint in self._footprints.items():
+            passed.append(footprint)
+            if at in kept:
+                since[at] = joined(passed)
+                passed = []
+        return [moment._replace(since=since.get(moment.at)) for moment in moments]
+
+
+def is_like_last(moment: StepMoment) -> bool:
+    """True if a crash at a moment leaves the same as at the one before it."""
+    return not can_conflict(moment.since, _ACTS)
+
+
+class Interruption(_Recorder):
+    """Follows all that runs while the `stopped` threads of a step stand at their points."""
+
+    footprint: Footprint = None
+    """It is known once one of them goes on."""
+
+    def __init__(self, driver: SessionDriver, stopped: Iterable[ScheduledThread]) -> None:
+        super().__init__(driver)
+        self._stopped = set(stopped)
+        self._undo = ExitStack()
+        threads = driver.loop.threads
+        self._around = threads.around
+        if self.is_understood and self._stopped:
+            self._undo.enter_context(profiling(driver, self.profile))
+            self._undo.callback(setattr, threads, "around", self._around)
+            threads.around = self._run_thread
+
+    def close(self) -> None:
+        """Follow nothing more."""
+        self._undo.close()
+
+    def _call_back(self, caller: FrameType) -> None:
+        """The beginning of a step is no act. Any other caller has been heard of as one."""
+
+    def _run_thread(self, thread: ScheduledThread, run: Callable[[], None]) -> None:
+        if thread in self._stopped:
+            self.close()
+            self.footprint = self._ended()
+        self._around(thread, run)
+
+    def _ended(self) -> Footprint:
+        used = self._memory.names_of(key for each in self._resources for key in each.used())
+        if (stretch := self._cut()) is None:
+            return None
+        acts, changed = stretch
+        changed |= used
+        return frozenset({*acts, *changed, *([ANY_VARIABLE] if changed else [])})
+
+
+def _module(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__"))
+
+
+def _is_called_by_program(frame: FrameType) -> bool:
+    """True for a function of ours that the program calls, other than through our probes."""
+    is_called = is_quorates(frame.f_code.co_filename) and _works_for_program(frame.f_back)
+    return is_called and not _module(frame).startswith(_EVIDENCE)
 
 
 def _works_for_program(frame: FrameType | None) -> bool:
     """True for a frame of the program, or one of Python's library that the program has called."""
     while frame is not None and not is_quorates(frame.f_code.co_filename):
         if is_foreign(frame.f_code.co_filename):
-            return True
+            return not is_tools_frame(frame)
         frame = frame.f_back
     return False

@@ -27,6 +27,8 @@ from quorate.traces.trace import StepOverlap, Trace
 
 T = TypeVar("T")
 Lanes = tuple[tuple[Label, ...], ...]
+Footprint = frozenset[str] | None
+"""The things that a stretch of code has used; None for anything. See `probes.sections`."""
 IN_TURN = "requests in turn"
 """The resource of a moment before a request, from which on the steps take turns at the server."""
 PAUSED = "paused requests"

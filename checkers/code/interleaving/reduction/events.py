@@ -15,6 +15,7 @@ from .steps import Irreducible
 
 _monitoring: Any = getattr(sys, "monitoring", None)
 _TOOL = 4  # Python gives this number no purpose.
+_PROFILED = "a profiler is running"
 
 
 class _OpcodeTracer:
@@ -32,12 +33,9 @@ class _OpcodeTracer:
 
 
 class InterpreterEvents:
-    """Calls a profile function in all threads, and `on_instruction` in followed frames."""
+    """Calls `on_instruction` in the frames that it is told to follow."""
 
-    def __init__(
-        self, profile: Callable[..., None], on_instruction: Callable[[FrameType], None]
-    ) -> None:
-        self._profile = profile
+    def __init__(self, on_instruction: Callable[[FrameType], None]) -> None:
         self._on_instruction = on_instruction
         self._monitored: dict[int, CodeType] = {}
 
@@ -47,22 +45,29 @@ class InterpreterEvents:
         return bool(sys.getprofile() and sys.gettrace())
 
     @contextmanager
-    def reported(self) -> Iterator[None]:
-        """Report the events within this context. Raises Irreducible."""
-        is_taken = _monitoring and _monitoring.get_tool(_TOOL)
-        if is_taken or sys.getprofile() or threading.getprofile():
-            raise Irreducible("a profiler is running")
+    def monitored(self) -> Iterator[None]:
+        """Report instructions within this context, in threads that trace. Raises Irreducible."""
         with ExitStack() as undo:
+            if _monitoring and _monitoring.get_tool(_TOOL):
+                raise Irreducible(_PROFILED)
             if _monitoring:
                 _monitoring.use_tool_id(_TOOL, "quorate")
                 undo.callback(self._stop_monitoring)
                 self._register(lambda *_: self._on_instruction(sys._getframe(1)))
+            yield
+
+    @contextmanager
+    def reported(self, profile: Callable[..., None]) -> Iterator[None]:
+        """Also call a profile function, in all threads. Raises Irreducible."""
+        if sys.getprofile() or threading.getprofile():
+            raise Irreducible(_PROFILED)
+        with self.monitored(), ExitStack() as undo:
             # Python 3.11 needs it. Later ones drop a frame's instructions if tracing begins in it.
             undo.callback(sys.settrace, sys.gettrace())
             sys.settrace(beside_coverage(sys.gettrace()))
             for install in (threading.setprofile, sys.setprofile):
                 undo.callback(install, None)
-                install(self._profile)
+                install(profile)
             yield
 
     def follow(self, frame: FrameType) -> None:

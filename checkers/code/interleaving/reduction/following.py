@@ -32,7 +32,7 @@ class CallFollower:
         self._threads = threads
         self._log = log
         self._summaries = summaries
-        self.events = InterpreterEvents(self._on_call, self._on_instruction)
+        self.events = InterpreterEvents(self._on_instruction)
         self.running: RecordedThread | None = None
         self.obstacle = ""
         self.instructions = 0
@@ -92,7 +92,8 @@ class CallFollower:
         except Exception as error:  # noqa: BLE001
             self.give_up(error)
 
-    def _on_call(self, frame: FrameType, event: str, value: object) -> None:
+    def on_call(self, frame: FrameType, event: str, value: object) -> None:
+        """The profile function."""
         try:
             if self._log.releasing == threading.get_ident():
                 if event == "call":

@@ -58,7 +58,7 @@ class StepRecorder(DelayChooser):
             undo.callback(self._let_go)
             undo.callback(self._finish)
             try:
-                undo.enter_context(self.follower.events.reported())
+                undo.enter_context(self.follower.events.reported(self.follower.on_call))
                 self.follower.running = main
             except Irreducible as error:
                 self.follower.give_up(error)

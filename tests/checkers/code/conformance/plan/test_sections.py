@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.checkers.code.conformance.probes.sections import Sections
-from quorate.harness.event_loop.scheduler import unscheduled
+from quorate.checkers.code.conformance.crashes.search import CrashTester
+from quorate.checkers.code.conformance.overlaps.search import OverlapTester
+from quorate.harness.event_loop.resources import PointKind
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import write
@@ -135,44 +136,58 @@ def test_the_plan_alone_finds_a_crash_between_two_transactions(conform):
     assert (ran.status, ran.json["stage"]) == (1, "crashes")
 
 
-@pytest.mark.parametrize(("stage", "moments"), [("crashes", 3), ("overlaps", 1)])
-def test_one_transaction_has_one_moment_within(conform, monkeypatch, stage, moments):
-    marked = Sections.marked
-    log = os.open("moments.log", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+@pytest.fixture
+def logged(monkeypatch):
+    """Have the workers log a number for each result of a method. Returns a way to read them."""
+    log = os.open("numbers.log", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
 
-    def logged(sections, every, has_ends):
-        found = marked(sections, every, has_ends=has_ends)
-        if not sections.may_write:  # as a restart does
-            with unscheduled():
-                os.write(log, b"%d " % sum(x.is_gap and not x.is_private for x in found))
-        return found
+    def follow(owner, name, number):
+        real = getattr(owner, name)
 
-    monkeypatch.setattr(Sections, "marked", logged)
-    assert conform("", f"{RIGHT}\nvalue = None", stage).status == 0
+        def method(*arguments):
+            result = real(*arguments)
+            os.write(log, b"%d " % number(result))
+            return result
+
+        monkeypatch.setattr(owner, name, method)
+        return lambda: set(map(int, Path("numbers.log").read_text().split()))
+
+    yield follow
     os.close(log)
-    assert set(Path("moments.log").read_text().split()) == {str(moments)}
 
 
 PRIVATE_STORES = """
 notes = {"rows": []}
-for row in db.execute(READ).fetchall():
+for row in [*range(3)]:
     notes["rows"].append(row)
     notes[SCRATCH.get("key")] = self.local.note = row
 """
+LOCKED = textwrap.indent(READS + WRITES + "self.calls += 1\nvalue = self.calls", "    ")
+FEW_SECTIONS = {
+    "a transaction": ("", f"{RIGHT}\nvalue = None", 3),
+    "own objects": ("import threading; self.local = threading.local()", RIGHT + PRIVATE_STORES, 3),
+    "a variable that it does not read again": ("self.calls = 0", f"self.calls += 1\n{RIGHT}", 5),
+    "a lock": (
+        "import threading; self.lock = threading.Lock(); self.calls = 0",
+        f"with self.lock:\n{LOCKED}",
+        4,
+    ),
+}
 
 
-@pytest.mark.slow
-def test_stores_into_a_steps_own_objects_are_no_shared_writes(conform, monkeypatch):
-    marked = Sections.marked
-    log = os.open("writes.log", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+@quick_cases("a transaction", "a lock")
+@pytest.mark.parametrize("name", FEW_SECTIONS)
+def test_a_pair_runs_once_between_two_conflicts(conform, logged, name):
+    start, add, runs = FEW_SECTIONS[name]
+    numbers = logged(OverlapTester, "_swept", len)
+    assert conform(start, add, "overlaps").status == 0
+    assert numbers() == {runs}
 
-    def logged(sections, every, has_ends):
-        with unscheduled():
-            os.write(log, b"%d " % sections.may_write)
-        return marked(sections, every, has_ends=has_ends)
 
-    monkeypatch.setattr(Sections, "marked", logged)
-    start = "import threading; self.local = threading.local()"
-    assert conform(start, RIGHT + PRIVATE_STORES, "overlaps").status == 0
-    os.close(log)
-    assert set(Path("writes.log").read_text().split()) == {"0"}
+def test_a_crash_comes_before_within_and_after_a_transaction(conform, logged):
+    def moments(struck):
+        return len({run.moment for run in struck.runs if run.point is PointKind.AWAIT})
+
+    numbers = logged(CrashTester, "_struck_and_weighed", moments)
+    assert conform("", RIGHT + "\nvalue = None" * 9, "crashes").status == 0
+    assert numbers() == {3}
