@@ -16,7 +16,7 @@ from ..stages import CRASHES, GUARD_STEPS, SCHEDULES, STEPS, CampaignCounts, Cam
 _IN_LARGER = 3
 """For so many crashes and schedules of an amount, one more runs in larger instances."""
 _QUICK = 2
-"""A quick campaign takes one in so many of them."""
+"""A quick campaign takes one in so many of them. So do the switches between threads."""
 _FULL_SIZE = 60
 """Code with fewer statements gets a share of the amounts, but at least a quarter."""
 _QUICK_GUARD_STEPS = 2000

@@ -24,7 +24,7 @@ from quorate.harness.event_loop.scheduler import SLACK
 from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.event_loop.threaded.native import reaches_outside
 from quorate.harness.event_loop.threaded.switching import PLAIN_LOCKS, synchronizing_class
-from quorate.harness.event_loop.threaded.threads import ScheduledThread, local
+from quorate.harness.event_loop.threaded.threads import ScheduledThread, in_thread, local
 from quorate.harness.event_loop.threaded.tracing import unprofiled
 from quorate.harness.user_errors import is_foreign, is_own, is_quorates
 
@@ -65,12 +65,16 @@ class _Recorder:
         self._threads: set[ScheduledThread | None] = set()
         self._stand_in: tuple[FrameType, int] | None = None
         self._began = self._scheduler.now
+        self._is_starting = False
+        """True while a step gets its thread. A tool may have wrapped that."""
         for resource in self._resources if self.is_understood else ():
             resource.follow_step()
 
     def profile(self, frame: FrameType, event: str, value: Any) -> None:
         """Hear of the calls of the program, and of Python's library on its behalf."""
-        if not self.is_understood:
+        if frame.f_code is in_thread.__code__:
+            self._is_starting = event != "return"
+        if not self.is_understood or (self._is_starting and local.thread is None):
             return
         if event == "c_call" and _works_for_program(frame):
             self._call_native(value)
