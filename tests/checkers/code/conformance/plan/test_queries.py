@@ -218,3 +218,90 @@ def test_a_query_is_not_asked_if_another_key_has_taken_the_step_that_allows_it(c
         write(Path(), name, text)
     ran = quorate("conform", *CODE, "--stages", "transitions,overlaps", "--json", "-")
     assert (ran.status, ran.json["overlaps"]["schedules"] > 0) == (0, True)
+
+
+SALE = {
+    "album.py": """
+from quorate.language import *
+
+class Sale(Spec):
+    is_sold: bool = False
+    is_billed: bool = False
+    is_up: bool = True
+
+    @request
+    def sell(self) -> None:
+        self.is_sold = True
+        self.is_billed = self.is_billed or self.is_up
+
+    @request
+    def status(self) -> bool:
+        return self.is_sold
+
+    @crash
+    def crash_billing(self) -> None:
+        require(self.is_up)
+        self.is_up = False
+
+    @restart
+    def restart_billing(self) -> None:
+        require(not self.is_up)
+        self.is_up = True
+
+    @invariant
+    def billed_only_if_sold(self) -> bool:
+        return self.is_sold or not self.is_billed
+""",
+    "shops.py": """
+import asyncio
+
+class Billing:
+    def __init__(self, disk):
+        self.disk = disk
+
+    async def bill(self):
+        await asyncio.sleep(0.001)
+        self.disk.add("bill")
+
+class Shop:
+    def __init__(self, billing):
+        self.billing = billing
+        self.is_sold = False
+
+    async def sell(self):
+        self.is_sold = True
+        if self.billing:
+            await self.billing.bill()
+""",
+    "adapter.py": """
+from shops import Billing, Shop
+from quorate.harness.system import System, host
+
+class Adapter(System):
+    concurrent = False
+
+    def setup(self):
+        self.disk = set()
+        self.shop = Shop(self.billing)
+
+    @host(crash="crash_billing", restart="restart_billing")
+    def billing(self):
+        return Billing(self.disk)
+
+    async def sell(self):
+        await self.shop.sell()
+
+    def status(self):
+        return self.shop.is_sold
+
+    def project(self):
+        return dict(is_sold=self.shop.is_sold, is_billed=bool(self.disk), is_up=bool(self.billing))
+""",
+}
+
+
+def test_a_query_may_show_what_a_caller_has_stored_before_its_callee_crashed(conform, quorate):
+    for name, text in SALE.items():
+        write(Path(), name, text)
+    ran = quorate("conform", *CODE, "--stages", "transitions,crashes", "--json", "-")
+    assert (ran.json["stage"], "crashes inside steps" in ran.json["tried"]) == (None, True), ran
