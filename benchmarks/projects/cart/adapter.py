@@ -1,5 +1,5 @@
 from cart_replica import Disk, Replica
-from quorate.harness import Control
+from quorate.harness import Control, StepRefused
 from shopping import Dot, Gossip, Shopping, Stamp
 
 
@@ -22,6 +22,9 @@ class Session:
 
     async def apply(self, label, before, after):
         given = dict(label.parameters)
+        called = given["message"].to if "message" in given else given.get("replica")
+        if called is not None and not self.up[called.name]:
+            raise StepRefused("nothing listens until the replica has recovered")
         match label.action:
             case "add":
                 await self.replicas[given["replica"].name].add(given["item"])
