@@ -337,7 +337,7 @@ class StepMoments:
 
     def _is_in_drivers(self) -> bool:
         """True if the step waits for a server, and none of its tasks goes on elsewhere."""
-        waiting = {x for x in self.working() if any(is_database_frame(f) for f, _ in _stack(x))}
+        waiting = {x for x in self.working() if any(is_database_frame(f) for f, _ in stack_of(x))}
         return bool(waiting) and waiting.issuperset(self._due())
 
     def _due(self) -> Iterator[Any]:
@@ -370,7 +370,7 @@ class StepMoments:
 
     def stacks(self) -> list[list[Line]]:
         """The lines of the program and its libraries at which each working task waits."""
-        stacks = map(_stack, self.working())
+        stacks = map(stack_of, self.working())
         return [
             [frame for frame in stack if is_foreign(frame[0].f_code.co_filename)]
             for stack in stacks
@@ -424,7 +424,7 @@ class StepMoments:
         if any(timer.when() < soon and not timer.cancelled() for timer in timers):
             return True
         working = (x for x in self.working() if getattr(x, "task", x) not in besides)
-        return any(_stack(x) for x in working) or any(x not in besides for x in self._due())
+        return any(stack_of(x) for x in working) or any(x not in besides for x in self._due())
 
 
 def is_sleep(timer: Any) -> bool:
@@ -444,9 +444,10 @@ def _is_hosts_own(thread: ScheduledThread) -> bool:
     return not thread.is_pooled and thread.group is not None and thread.group.is_called
 
 
-def _stack(worker: Any) -> list[Line]:
+def stack_of(worker: Any) -> list[Line]:
+    """The lines at which a task or a thread stands, outermost first."""
     return worker.stack() if isinstance(worker, ScheduledThread) else await_stack(worker.get_coro())
 
 
 def _places(worker: Any) -> list[tuple[object, int]]:
-    return [(frame.f_code, line) for frame, line in _stack(worker)]
+    return [(frame.f_code, line) for frame, line in stack_of(worker)]

@@ -51,6 +51,8 @@ class Call:
         self.result: Any = None
         self._calls = calls
         self._is_busy = False
+        self._running: asyncio.Future[None] | None = None
+        """The end of its latest run, which an overlapping step may have begun."""
         self._outlasts_limit = False
         """True if it has timed out by a limit that leaves it to the code to cancel the call."""
         self._held_work: set[Any] = set()
@@ -75,7 +77,7 @@ class Call:
         The call need not be open, and may run again, as a duplicated request does.
         """
         method = partial(getattr(self.target, self.method), *self.args, **self.options)
-        self._is_busy = True
+        self._running = ended = self._calls._loop.create_future()
         try:
             self.result = await called(method)
         except HostDown:
@@ -85,14 +87,20 @@ class Call:
         else:
             self._error = None
         finally:
-            self._is_busy = False
+            ended.set_result(None)
         self.has_run = True
 
     async def answer(self) -> None:
         """Give the caller the callee's result or exception. It runs first, unless it has run."""
         self._require_open()
-        if not self.has_run:
-            await self.run()
+        self._is_busy = True
+        try:
+            if self._running is not None and not (self._running.done() or self.has_run):
+                await asyncio.wait([self._running])
+            if not self.has_run:
+                await self.run()
+        finally:
+            self._is_busy = False
         if not self.is_open:  # Its caller has crashed meanwhile.
             return
         if self._error is None:

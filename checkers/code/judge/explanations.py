@@ -164,12 +164,14 @@ class OrderSearch:
                 yield before.after(label, target)
 
     def _as_read(self, before: Explanation, call: CallSpan) -> Iterator[Explanation]:
-        """The states from which a result may come. A caller's variables may be on either side."""
+        """The states from which a result may come. A caller's variables are all on one side."""
         yield before
-        if call.result is not IGNORE and self._spec.semantics.returns(call.label.action):
+        semantics = self._spec.semantics
+        if call.result is not IGNORE and semantics.returns(call.label.action):
             for side in before.sides:
                 lagging = self._spec.changes(before.state, side) & before.unsure & before.free
-                yield from (mixed for _, mixed in self._mixed(before, side, lagging))
+                if lagging and (state := semantics.combined(before.state, side, lagging)):
+                    yield replace(before, state=state)
 
     def _with_uncertainty(self, before: Explanation, call: CallSpan) -> Explanation:
         """Compare nothing any more if a step depends on a variable that a fault has left unsure."""

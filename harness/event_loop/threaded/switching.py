@@ -277,13 +277,15 @@ def line_tracer(outer: Any, *, every: bool) -> Callable[[FrameType, str, Any], A
             return inner
         frame.f_trace_lines = True  # coverage.py turns them off in files that it omits.
 
+        # It refers to itself, so a frame that it held would keep its cursors and their locks.
         def traced(frame: FrameType, event: str, arg: Any) -> Any:
+            caller = frame.f_back if event == "return" and is_within else None
             if event == "line" and frame.f_lineno in lines:
                 _ = inner and inner(frame, event, arg)  # it is told of both stretches
                 point()
-            elif event == "return" and is_within and back and _goes_on(back.f_code, back.f_lasti):
+            elif caller and _goes_on(caller.f_code, caller.f_lasti):
                 if threads.profiler and _is_yielding(frame):
-                    local.after_yield = frame.f_code, back.f_code
+                    local.after_yield = frame.f_code, caller.f_code
                 else:
                     point()  # as in `self.count = self.read() + 1`
             _ = inner and inner(frame, event, arg)

@@ -248,10 +248,10 @@ class OverlapTester(CaseRunner):
         found = [search.moments.get(_first_step(pair)) for pair in pairs]
         search.leave_out(pairs, found)
         progress = search.amount.progress
+        is_needless = self._has_possible_race(search)
         rows = []
         for pair, moments in zip(pairs, found, strict=True):
             own = list(placed(pair, moments or ()))
-            is_needless = self._has_possible_race(search)
             rows.append([gap for gap in own if not (gap.case.is_tentative and is_needless)])
             if moments is not None and not own and pair.kinds not in progress.done:
                 progress.planned.discard(pair.kinds)
@@ -291,10 +291,12 @@ class OverlapTester(CaseRunner):
         is_long = sum(map(len, rows)) > _COMPARED
         is_hasty = self.plan.fail_fast or self.plan.has_round_trips or is_long
 
-        def is_last(runs: dict[int, _Run]) -> bool:
-            return is_hasty and any(map(_is_race, runs.values()))
+        def is_last(runs: dict[int, _Run] | None) -> bool:
+            return runs is None or (is_hasty and any(map(_is_race, runs.values())))
 
-        results = self.in_workers(self._swept, rows, is_last)
+        found = self.in_workers(self._swept, rows, is_last)
+        self.is_late |= None in found
+        results = [runs for runs in found if runs is not None]
         every = zip(rows, results, strict=False)
         taken = [(row[at].case, run) for row, runs in every for at, run in runs.items()]
         search.leave_out((case for case, _ in taken), (run.judged for _, run in taken))
@@ -478,14 +480,17 @@ class OverlapTester(CaseRunner):
         )
         return any(self.run_case(case, probe)[0] for probe in probes)
 
-    def _swept(self, gaps: Sequence[_Gap]) -> dict[int, _Run]:
+    def _swept(self, gaps: Sequence[_Gap]) -> dict[int, _Run] | None:
         """Run a pair in its gaps, up to a race. Return the runs by the numbers of their gaps.
 
         A gap needs no run if the lines since the last run commute with what came between in that.
+        The result is None if the time limit comes first.
         """
         runs: dict[int, _Run] = {}
         footprint = None
         for at, gap in enumerate(gaps):
+            if self._deadline.is_over:
+                return None
             if can_conflict(gap.since, footprint):
                 can_save = any(following.since is not None for following in gaps[at + 1 : at + 2])
                 run = runs[at] = self._judged(gap.case, with_footprint=can_save)
@@ -496,19 +501,20 @@ class OverlapTester(CaseRunner):
 
     def _judged(self, case: OverlapCase, *, with_footprint: bool = False) -> _Run:
         """Run a case without delays."""
-        seen = list[Interruption]()
-        test = partial(self._test, case, interruptions=seen if with_footprint else None)
+        seen = list[Footprint]()
+        test = partial(self._test, case, tell=seen.append if with_footprint else None)
         is_interrupted, ending = self.run_case(case, test)
+        footprint = seen[-1] if seen else None
         if ending is None or ending.signature == BLOCKS:  # The campaign names a line that blocks.
             judged = replace(self._with_sight(case), is_interrupted=bool(is_interrupted))
-            return _Run(judged, has_failed=False, footprint=seen[-1].footprint if seen else None)
+            return _Run(judged, has_failed=False, footprint=footprint)
         fair = self._fair(replace(case, fails_in_adapter=ending.raised_by == ADAPTER), every=True)
         if not fair:
             note_limit(OmissionKind.UNJUDGED_STATE, (step.action for step in case.steps))
         if not fair or fair.strict == case.strict:
             return _Run(fair, has_failed=True)
         has_failed = self.run_case(fair, partial(self._test, fair))[1] is not None
-        return _Run(fair, has_failed, seen[-1].footprint if seen else None)
+        return _Run(fair, has_failed, footprint)
 
     def _fails(self, case: OverlapCase) -> bool:
         run = self._judged(case)
@@ -561,16 +567,16 @@ class OverlapTester(CaseRunner):
         return await run.one_by_one(order)
 
     async def _test(
-        self, case: OverlapCase, driver: CaseDriver, interruptions: list[Interruption] | None = None
+        self, case: OverlapCase, driver: CaseDriver, tell: Callable[[Footprint], None] | None = None
     ) -> bool:
-        """Return True if a step was interrupted. That is added to the `interruptions`, if given."""
+        """Return True if a step was interrupted. `tell` hears the footprint of that."""
         run = LaneRun(self._subjects, case, driver)
         driver.loop.scheduler.fault_free = False
         with ExitStack() as undo:
 
             def follow(stopped: list[ScheduledThread]) -> None:
-                if interruptions is not None:
-                    interruptions.append(undo.enter_context(closing(Interruption(driver, stopped))))
+                if tell is not None:
+                    undo.enter_context(closing(Interruption(driver, stopped, tell)))
 
             run.before_others = follow
             work = run.run_processes if self._is_of_processes(case) else run.overlap

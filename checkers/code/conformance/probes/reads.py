@@ -73,11 +73,16 @@ class ReadFollower:
     def following(self) -> Iterator[None]:
         """Be on, if this interpreter allows it."""
         with ExitStack() as undo:
-            undo.callback(self._frames.clear)
+            undo.callback(self.stop)
             with suppress(Irreducible):
                 undo.enter_context(self._events.monitored())
                 self.is_on = can_read_frames()
             yield
+
+    def stop(self) -> None:
+        """Follow nothing more. A frame that stayed here would keep its cursors and their locks."""
+        self.is_on = False
+        self._frames.clear()
 
     def enter(self, frame: FrameType) -> None:
         """Hear that a function begins, or goes on after a `yield`."""
@@ -117,7 +122,7 @@ class ReadFollower:
                 slots = slots_of(frame)
                 operands = [value_at(slots, index) for index in operation.slots]
                 self._record(instruction, operation.effect, operands or [frame])
-        except (Irreducible, ValueError):
+        except Exception:  # noqa: BLE001 - the program would get it
             self._names.add(ANY_VARIABLE)
 
     def _record(self, instruction: _Instruction, effect: Effect, operands: list[object]) -> None:

@@ -12,13 +12,16 @@ run in which it comes between, since it may wait there, or take a path that it n
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Iterator, Sequence
+import io
+import os
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from types import FrameType
 from typing import Any
+from weakref import WeakSet
 
 from quorate.harness.event_loop.frames import is_tools_frame
-from quorate.harness.event_loop.moments import StepMoments
+from quorate.harness.event_loop.moments import StepMoments, stack_of
 from quorate.harness.event_loop.resources import Moment
 from quorate.harness.event_loop.scheduler import SLACK
 from quorate.harness.event_loop.sessions import SessionDriver
@@ -28,6 +31,7 @@ from quorate.harness.event_loop.threaded.threads import ScheduledThread, in_thre
 from quorate.harness.event_loop.threaded.tracing import unprofiled
 from quorate.harness.user_errors import is_foreign, is_own, is_quorates
 
+from ...interleaving.reduction.operands import can_read_frames
 from ..runner.cases import Footprint
 from .probes import StepMoment, profiling
 from .reads import ReadFollower
@@ -37,6 +41,7 @@ LOCKS = "any lock"
 OUTSIDE = "anything outside"
 """In a footprint, these stand for all locks, and for all other things that are no variables."""
 _ACTS = frozenset({LOCKS, OUTSIDE})
+_FILES = io.TextIOWrapper, io.BufferedReader, io.BufferedWriter, io.BufferedRandom, io.FileIO
 _EVIDENCE = "quorate.harness.evidence."
 
 
@@ -54,13 +59,19 @@ def can_conflict(first: Footprint, second: Footprint) -> bool:
 class _Recorder:
     """Follows the program through a `profile` function. It gives up at code that it cannot see."""
 
-    def __init__(self, driver: SessionDriver) -> None:
-        loop = driver.loop
+    def __init__(self, driver: SessionDriver, stopped: Collection[ScheduledThread] = ()) -> None:
+        self._loop = loop = driver.loop
+        self._stopped = set(stopped)
         self._scheduler = loop.scheduler
         self._resources = loop.hosts.resources
         classes = tuple(kind for resource in self._resources for kind in resource.classes())
         self._memory = SharedMemory(driver.glue, classes)
-        self.is_understood = loop.threads.service is not None and self._memory.look() is not None
+        self._others: Collection[Any] = ()
+        self.is_understood = loop.threads.service is not None and can_read_frames()
+        if self.is_understood:
+            self._find_others()
+            self.is_understood = self._look() is not None
+        self._files = WeakSet[io.IOBase]()
         self._acts: set[str] = set()
         self._threads: set[ScheduledThread | None] = set()
         self._stand_in: tuple[FrameType, int] | None = None
@@ -69,6 +80,14 @@ class _Recorder:
         """True while a step gets its thread. A tool may have wrapped that."""
         for resource in self._resources if self.is_understood else ():
             resource.follow_step()
+
+    def _find_others(self) -> None:
+        """Note the tasks and threads in the program that could share their local variables."""
+        workers = *self._loop.tasks, *self._loop.threads.alive.values()
+        self._others = [x for x in workers if x not in self._stopped and _own_frames(x)]
+
+    def _look(self) -> set[str] | None:
+        return self._memory.look(frame for other in self._others for frame in _own_frames(other))
 
     def profile(self, frame: FrameType, event: str, value: Any) -> None:
         """Hear of the calls of the program, and of Python's library on its behalf."""
@@ -83,16 +102,25 @@ class _Recorder:
                 self._pass_program(frame)
             elif _is_called_by_program(frame) and _module(frame) != LEADS_TO_CODE:
                 self._pass_stand_in(frame, event)
+                if issubclass(type(value), _FILES):
+                    self._files.add(value)
 
     def _unnoticed(self) -> int:
         return sum(resource.unnoticed for resource in self._resources)
 
     def _call_native(self, function: Any) -> None:
         before = self._unnoticed()
-        if not any(resource.hears(function) for resource in self._resources):
-            self.is_understood = not reaches_outside(function)
-        elif self._unnoticed() == before:
+        if any(resource.hears(function) for resource in self._resources):
+            if self._unnoticed() == before:
+                self._acts.add(OUTSIDE)
+        elif reaches_outside(function):
             self._acts.add(OUTSIDE)
+            # Any other may return an object that acts without a call, as `os.scandir` does.
+            is_plain = function.__module__ == os.name and function is not os.scandir
+            owner = function.__self__
+            self.is_understood = is_plain or (
+                issubclass(type(owner), _FILES) and owner in self._files
+            )
 
     def _pass_program(self, frame: FrameType) -> None:
         """A function of the program begins or ends. Its caller may be in the midst of an act."""
@@ -100,15 +128,17 @@ class _Recorder:
         self.is_understood = is_own(frame.f_code.co_filename) and self._memory.has(frame.f_globals)
         caller = frame.f_back
         if not (caller is None or _works_for_program(caller) or _module(caller) == LEADS_TO_CODE):
-            self._call_back(caller)
+            self._call_back()
 
-    def _call_back(self, caller: FrameType) -> None:
+    def _call_back(self) -> None:
         self._acts.add(OUTSIDE)
 
     def _pass_stand_in(self, frame: FrameType, event: str) -> None:
         """A function of ours begins or ends, which the program takes for the system's."""
-        if (owner := synchronizing_class(frame)) in PLAIN_LOCKS:
-            self._acts |= {LOCKS} if event == "call" else set()
+        owner = synchronizing_class(frame)
+        if owner in PLAIN_LOCKS or (frame.f_back and _module(frame.f_back) == "asyncio.locks"):
+            if event == "call":
+                self._acts.add(LOCKS)
         elif owner is not None:
             self._acts |= _ACTS
         elif event == "call":
@@ -131,16 +161,20 @@ class _Recorder:
     def _cut(self) -> tuple[set[str], set[str]] | None:
         """End a stretch. Return its acts, and the variables that it has changed."""
         with unprofiled():
-            changed = self._memory.look() if self.is_understood else None
+            changed = self._look() if self.is_understood else None
         self._leave_stand_in()
         acts = self._acts
         if self._scheduler.now >= self._began + SLACK:  # Time-outs have come nearer.
             acts |= _ACTS
-        self._acts = {OUTSIDE} if any(x.can_act_unheard() for x in self._resources) else set()
+        self._acts = {OUTSIDE} if self._can_act_unheard() else set()
         self._threads = set()
         self._began = self._scheduler.now
-        self.is_understood = changed is not None
         return None if changed is None else (acts, changed)
+
+    def _can_act_unheard(self) -> bool:
+        """True if the next line can act without a call, as by dropping an open file."""
+        has_open_file = not all(file.closed for file in self._files)
+        return has_open_file or any(resource.can_act_unheard() for resource in self._resources)
 
 
 class Sections(_Recorder):
@@ -151,7 +185,6 @@ class Sections(_Recorder):
         self._moments = moments
         self._prober = asyncio.current_task()
         self._reads = ReadFollower(self._memory)
-        self._stopped: set[ScheduledThread] = set()
         self._footprints: dict[Moment, Footprint] = {}
 
     @contextmanager
@@ -166,6 +199,7 @@ class Sections(_Recorder):
     def profile(self, frame: FrameType, event: str, value: Any) -> None:
         """See `_Recorder`. The prober's own task only reads the state."""
         if not self.is_understood:
+            self._reads.stop()
             return
         if local.thread is None and asyncio.current_task() is self._prober:
             return
@@ -184,6 +218,8 @@ class Sections(_Recorder):
         stopped = set(self._moments.stopped)
         is_alone = len(stopped) == 1 and stopped == self._stopped >= self._threads
         self._stopped = stopped
+        if self.is_understood and not is_alone:
+            self._find_others()
         acts, changed = self._cut() or (None, None)
         read = self._reads.since_last(next(iter(stopped), None))
         is_known = is_alone and acts is not None and not changed
@@ -208,14 +244,19 @@ def is_like_last(moment: StepMoment) -> bool:
 
 
 class Interruption(_Recorder):
-    """Follows all that runs while the `stopped` threads of a step stand at their points."""
+    """Follows all that runs while the `stopped` threads of a step stand at their points.
 
-    footprint: Footprint = None
-    """It is known once one of them goes on."""
+    It calls `tell` with the footprint of that once one of them goes on.
+    """
 
-    def __init__(self, driver: SessionDriver, stopped: Iterable[ScheduledThread]) -> None:
-        super().__init__(driver)
-        self._stopped = set(stopped)
+    def __init__(
+        self,
+        driver: SessionDriver,
+        stopped: Collection[ScheduledThread],
+        tell: Callable[[Footprint], None],
+    ) -> None:
+        super().__init__(driver, stopped)
+        self._tell = tell
         self._undo = ExitStack()
         threads = driver.loop.threads
         self._around = threads.around
@@ -228,13 +269,13 @@ class Interruption(_Recorder):
         """Follow nothing more."""
         self._undo.close()
 
-    def _call_back(self, caller: FrameType) -> None:
+    def _call_back(self) -> None:
         """The beginning of a step is no act. Any other caller has been heard of as one."""
 
     def _run_thread(self, thread: ScheduledThread, run: Callable[[], None]) -> None:
         if thread in self._stopped:
             self.close()
-            self.footprint = self._ended()
+            self._tell(self._ended())
         self._around(thread, run)
 
     def _ended(self) -> Footprint:
@@ -244,6 +285,11 @@ class Interruption(_Recorder):
         acts, changed = stretch
         changed |= used
         return frozenset({*acts, *changed, *([ANY_VARIABLE] if changed else [])})
+
+
+def _own_frames(worker: Any) -> list[FrameType]:
+    """The frames of the program in a task or a thread."""
+    return [frame for frame, _ in stack_of(worker) if is_own(frame.f_code.co_filename)]
 
 
 def _module(frame: FrameType) -> str:

@@ -151,7 +151,7 @@ class TransitionTester:
     def widen(self, steps: float) -> list[PlannedWalk]:
         """Want all moves, or those of as many random walks as have so many steps. Return those.
 
-        After a failure, only the moves are added that could show a shorter one.
+        After a failure, only the moves are added that are near enough to show a shorter one.
         """
         sample = self.sample
         self.sample = sample | self._nearer() if sample is not None and self.done.failures else None

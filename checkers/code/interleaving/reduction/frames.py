@@ -18,7 +18,7 @@ from quorate.harness.user_errors import is_foreign
 from .accesses import NativeWork
 from .gates import Gate
 from .instructions import Operation, operations_of
-from .operands import value_at
+from .operands import value_at, variables_of
 from .roles import Role, role_of
 from .steps import ThreadPath
 
@@ -83,7 +83,7 @@ class Call:
     def variable(self, name: str, default: object = None) -> Any:
         """The value of a variable."""
         code = self.function.code
-        names = [*dict.fromkeys((*code.co_varnames, *code.co_cellvars)), *code.co_freevars]
+        names = variables_of(code)
         if name not in names:
             return default
         value = value_at(self.slots, names.index(name))

@@ -127,11 +127,11 @@ def _operation(instruction: dis.Instruction, top: int) -> Operation:
     name = instruction.argval
     match instruction.opname:
         case "LOAD_DEREF":
-            return Operation(AccessLog.read, [instruction.arg or 0])
+            return Operation(lambda log, cell: log.read(cell), [instruction.arg or 0])
         case "STORE_DEREF":
             return Operation(_store_cell, [instruction.arg or 0, top - 1])
         case "DELETE_DEREF":
-            return Operation(AccessLog.write, [instruction.arg or 0])
+            return Operation(lambda log, cell: log.write(cell), [instruction.arg or 0])
         case "LOAD_GLOBAL":
             return Operation(partial(effects.load_global, name=name))
         case "STORE_GLOBAL" | "DELETE_GLOBAL":

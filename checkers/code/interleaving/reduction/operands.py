@@ -55,6 +55,11 @@ def slots_of(frame: FrameType) -> int:
     return _word_at(id(frame) + _DATA).value + _FIRST_SLOT * _WORD
 
 
+def variables_of(code: CodeType) -> list[str]:
+    """The variables of a function, in the order of their slots."""
+    return [*dict.fromkeys((*code.co_varnames, *code.co_cellvars)), *code.co_freevars]
+
+
 def value_at(slots: int, index: int) -> Any:
     """The object in a slot, which must not lie above the top of the stack."""
     address = slots + index * _WORD
@@ -71,7 +76,7 @@ def stack_tops(code: CodeType, instructions: list[dis.Instruction]) -> dict[int,
 
     Raises ValueError for code whose stack has no fixed depths.
     """
-    variables = len({*code.co_varnames, *code.co_cellvars}) + len(code.co_freevars)
+    variables = len(variables_of(code))
     index_of = {instruction.offset: index for index, instruction in enumerate(instructions)}
     handlers = vars(dis.Bytecode(code))["exception_entries"]
     todo = [(0, 0), *((entry.target, entry.depth + entry.lasti + 1) for entry in handlers)]

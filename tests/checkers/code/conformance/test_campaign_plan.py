@@ -15,21 +15,21 @@ def amounts(plan):
 
 def test_code_in_memory_gets_the_full_amounts():
     assert amounts(CampaignPlan()) == [
-        (Work.CRASHES, 400),
-        (Work.OVERLAPS, 600),
+        (Work.CRASHES, 200),
+        (Work.OVERLAPS, 300),
         (Work.LARGER, 0),
-        (Work.CRASHES, 133),
-        (Work.OVERLAPS, 200),
-        (Work.GUARDS, 15_000),
+        (Work.CRASHES, 66),
+        (Work.OVERLAPS, 100),
+        (Work.GUARDS, 8_000),
     ]
 
 
 def test_a_server_has_less_work_and_lost_answers():
     assert amounts(CampaignPlan(ServerConnections.profile, can_grow=False)) == [
-        (Work.CRASHES, 200),
-        (Work.OVERLAPS, 300),
+        (Work.CRASHES, 100),
+        (Work.OVERLAPS, 150),
         (Work.LOST_ANSWERS, 60),
-        (Work.GUARDS, 1500),
+        (Work.GUARDS, 800),
     ]
 
 
@@ -54,8 +54,8 @@ def test_the_profiles_of_several_resources_add_up():
     assert RunProfile.noted() == RunProfile()
 
 
-@pytest.mark.parametrize(("statements", "crashes"), [(3, 100), (30, 200), (500, 400), (None, 400)])
+@pytest.mark.parametrize(("statements", "crashes"), [(3, 50), (30, 100), (500, 200), (None, 200)])
 def test_small_code_in_memory_gets_a_share(statements, crashes):
     assert amounts(CampaignPlan(statements=statements))[0] == (Work.CRASHES, crashes)
     on_server = CampaignPlan(ServerConnections.profile, statements=statements)
-    assert amounts(on_server)[0] == (Work.CRASHES, 200)
+    assert amounts(on_server)[0] == (Work.CRASHES, 100)
