@@ -51,6 +51,7 @@ class Call:
         self.result: Any = None
         self._calls = calls
         self._is_busy = False
+        self._is_answering = False
         self._running: asyncio.Future[None] | None = None
         """The end of its latest run, which an overlapping step may have begun."""
         self._outlasts_limit = False
@@ -71,11 +72,17 @@ class Call:
         """True while its caller waits for it."""
         return not (self._answer.done() or (self._caller is not None and self._caller.dead))
 
+    @property
+    def _is_running(self) -> bool:
+        return self._running is not None and not self._running.done()
+
     async def run(self) -> None:
         """Let the callee do its work, and keep the answer back.
 
         The call need not be open, and may run again, as a duplicated request does.
         """
+        if self._is_answering and self._is_running:
+            raise impossible(StepRefused(f"another step is ending {self}"))
         method = partial(getattr(self.target, self.method), *self.args, **self.options)
         self._running = ended = self._calls._loop.create_future()
         try:
@@ -93,14 +100,14 @@ class Call:
     async def answer(self) -> None:
         """Give the caller the callee's result or exception. It runs first, unless it has run."""
         self._require_open()
-        self._is_busy = True
+        self._is_answering = True
         try:
-            if self._running is not None and not (self._running.done() or self.has_run):
+            if self._running is not None and self._is_running and not self.has_run:
                 await asyncio.wait([self._running])
             if not self.has_run:
                 await self.run()
         finally:
-            self._is_busy = False
+            self._is_answering = False
         if not self.is_open:  # Its caller has crashed meanwhile.
             return
         if self._error is None:
@@ -144,7 +151,7 @@ class Call:
 
     def _require_open(self) -> None:
         """Two steps that overlap must not both end it."""
-        is_busy = self._is_busy and self not in _timed_out.get([])
+        is_busy = self._is_answering or (self._is_busy and self not in _timed_out.get([]))
         if is_busy or self._held_work & self._calls._loop.held_tasks:
             if self._outlasts_limit and self.is_open:
                 untried = f"an answer to `{self.method}` while the code handles its time-out"

@@ -534,3 +534,70 @@ def test_an_overlapping_step_does_not_fire_the_limit_of_a_call_that_is_yet_to_op
     adapter = varied(Collecting, code=code)
     result = tested(Collection, adapter, stages=["overlaps"], options={"schedules": 200})
     assert reason(result) == ""
+
+
+class Printing(Spec):
+    is_open: bool = False
+    copies: int = 0
+
+    @action
+    def begin(self) -> None:
+        require(not self.is_open and self.copies == 0)
+        self.is_open = True
+
+    @action
+    def serve(self) -> None:
+        require(self.is_open)
+        self.copies = min(self.copies + 1, 2)
+
+    @action
+    def answer(self) -> None:
+        require(self.is_open)
+        self.copies = max(self.copies, 1)
+        self.is_open = False
+
+
+class SlowPrinter:
+    copies = 0
+
+    async def write(self):
+        await asyncio.sleep(0.002)
+        self.copies = min(self.copies + 1, 2)
+
+
+class PrintingClient:
+    def __init__(self, printer):
+        self.printer = printer
+
+    async def write(self):
+        await self.printer.write()
+
+
+class PrintingAdapter(System):
+    concurrent = True
+    trusted = ("begin",)
+
+    def setup(self):
+        self.printer = SlowPrinter()
+
+    @host
+    def client(self):
+        return PrintingClient(self.calls.stub(self.printer))
+
+    def begin(self):
+        self.spawn(self.client.write)
+
+    async def serve(self):
+        await self.calls.first(self.printer).run()
+
+    async def answer(self):
+        await self.calls.first(self.printer).answer()
+
+    def project(self):
+        return {"is_open": bool(self.calls.open(self.printer)), "copies": self.printer.copies}
+
+
+def test_an_answer_waits_for_a_run_that_another_step_has_begun(tested):
+    result = tested(Printing, PrintingAdapter, stages=["transitions", "overlaps"])
+    assert reason(result) == ""
+    assert result.overlaps.search.schedules > 0
