@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field, replace
@@ -341,7 +342,8 @@ class OverlapTester(CaseRunner):
     def _with_delays(self, search: _OverlapSearch, most: int) -> Interleaving:
         """Run the cases under random delays. One that fails without overlap too is no race."""
         while self.cases:
-            runs = min(most, 200 * len(self.cases))
+            each = sum(map(weight, self.cases)) // len(self.cases)
+            runs = min(math.ceil(most / each), 200 * len(self.cases))
             found = self._delayed_runs(runs)
             case = found.failure and self._case_of(found.failure.schedule)
             if not case:

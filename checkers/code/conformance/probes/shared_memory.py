@@ -40,6 +40,7 @@ _IS_NATIVE = 1 << 8  # the flag of a class that cannot be changed
 _CONSTANTS: tuple[type, ...] = (
     *ATOMS,
     *NATIVE_METHODS,
+    types.CodeType,
     *(date, time, timezone, re.Pattern, types.EllipsisType, types.GenericAlias, types.UnionType),
     *(types.MemberDescriptorType, types.GetSetDescriptorType, types.ClassMethodDescriptorType),
     type(vars(Identity)["number"]),  # the field of a named tuple
@@ -61,6 +62,12 @@ class _Variables(NamedTuple):
 
     holder: object
     values: Iterable[tuple[str, object]]
+
+
+class _Address(NamedTuple):
+    """Stands for an object that is not looked into."""
+
+    number: int
 
 
 class _Snapshot(NamedTuple):
@@ -121,6 +128,9 @@ class SharedMemory:
                 if id(one.holder) not in names:
                     names[id(one.holder)] = ANY_VARIABLE
                     waiting += one.values
+                continue
+            if kind is _Address:
+                contents[name].append(one.number)
                 continue
             contents[name].append(id(one))
             if id(kind) in _IS_CONSTANT:
@@ -185,8 +195,16 @@ class SharedMemory:
         return [] if file and is_quorates(file) else [self._by_mention(holder, variables)]
 
     def _by_mention(self, holder: object, variables: Mapping[str, object]) -> _Variables:
-        names = sorted(variables.keys() & self._mentioned)
-        return _Variables(holder, [(x, variables[x]) for x in names if not is_special(x)])
+        """The variables of a library. Its functions are watched when they run."""
+        names = sorted(x for x in variables.keys() & self._mentioned if not is_special(x))
+        values = (variables[name] for name in names)
+        kept = (_Address(id(value)) if _is_routine(value) else value for value in values)
+        return _Variables(holder, zip(names, kept, strict=True))
+
+
+def _is_routine(value: object) -> bool:
+    kind = type(value)
+    return not issubclass(kind, type) and (callable(value) or hasattr(kind, "__get__"))
 
 
 def _all(variables: Mapping[str, object]) -> _Variables:

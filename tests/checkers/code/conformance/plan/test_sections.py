@@ -83,6 +83,12 @@ class Adapter(System):
 READS = "value = db.execute(READ).fetchone()[0]\n"
 WRITES = "db.execute(WRITE, [value + 1])\n"
 BEGINS = 'db.execute("BEGIN IMMEDIATE")\n'
+DROPS_ROWS = """
+def peek():
+    rows = self.connect().execute("SELECT value FROM tally, (SELECT 1 UNION SELECT 2)")
+    return rows.fetchone()
+peek()
+"""
 RIGHT = f"{BEGINS}{READS}{WRITES}db.commit()"
 
 
@@ -96,6 +102,7 @@ RACES = {
     "a read before the transaction": ("", f"{READS}{BEGINS}{WRITES}db.commit()"),
     "a deferred transaction": ("", RIGHT.replace(" IMMEDIATE", "")),
     "no patience": ("", f'db.execute("PRAGMA busy_timeout = 0")\n{RIGHT}'),
+    "a cursor that a helper has dropped": ("", DROPS_ROWS + READS + WRITES),
     "an attribute": ("", through("self.scratch")),
     "a class": ("", through("Store.scratch")),
     "a module": ("", through("SCRATCH[0]")),

@@ -172,7 +172,29 @@ def store(count):
     global __count
     __count = count
 """
+KEEPER = """
+import queue
+def keep(lists, wake):
+    lists.put(own := [])
+    while wake.get():
+        own.append(1)
+"""
 WITH_SETUP = {
+    "a local variable of another thread": (
+        "if not self.lists.empty():\n    own = self.lists.get()\n"
+        + textwrap.indent(reads_twice("len(own)"), "    "),
+        "self.wake.put(True)",
+        (
+            "self.lists, self.wake = queue.Queue(), queue.Queue()\n"
+            "threading.Thread(target=keep, args=[self.lists, self.wake], daemon=True).start()"
+        ),
+        KEEPER,
+    ),
+    "a file that is flushed when it is dropped": (
+        'file = open(self.note, "w")\nfile.write("a")\nfile = None\nopen(self.note, "w").close()',
+        "assert not self.note.read_text()",
+        'self.note = folder / "note"\nself.note.touch()',
+    ),
     "a variable of a closure": (
         reads_twice("self.read()"),
         "self.add()",
@@ -266,6 +288,7 @@ def program(first, second, start="", module=""):
     return CODE.format(first=first, second=second, start=start, module=module)
 
 
+@pytest.mark.filterwarnings("ignore::ResourceWarning")
 @quick_cases("an equal attribute", "rows of a loop")
 @pytest.mark.parametrize("name", RACES)
 def test_the_plan_alone_finds_a_race(quorate, monkeypatch, name):
