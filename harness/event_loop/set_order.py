@@ -145,7 +145,8 @@ def _may_change(cls: Any) -> bool:
 
 def _is_changeable(cls: Any) -> bool:
     changeable = cls.__flags__ & (_HEAP_TYPE | _IMMUTABLE) == _HEAP_TYPE
-    return bool(changeable and cls.__weakrefoffset__)
+    is_hashable = type(cls).__hash__ is not None  # Its metaclass may only have `__eq__`.
+    return bool(changeable and is_hashable and cls.__weakrefoffset__)
 
 
 def _hash_of(cls: Any, classes: set[type]) -> Any:
