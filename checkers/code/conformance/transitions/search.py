@@ -149,12 +149,9 @@ class TransitionTester:
             self.sample = few_of_each_effect(self.spec)
 
     def widen(self, steps: float) -> list[PlannedWalk]:
-        """Want all moves, or those of as many random walks as have so many steps. Return those.
-
-        After a failure, only the moves are added that are near enough to show a shorter one.
-        """
+        """Want all moves, or those of as many random walks as have so many steps. Return those."""
         sample = self.sample
-        self.sample = sample | self._nearer() if sample is not None and self.done.failures else None
+        self.sample = None
         if sample is None or steps >= self.moves.number * self.graph.states:
             return []
         walks = list(self._planned()[1])
@@ -166,18 +163,6 @@ class TransitionTester:
             for walk in walks:
                 sample[list(walk.moves)] = True
         return walks
-
-    def _nearer(self) -> Mask:
-        """The moves that begin nearer to the start than any failure."""
-        tree = ShortestPathTree.over_all(self.moves)
-        failures = self.done.failures
-        positions = {
-            self.spec.position_after(x.walk.start, x.walk.moves, x.taken) for x in failures
-        }
-        is_near = np.zeros(self.moves.positions, bool)
-        for level in takewhile(lambda level: positions.isdisjoint(level.tolist()), tree.levels):
-            is_near[level] = True
-        return is_near[self.moves.source]
 
     def resume_late(self, deadline: Deadline) -> None:
         """Drive the walks in which the code's tasks wait long. All transitions have agreed."""

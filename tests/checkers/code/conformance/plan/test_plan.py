@@ -8,7 +8,6 @@ import pytest
 
 from quorate.checkers.code.conformance.plan.rounds import Amount, Rounds, work_through
 from quorate.checkers.code.conformance.runner.cases import OverlapCase
-from quorate.checkers.code.conformance.transitions.search import TransitionTester
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import write
@@ -262,18 +261,3 @@ def test_work_ends_near_its_amount_or_when_it_is_told_to():
     seen.clear()
     work_through(cases(*range(1000)), 8, seen.extend)
     assert len(seen) == 2
-
-
-def test_transitions_beyond_a_failure_are_not_driven(conform, monkeypatch):
-    widened = []
-    widen = TransitionTester.widen
-
-    def noting(tester, steps):
-        walks = widen(tester, steps)
-        widened.append(tester.sample.sum() / tester.moves.number)
-        return walks
-
-    monkeypatch.setattr(TransitionTester, "widen", noting)
-    ran = conform("crashes", AT_ONCE, rare="pass", when='self.disk["turns"] >= 3', size=400)
-    assert (ran.status, len(widened)) == (1, 1), ran
-    assert widened[0] < 0.1
