@@ -116,7 +116,7 @@ class _Recorder:
         elif reaches_outside(function):
             self._acts.add(OUTSIDE)
             # Any other may return an object that acts without a call, as `os.scandir` does.
-            is_plain = function.__module__ == os.name and function is not os.scandir
+            is_plain = function.__module__ == "posix" and function is not os.scandir
             owner = function.__self__
             self.is_understood = is_plain or (
                 issubclass(type(owner), _FILES) and owner in self._files
