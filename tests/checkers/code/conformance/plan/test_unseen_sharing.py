@@ -51,7 +51,8 @@ class Store:
 {start}
 
     def connect(self, timeout=5):
-        return sqlite3.connect(self.path, timeout, isolation_level=None, check_same_thread=False)
+        options = dict(timeout=timeout, isolation_level=None, check_same_thread=False)
+        return sqlite3.connect(self.path, **options)
 
     def use(self):
         with closing(self.connect()) as db:
