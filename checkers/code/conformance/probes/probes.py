@@ -225,8 +225,14 @@ def profiling(
     """Set the profile function of the loop's thread, and of a threaded service."""
     outer = sys.getprofile()
     service = driver.loop.threads.service or threads.ThreadedService(driver.loop)
+    scheduled = driver.loop.threads
+
+    def of_loop(frame: FrameType, event: str, value: object) -> None:
+        if scheduled.running is None:  # Otherwise a signal's handler may run beside that thread.
+            profile(frame, event, value)
+
     service.profile = profile
-    sys.setprofile(profile)
+    sys.setprofile(of_loop)
     try:
         yield
     finally:

@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from quorate.checkers.code.conformance.crashes.declared import HostProber
 from quorate.checkers.code.conformance.crashes.search import CrashTester
 from quorate.checkers.code.conformance.overlaps.search import OverlapTester
 from quorate.harness.event_loop.resources import PointKind
+from quorate.harness.event_loop.threaded.threads import local
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import write
@@ -198,3 +200,14 @@ def test_a_crash_comes_before_within_and_after_a_transaction(conform, logged):
     numbers = logged(CrashTester, "_struck_and_weighed", moments)
     assert conform("", RIGHT + "\nvalue = None" * 9, "crashes").status == 0
     assert max(numbers()) == 3
+
+
+def test_no_probe_reads_the_state_while_a_thread_has_its_turn(conform, logged):
+    """The loop's thread runs the watchdog's handler even then."""
+
+    def is_beside(_):
+        return local.thread is None and local.threads.running is not None
+
+    numbers = logged(HostProber, "_end_stretch", is_beside)
+    assert conform("", RIGHT, "crashes").status == 0
+    assert numbers() == {False}
