@@ -23,6 +23,7 @@ from .frames import Line, await_stack, caller, innermost_line, program_frames
 from .resources import Point, PointKind, Resource, RunProfile
 from .schedule import FORGET, ZEROS, Schedule, ScheduleDecision, mortal_functions
 from .scheduler import DelayChooser, HostDied, Scheduler, TaskGroup, scheduled_by, unscheduled
+from .threaded.native import reaches_outside
 from .threaded.threads import actor, current_group, local
 
 with suppress(ImportError):  # Windows runs none of this, but `ci` loads it.
@@ -32,6 +33,7 @@ FILES = "files"
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 _TMPFILE = getattr(os, "O_TMPFILE", -1)
 _LARGE_BUFFERS = io.DEFAULT_BUFFER_SIZE > 8192  # from Python 3.14
+_STREAMS = io.TextIOWrapper, io.BufferedReader, io.BufferedWriter, io.BufferedRandom, io.FileIO
 _TOP = "the run's folder"
 _LATEST = 8  # changes that are also lost one by one
 
@@ -77,6 +79,8 @@ class FileWatcher(Resource):
         """True once a host has written to a file."""
         self.tries_zeros = False
         """True if zeros at a file's end are among the numbered ways to lose power."""
+        self.streams: weakref.WeakSet[io.IOBase] | None = None
+        """The files that `open` has returned since `follow_step`."""
         self._open: dict[int, _Descriptor] = {}
         self._dead: dict[int, _Descriptor] = {}
         self._abandoned: list[Any] = []  # if they were freed, Python would warn
@@ -99,6 +103,22 @@ class FileWatcher(Resource):
         if power_loss and self.has_written and not self.tries_zeros:
             found.append(OmissionKind.NO_ZEROS.of("`zeros = True` in the adapter"))
         return found
+
+    def follow_step(self) -> None:
+        """See `Resource`."""
+        self.streams = weakref.WeakSet()
+
+    def hears(self, function: Any) -> bool:
+        """See `Resource`. The result of `os.scandir` goes on reading its folder without a call."""
+        if self.streams is None or not reaches_outside(function):
+            return False
+        if function.__module__ == "posix":
+            return function is not os.scandir
+        return issubclass(type(function.__self__), _STREAMS) and function.__self__ in self.streams
+
+    def can_act_unheard(self) -> bool:
+        """See `Resource`. A `for` reads an open file, and dropping one flushes it."""
+        return not all(stream.closed for stream in self.streams or ())
 
     def watch(self, *, is_on: bool) -> None:
         """Forget which files were used. Operations are announced whenever they are followed."""
@@ -497,6 +517,8 @@ def _routed(real: Any, method: Any, scheduler: Scheduler, /, *args: Any, **optio
             result = method(scheduler.files, real, *args, **options)
     else:
         result = real(*args, **options)
+    if method is FileWatcher.stream and scheduler.files.streams is not None:
+        scheduler.files.streams.add(result)
     if method in _NAMING:
         paths = (path for path in args[:2] if isinstance(path, str | bytes | PurePath))
         scheduler.files.names.update(os.path.basename(os.fsdecode(path)) for path in paths)

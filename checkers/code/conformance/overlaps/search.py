@@ -36,9 +36,10 @@ from ..plan.cases import CasePlanner
 from ..plan.gaps import meetings, pauses
 from ..plan.rounds import Amount, weight, work_through
 from ..plan.states import SampledStates, sampled
+from ..probes.footprints import can_conflict, joined
 from ..probes.probes import StepMoment
 from ..probes.probing import StepProber, is_gated
-from ..probes.sections import Interruption, can_conflict, joined
+from ..probes.sections import Interruption
 from ..result import Divergence, DivergenceGroup, OverlapCoverage, campaign_trace, divergence_of
 from ..runner.cases import HELD, Footprint, OverlapCase, OverlappingStep, orders
 from ..runner.scheduled import CaseRunner
