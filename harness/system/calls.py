@@ -50,7 +50,7 @@ class Call:
         self.has_run = False
         self.result: Any = None
         self._calls = calls
-        self._is_busy = False
+        self._is_timing_out = False
         self._is_answering = False
         self._running: asyncio.Future[None] | None = None
         """The end of its latest run, which an overlapping step may have begun."""
@@ -130,7 +130,7 @@ class Call:
             text = f"no time limit of asyncio is set around {self}"
             raise impossible(StepRefused(f"{text}; for a timer of the code's own, use `fire`"))
         first = min(timers, key=lambda timer: timer.due)
-        self._is_busy = True
+        self._is_timing_out = True
         self._outlasts_limit = not would_cancel(first.waiter, self._answer)
         _timed_out.get([]).append(self)
         self._calls._timers.fire(first)
@@ -151,7 +151,7 @@ class Call:
 
     def _require_open(self) -> None:
         """Two steps that overlap must not both end it."""
-        is_busy = self._is_answering or (self._is_busy and self not in _timed_out.get([]))
+        is_busy = self._is_answering or (self._is_timing_out and self not in _timed_out.get([]))
         if is_busy or self._held_work & self._calls._loop.held_tasks:
             if self._outlasts_limit and self.is_open:
                 untried = f"an answer to `{self.method}` while the code handles its time-out"
@@ -209,7 +209,7 @@ def taking_step() -> Iterator[None]:
             yield
     finally:
         for call in calls:
-            call._is_busy = False
+            call._is_timing_out = False
             call._held_work = set(call._calls._loop.held_tasks)
 
 

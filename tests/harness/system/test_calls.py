@@ -556,6 +556,11 @@ class Printing(Spec):
         self.copies = max(self.copies, 1)
         self.is_open = False
 
+    @action
+    def fail(self) -> None:
+        require(self.is_open)
+        self.is_open = False
+
 
 class SlowPrinter:
     copies = 0
@@ -570,7 +575,8 @@ class PrintingClient:
         self.printer = printer
 
     async def write(self):
-        await self.printer.write()
+        with suppress(ConnectionError):
+            await self.printer.write()
 
 
 class PrintingAdapter(System):
@@ -593,11 +599,14 @@ class PrintingAdapter(System):
     async def answer(self):
         await self.calls.first(self.printer).answer()
 
+    def fail(self):
+        self.calls.first(self.printer).fail()
+
     def project(self):
         return {"is_open": bool(self.calls.open(self.printer)), "copies": self.printer.copies}
 
 
-def test_an_answer_waits_for_a_run_that_another_step_has_begun(tested):
+def test_a_call_can_be_answered_or_failed_while_another_step_runs_it(tested):
     result = tested(Printing, PrintingAdapter, stages=["transitions", "overlaps"])
     assert reason(result) == ""
     assert result.overlaps.search.schedules > 0
