@@ -23,3 +23,17 @@ def test_older_objects_keep_their_hash(few, monkeypatch):
     assert Waiter.__hash__ is not object.__hash__
     assert all(set_order._hashes[id(one)] == object.__hash__(one) for one in waiters)
     assert all(one in waiters for one in [*waiters])
+
+
+@pytest.mark.slow
+def test_a_class_that_cannot_be_hashed_is_left_alone():
+    class Comparing(type):
+        def __eq__(cls, other):
+            return cls is other
+
+    class Waiter(metaclass=Comparing):
+        __module__ = asyncio.Event.__module__
+
+    changed = []
+    set_order.hash_by_number(lambda cls, name, value: changed.append(id(cls)))
+    assert id(Waiter) not in changed
