@@ -641,7 +641,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         if cancelled:
             await asyncio.wait(cancelled)
         await self.shutdown_asyncgens()
-        if jobs := [wrap_unheeding(job) for job in self.threads.jobs if not job.done()]:
+        if jobs := list(map(wrap_unheeding, self.threads.jobs_that_end())):
             await asyncio.gather(*jobs, return_exceptions=True)
 
     def close(self) -> None:

@@ -61,10 +61,7 @@ def submit(
                 thread.pause("is reported done", acts=False)
             thread.name = ""
 
-    if not any(thread in threads.alive for thread in pool._threads):  # it may be older than the run
-        pool._threads = _PoolThreads()
-        pool._idle_semaphore = threading.Semaphore(0)
-        pool._work_queue = sys.modules["queue"].SimpleQueue()
+    _forget_lost_workers(pool, threads)
     threads.pooling = True
     try:
         future = _submit(pool, job)
@@ -79,6 +76,16 @@ def submit(
     if side is not None and side.dead and not side.is_called:
         unwind_jobs(threads, side)
     return future
+
+
+def _forget_lost_workers(pool: Any, threads: ThreadScheduler) -> None:
+    """Let a pool replace its workers of an earlier run, and those that a crash has stopped."""
+    workers = [threads.alive[real] for real in pool._threads if real in threads.alive]
+    if not workers:
+        pool._work_queue = sys.modules["queue"].SimpleQueue()
+    if not workers or any(worker.is_held for worker in workers):
+        pool._threads = _PoolThreads.fromkeys(x.real for x in workers if not x.is_held)
+        pool._idle_semaphore = threading.Semaphore(0)
 
 
 def log_callback(log: Callable[..., None], _: Scheduler, *args: Any) -> None:

@@ -272,6 +272,11 @@ class ThreadScheduler:
         alive = (x for x in self.alive.values() if with_daemons or not x.real.daemon)
         return (x for x in alive if not (x.group and (x.group.held or x.group.dead)))
 
+    def jobs_that_end(self) -> list[Future[Any]]:
+        """The unfinished jobs, but for those whose threads a crash may have stopped for good."""
+        jobs = (entry for entry in self.jobs.items() if not entry[0].done())
+        return [future for future, job in jobs if not (job.is_killed and self.service)]
+
     def find_unretrieved(self, kinds: tuple[type[BaseException], ...] = (BaseException,)) -> None:
         """Report the exceptions of jobs that nobody has asked for. Python drops them silently."""
         for future, (name, group) in [*self.unheeded.items()]:

@@ -135,6 +135,16 @@ def test_nothing_may_leave_a_node_before_its_job_has_written(quorate, body, stat
     assert "not judged" not in ran.out
 
 
+@pytest.mark.parametrize("body", [RIGHT, "await loop.run_in_executor(POOL, write); send()"])
+def test_nothing_waits_for_a_thread_that_a_crash_has_stopped_in_its_job(quorate, body):
+    write(body)
+    with Path("owner.py").open("a") as file:
+        file.write("Adapter.threaded = True")
+    ran = conformed(quorate)
+    assert ran.status == 0, ran.out + ran.err
+    assert "not judged" not in ran.out
+
+
 def test_a_duplicate_may_not_be_answered_while_the_job_writes(quorate):
     write(RIGHT, lock="nullcontext")
     assert conformed(quorate).status == 1
