@@ -16,6 +16,7 @@ from quorate.language.instance import Instance
 from quorate.support.limits import (
     INTERRUPTED,
     NO_DEADLINE,
+    Cause,
     Deadline,
     Limit,
     Stop,
@@ -23,6 +24,7 @@ from quorate.support.limits import (
     kind_of,
 )
 from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
 from quorate.support.stalls import WorkerStalled
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import stored
@@ -140,7 +142,8 @@ class _Campaign:
             try:
                 with strict_awaiting(work.adapter) if is_scheduled else nullcontext():
                     self._run()
-                late += () if self._tasks.has_failure or self._saved else self._late_work()
+                if not (self._tasks.has_failure or self._saved):
+                    late += *self._late_work(), *self._cut_plan()
             except KeyboardInterrupt:
                 work.reasons.append(INTERRUPTED)
             except WorkerStalled as stall:
@@ -221,6 +224,16 @@ class _Campaign:
             if task.is_late and not task.is_extra:
                 tested = sum(search.tested for search in begun.get(task.part.work, ()))
                 yield lack_of_time(task.part.work.value, tested)
+
+    def _cut_plan(self) -> Iterator[Omission]:
+        """Name the cases of the plan for which a count of the user's was too small."""
+        counts = self._work.plan.counts
+        for work, count in (Work.CRASHES, counts.crashes), (Work.OVERLAPS, counts.schedules):
+            cases = self._work.planned(work)
+            if count and (left := cases.planned - cases.done):
+                what = f"{counted(left, 'planned case')} of {work.value}, beyond the count {count}"
+                remedy = "set no count of crashes or schedules"
+                yield replace(OmissionKind.SAMPLE.of(what, cause=Cause.CHOSEN), own_remedy=remedy)
 
     def _unrun_stages(self, result: Conformance) -> list[Omission]:
         """The stages that the user has named, and that the adapter does not allow."""

@@ -130,6 +130,15 @@ def test_right_code_gets_each_case_of_a_small_plan(conform):
     ran = conform("crashes,overlaps", WAITING)
     assert ran.status == 0, ran
     assert re.search(r"steps \(3 of 3 cases\), \d+ schedules \(2 of 2 pairs\)", ran.json["tried"])
+    assert "planned case" not in str(ran.json["limits"])
+
+
+@pytest.mark.slow
+def test_the_cases_that_a_small_count_cuts_off_are_named(conform, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "schedules=1")
+    ran = conform("overlaps", WAITING)
+    assert "(1 of 2 pairs)" in ran.json["tried"]
+    assert "1 planned case of overlapping steps" in str(ran.json["limits"])
 
 
 @pytest.mark.slow
