@@ -184,7 +184,7 @@ class LineRecorder:
                 self._path.setdefault(file.number, set()).update([*passed])
 
     def path(self) -> int:
-        """A number for the set of statements that have run since `begin_path`."""
+        """A number for the statements that have run since `begin_path`, and the repeated loops."""
         self._keep_passed()
         return hash(frozenset((file, frozenset(own)) for file, own in self._path.items()))
 

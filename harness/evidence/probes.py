@@ -4,6 +4,9 @@ A trace function would slow down every call in the process, and preemption needs
 A probe is `switch.passed[n] = switch` and `if switch.armed[n]: switch.fire(n)`, which costs little
 once it is disarmed. It stands on the line of the statement's first instruction, so that a tracer
 sees the same lines as before. It begins by loading the switch, which marks its instructions.
+
+The first probe in a loop notes `~n` from the second round on. Two rounds have a gap between them
+that one round lacks, as when each row is written in a transaction of its own.
 """
 
 from __future__ import annotations
@@ -66,6 +69,7 @@ class Site:
     """The place of a probe. `lines` has its own, and the `except` or `case` lines before it.
 
     `span` has all lines of the statement. It `is_periodic` if each turn of a heartbeat runs it.
+    It `begins_round` if it is the first of any other loop.
     """
 
     function: ProbedFunction
@@ -74,6 +78,7 @@ class Site:
     is_entry: bool = False
     is_periodic: bool = False
     is_conditional: bool = False
+    begins_round: bool = False
     handler: Handler | None = None
 
 
@@ -127,7 +132,7 @@ class ProbedSource:
     def _block(self, statements: list[ast.stmt], site: Site) -> list[ast.stmt]:
         """The statements with their probes. `site` describes the beginning of the block."""
         probed: list[ast.stmt] = []
-        later = replace(site, lines=(), is_entry=False, handler=None)
+        later = replace(site, lines=(), is_entry=False, begins_round=False, handler=None)
         for statement in statements:
             span = range(_first_line(statement), (statement.end_lineno or 0) + 1)
             if lines := [line for line in span if line in self._order]:
@@ -146,9 +151,11 @@ class ProbedSource:
             site = replace(site, is_periodic=True, is_conditional=False)
         elif not isinstance(statement, ast.Try | ast.With | ast.AsyncWith):
             site = branch
+        is_loop = isinstance(statement, ast.For | ast.AsyncFor | ast.While) and not site.is_periodic
         for name in ("body", "orelse", "finalbody"):
             if block := getattr(statement, name, None):
-                block[:] = self._block(block, site)
+                first = replace(site, begins_round=is_loop and name == "body")
+                block[:] = self._block(block, first)
         for case in getattr(statement, "cases", ()):
             branch = replace(branch, lines=(*branch.lines, case.pattern.lineno))
             case.body = self._block(case.body, branch)
@@ -175,7 +182,11 @@ class ProbedSource:
         self.sites.append(site)
         is_armed = ast.Subscript(_of_switch("armed"), number, ast.Load())
         call = ast.Expr(ast.Call(_of_switch("fire"), [number], []))
-        entry = ast.Subscript(_of_switch("passed"), number, ast.Store())
+        key: ast.expr = number
+        if site.begins_round:  # `n ^ -(n in switch.passed)` has no branch that could be moved.
+            is_again = ast.Compare(number, [ast.In()], [_of_switch("passed")])
+            key = ast.BinOp(number, ast.BitXor(), ast.UnaryOp(ast.USub(), is_again))
+        entry = ast.Subscript(_of_switch("passed"), key, ast.Store())
         statements = (
             ast.Assign([entry], ast.Constant(_SWITCH), lineno=line, end_lineno=line),
             ast.If(is_armed, [call], [], lineno=line, end_lineno=line),

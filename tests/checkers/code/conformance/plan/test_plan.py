@@ -148,6 +148,13 @@ def test_each_path_is_a_kind_of_its_own(conform):
 
 
 @pytest.mark.slow
+def test_a_second_round_of_a_loop_is_a_kind_of_its_own_and_a_third_is_not(conform):
+    loop = 'for _ in range(1 + self.disk["turns"]): await asyncio.sleep(0.001)'
+    ran = conform("overlaps", f"{loop}\n            self.add()")
+    assert "(4 of 4 pairs)" in ran.json["tried"]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("stage", "rare"), [("overlaps", RACING), ("crashes", "await self.add_in_halves()")]
 )
