@@ -440,6 +440,10 @@ class LayeredSession(ABC):
     def attach(self, driver: Any, spec: AttachedSpec | None) -> None:
         """Called before `begin`, with the session's `SessionDriver`."""
 
+    @abstractmethod
+    def takes_choices(self, label: Label) -> bool:
+        """True if the user's method for a step gets its choices."""
+
     def lose_messages(self, key: int, before: Named, after: Named) -> None:  # noqa: B027
         """Drop the messages that a fault takes from another key than the selected one."""
 

@@ -6,7 +6,7 @@ import asyncio
 import inspect
 import math
 import sys
-from collections.abc import Callable, Collection, Coroutine, Iterator, Mapping
+from collections.abc import Callable, Collection, Coroutine, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from contextvars import copy_context
 from copy import deepcopy
@@ -64,6 +64,8 @@ class SessionDriver:
     adapter: AnyAdapter
     session: Any = None
     seen: Named | None = None
+    outcomes: Sequence[Named] = ()
+    """Further states in which the present step may end."""
     points: Any = None
     """The `CrashPoints` of a run with a crash."""
     applying = 0
@@ -240,14 +242,17 @@ class SessionDriver:
         if min(self.loop.deadlines(), default=limit) >= limit:
             return False
         self.seen = await self.shown()
-        if not differs(expected, self.seen):
+        if self._has_ended(expected, self.seen):
             return False
         while await self.next_timer(limit):
             await self.settle()
-            if not differs(expected, shown := await self.shown()):
+            if self._has_ended(expected, shown := await self.shown()):
                 self.seen = shown
                 return True
         return False
+
+    def _has_ended(self, expected: Named, shown: Named) -> bool:
+        return not all(differs(outcome, shown) for outcome in (expected, *self.outcomes))
 
     async def next_timer(self, limit: float) -> bool:
         """Let the next timer fire and the loop become idle; False if none is due by that time."""

@@ -38,6 +38,7 @@ from .setup import SessionSetup
 from .steps import (
     AllowedStep,
     BreakOff,
+    ChosenStep,
     ForbiddenStep,
     KeyedStep,
     ProposedStep,
@@ -189,6 +190,13 @@ class Runner:
         """A copy of the latest session's state. Raises ReplayStopped."""
         return deepcopy(dict(self.session.project()))
 
+    @contextmanager
+    def uncounted(self) -> Iterator[None]:
+        """A block whose runs do not add to the counts."""
+        counts = self.sessions, self.steps, self.tears
+        yield
+        self.sessions, self.steps, self.tears = counts
+
     # -- whole runs --------------------------------------------------------------------------------
 
     def take(
@@ -199,6 +207,7 @@ class Runner:
         seed: int = 0,
         waits: bool = False,
         may_differ: bool = False,
+        chosen: Callable[[Named], Named] | None = None,
         fork_of: SessionRun | None = None,
         before_close: Callable[[RunStop | None], None] = lambda _: None,
     ) -> list[RunStop]:
@@ -206,7 +215,8 @@ class Runner:
 
         The next step is read only after the last has agreed, so a generator can follow the run.
         With `waits`, work that is pending after the last step gets real time. With `may_differ`,
-        the first state need not be `initial`. `before_close` gets the failure so far, if any.
+        the first state need not be `initial`. For `chosen`, see `SessionRun.start`. `before_close`
+        gets the failure so far, if any.
         """
         try:
             session = self._new_session(seed) if fork_of is None else fork_of.fork()
@@ -217,9 +227,9 @@ class Runner:
         try:
             try:
                 if fork_of is None:
-                    self._begin(initial, may_differ=may_differ)
+                    self._begin(initial, chosen, may_differ=may_differ)
                 phase = RunPhase.STEP
-                last: Named | None = initial
+                last: Named | None = initial if fork_of else session.initial
                 for step in steps:
                     if self.given_up or isinstance(step, BreakOff):
                         break
@@ -280,7 +290,7 @@ class Runner:
         """Start a session. Raises ReplayStopped."""
         session = self._new_session(seed=0)
         try:
-            self._begin(initial, may_differ=False)
+            self._begin(initial, None, may_differ=False)
         except ReplayStopped:
             session.close()
             raise
@@ -326,9 +336,11 @@ class Runner:
         self.session.seed = seed
         return self.session
 
-    def _begin(self, initial: Named, *, may_differ: bool) -> None:
+    def _begin(
+        self, initial: Named, chosen: Callable[[Named], Named] | None, *, may_differ: bool
+    ) -> None:
         try:
-            self.shown = self.session.start(self.parameters, self._flaws, initial)
+            self.shown = self.session.start(self.parameters, self._flaws, initial, chosen)
         except ReplayStopped as stopped:
             if not may_differ or stopped.outcome is not Outcome.STATE_MISMATCH:
                 raise
@@ -359,6 +371,12 @@ class Runner:
                 if torn_from is not None:
                     self._tear(session, torn_from, label)
                 return after
+            case ChosenStep():
+                self.steps += 1
+                taken, self.shown = session.chosen_step(step)
+                if taken.torn_from is not None:
+                    self._tear(session, taken.torn_from, taken.label)
+                return taken.after
             case ForbiddenStep(label, before, is_allowed, refusals):
                 is_ignored = session.attempt(label, before, is_allowed)
                 refusals[label.action] += is_ignored
@@ -375,6 +393,7 @@ class Runner:
     def _judge_claims(self, step: Step) -> None:
         if self.judge is None or isinstance(step, UncomparedStep):
             return
+        step = step.asked if isinstance(step, ChosenStep) else step
         with suppress(ReplayStopped, UsageError):
             if isinstance(step, KeyedStep):
                 moves = list(zip(step.before, self._views(step), strict=True))

@@ -18,7 +18,7 @@ from quorate.language.values.labels import Label
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.plurals import counted
-from quorate.traces.differences import state_differences
+from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Setting, Trace
@@ -53,7 +53,7 @@ from .external import ExternalAdapter
 from .result_record import wrong_result_reason
 from .results import ResultTrail
 from .setup import SessionSetup
-from .steps import Firing
+from .steps import AllowedStep, ChosenStep, Firing
 from .stops import ReasonParts, ReplayStopped, stop_for
 from .torn_steps import described, is_covered
 
@@ -108,6 +108,7 @@ class SessionRun:
     ) -> None:
         self._setup = setup
         self._returned: object = None
+        self.initial: Named = {}
         self.trail: ResultTrail | None = None
         self._scheduled: ScheduledSession | None = None
         # `AsyncCaller` awaits coroutines, so asynchronous sessions need no special handling.
@@ -143,9 +144,18 @@ class SessionRun:
 
     @_unless_unreached
     def start(
-        self, parameters: Mapping[str, Setting], flaws: tuple[str, ...], initial: Named
+        self,
+        parameters: Mapping[str, Setting],
+        flaws: tuple[str, ...],
+        initial: Named,
+        chosen: Callable[[Named], Named] | None = None,
     ) -> Named:
-        """Make the session; its state, which is the initial one."""
+        """Make the session; its state, which is the initial one.
+
+        If the code may begin in another, `chosen` gets its state and returns that one. Each step
+        must then be a `ChosenStep`, whose proposer compares the results.
+        """
+        self.initial = initial
         if reason := model_mismatch(self._adapter, self._setup.variables):
             raise ReplayStopped(Outcome.ADAPTER_ERROR, reason)
         if leases.reset_in_place and self._adapter.control is not Control.SCHEDULED:
@@ -174,9 +184,11 @@ class SessionRun:
         if (record := current_record()) is not None:
             record.made(own)
             record.started()
-        if results := self._setup.results:
+        if chosen is not None:
+            self.initial = chosen(self.project())
+        elif results := self._setup.results:
             self.trail = ResultTrail(results, parameters, results.start(initial), initial)
-        return self._compare(initial, tuple)
+        return self._compare(self.initial, tuple)
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
         setup = self._setup
@@ -202,11 +214,30 @@ class SessionRun:
         self.compared.note_step(label, before, after, shown)
         return shown
 
+    @_unless_unreached
+    def chosen_step(self, step: ChosenStep) -> tuple[AllowedStep, Named]:
+        """Take a step with several outcomes. Return the one that the code took, and its state."""
+        if self._scheduled is not None:
+            self._scheduled.driver.outcomes = step.ends
+        self.take(*step.asked[:3])
+        taken, wrong_result = step.chosen(self.project(), self.result)
+        shown = self._compare(taken.after, self.effects)
+        self._refuse_result(wrong_result)
+        self.compared.note_step(*taken[:3], shown)
+        return taken, shown
+
+    def is_steered(self, label: Label) -> bool:
+        """True if the adapter is known to pass the choices of a step on to the code."""
+        return isinstance(self._own, LayeredSession) and self._own.takes_choices(label)
+
     def require_result(self) -> None:
         """Raise ReplayStopped if the last step has not returned what the spec's action does."""
-        if self.trail is not None and self.trail.differences:
+        self._refuse_result(self.trail.differences if self.trail else ())
+
+    def _refuse_result(self, differences: tuple[FieldDiff, ...]) -> None:
+        if differences:
             parts = ReasonParts(wrong_result_reason(show(self.result)), only_states=True)
-            raise ReplayStopped(Outcome.STATE_MISMATCH, parts, self.trail.differences)
+            raise ReplayStopped(Outcome.STATE_MISMATCH, parts, differences)
 
     def take(self, label: Label, before: Named, after: Named, *, forbidden: bool = False) -> None:
         """Take a step without comparing the resulting state, and note its `evidence`."""

@@ -10,6 +10,7 @@ from typing import NamedTuple
 from quorate.language.ir.nodes import Kind, SpecIR
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
+from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Trace
 
@@ -45,6 +46,18 @@ class AllowedStep(NamedTuple):
         return cls(trace.labels[number - 1], trace.named(number - 1), trace.named(number))
 
 
+class ChosenStep(NamedTuple):
+    """A step for which the code is `asked`, and which it may end in any of the states `ends`.
+
+    `chosen` gets the code's state and result. It returns the step that fits them or comes nearest,
+    and the differences of the result.
+    """
+
+    asked: AllowedStep
+    ends: Sequence[Named]
+    chosen: Callable[[Named, object], tuple[AllowedStep, tuple[FieldDiff, ...]]]
+
+
 class ForbiddenStep(NamedTuple):
     """A step that must change nothing, which `refusals` counts, or lead to an allowed state."""
 
@@ -77,7 +90,7 @@ class UncomparedStep(NamedTuple):
     is_forbidden: bool = False
 
 
-Step = AllowedStep | ForbiddenStep | KeyedStep | UncomparedStep
+Step = AllowedStep | ChosenStep | ForbiddenStep | KeyedStep | UncomparedStep
 
 
 @dataclass

@@ -162,6 +162,11 @@ class SystemSession(LayeredSession):
             for name, network in self._networks.items():
                 network.take(before[name], after[name], (), is_fault=True)
 
+    def takes_choices(self, label: Label) -> bool:
+        """See `LayeredSession`."""
+        method = self._plan.step(label).method
+        return method is not None and CHOICES in method.arguments.values()
+
     async def apply(self, label: Label, before: Named, after: Named) -> object:
         """See `Session`."""
         with self._on_key(), taking_step():

@@ -123,6 +123,7 @@ class OmissionKind(BaseKind):
     OPEN_TRANSACTION = auto()
     UNDECLARED_HOSTS = auto()
     UNDRIVEN_ACTION = auto()
+    UNCHOSEN_OUTCOME = auto()
     OVERRIDDEN_CODE = auto()
     UNDECIDED_STEP = auto()
     UNREFUSED_ACTION = auto()

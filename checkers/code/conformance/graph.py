@@ -13,15 +13,17 @@ from quorate.language.ir.nodes import Kind, PropertyKind
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import State
-from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.language.values.labels import Label, Trap, Trapped, call_of
 from quorate.support.errors import UsageError
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.claims.disabled import FalseGuard, false_guards
 from quorate.traces.partial_states import Named
+from quorate.traces.spec_run import SpecRun
 
 from ...specs.explorer.queries.graph import StateGraph
 from ..roles.explored import ExploredRoles
 from .moves import CoverageGraph
+from .reach import CodeChoices
 
 _KEPT = 1 << 16  # states, and labels of states, that are kept in memory
 
@@ -32,6 +34,9 @@ class SpecGraph:
     With `beyond`, `others` has every step of the graph except the environment's and the assumed
     ones. `larger` is the instance with larger bounds, if known.
     """
+
+    choices: CodeChoices | None = None
+    """Is set once the transitions have shown that the code makes choices by itself."""
 
     def __init__(
         self,
@@ -161,13 +166,39 @@ class SpecGraph:
         source = self.graph.source.item(edge)
         return self.labels(source)[edge - self.graph.first.item(source)]
 
+    def moves_from(self, position: int) -> range:
+        """The moves out of a position."""
+        return range(self.moves.first.item(position), self.moves.first.item(position + 1))
+
+    def target_of(self, move: int) -> State:
+        """The state after a move."""
+        return self.values(self.moves.state.item(self.moves.target.item(move)))
+
+    def move_to(self, position: int, label: Label, after: State) -> int | None:
+        """A move with the call of a label that leads to a state, if possible with that label."""
+        alike = (x for x in self.moves_from(position) if call_of(self.label(x)) == call_of(label))
+        moves = (move for move in alike if self.target_of(move) == after)
+        return max(moves, key=lambda move: self.label(move) == label, default=None)
+
+    def start_of(self, state: State) -> int:
+        """The position of an initial state."""
+        return self._starts[state]
+
+    @cached_property
+    def _starts(self) -> dict[State, int]:
+        return {self.values(self.moves.state.item(x)): x for x in self.moves.initial.tolist()}
+
+    def run_of(self, start: int, moves: Sequence[int]) -> SpecRun:
+        """The run of some moves from a position."""
+        states = self.values(self.moves.state.item(start)), *map(self.target_of, moves)
+        return SpecRun(states, tuple(map(self.label, moves)))
+
     def moves_of(self, start: int, labels: Iterable[Label]) -> tuple[int, ...]:
         """The moves with these labels, one after another, without those that are not possible."""
         position = start
         found = []
         for label in labels:
-            there = range(int(self.moves.first[position]), int(self.moves.first[position + 1]))
-            move = next((edge for edge in there if self.label(edge) == label), None)
+            move = next((x for x in self.moves_from(position) if self.label(x) == label), None)
             if move is not None:
                 found.append(move)
                 position = int(self.moves.target[move])

@@ -5,7 +5,8 @@ take effect in every order, and `judging` holds the results against the observat
 and `half_steps` have what a fault may leave behind, and `processes` follows free runs.
 `reactions` judges a single step that may be forbidden, and `claims` any state that code shows.
 `monitor` sees to it that each step of a session is judged or named, whatever becomes of its run.
-`keys` keeps a run of the spec for each of several keys, and `halfway` has the values within a step.
+`choices` keeps the runs that fit code which makes choices, and `keys` does so for several keys.
+`halfway` has the values within a step.
 `timers` follows code that runs by itself as time passes.
 
 A class's steps are taken under CPython even if it is compiled. Steps have results only there, and

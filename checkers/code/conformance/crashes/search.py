@@ -182,7 +182,7 @@ class CrashTester(CaseRunner):
         if waits:
             work_through(planner.crashes_after_reads(self._subjects.sways, waits), units // 3, take)
             work_through(planner.crashes_in_overlaps(waits), units // 3, take)
-        work_through(keyed, units // 3, take)
+        work_through(() if self.plan.code_chooses else keyed, units // 3, take)
         if isinstance(self.adapter, CancellableAdapter) and self.adapter.cancellable:
             amount.take(planner.cancellations(), units, take)
         take(list(filter(self._can_force, planner.forced_crashes())))
@@ -336,8 +336,7 @@ class CrashTester(CaseRunner):
         probe, ending = self._probed(case)
         struck = _StruckStep(probe, [], [])
         if probe is None:
-            assert ending is not None
-            if ending.signature == BLOCKS or case.is_forced:
+            if ending is None or ending.signature == BLOCKS or case.is_forced:
                 return struck
             if self._is_cut_short(ending):
                 return struck._replace(doubts=[_CUT_SHORT])

@@ -34,7 +34,7 @@ from quorate.traces.trace import Outcome
 from ...judge import Judgement
 from ..plan.states import steered_actions
 from ..probes.power_loss import InferredHost
-from ..probes.probes import StepProbe, projected
+from ..probes.probes import StepProbe
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.contention import facts_of
 from ..runner.scheduled import (
@@ -47,7 +47,7 @@ from ..runner.scheduled import (
     observed,
     until,
 )
-from ..runner.watching import CaseDriver
+from ..runner.watching import CaseDriver, projected
 from .declared import DeclaredHosts
 
 _WALK = 6  # steps after a crash between two commits
@@ -458,7 +458,7 @@ class CrashInStep(FaultTrial):
             return
         if not is_undone and self._is_between_commits:
             await self._walk_on()
-        elif self._ends(*self._order, label) and self._may_retry():
+        elif self._can_follow(label) and self._may_retry():
             self._text += ", the step is taken again"
             if await self._agrees_on(label) and is_undone:
                 await self._survive_a_crash()
@@ -474,6 +474,11 @@ class CrashInStep(FaultTrial):
                 return False
             self._history, self._order, self._text = before
         return True
+
+    def _can_follow(self, label: Label) -> bool:
+        """True if the spec allows a step after those so far, with the outcomes that they had."""
+        steps = *self._order, label
+        return len(self._paths.taken(self._start, steps)) == len(steps)
 
     def _may_retry(self) -> bool:
         """False if the step may have happened unseen, and is trusted not to come again then."""

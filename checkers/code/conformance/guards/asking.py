@@ -25,6 +25,7 @@ from .graph import Edge, GivenUp, guards_of
 from .record import GuardRecord
 
 _SHRINKING = 100  # shorter runs that are tried for a finding
+_OTHER_CHOICE = "on the way there, the code takes another outcome that the spec allows"
 
 
 class GuardDriver:
@@ -70,6 +71,9 @@ class GuardDriver:
         surprise after one is a finding only if a new session has it too.
         """
         failure = self._follow(run)
+        if failure == _OTHER_CHOICE:
+            run[-1].is_closed = True
+            return
         if run[-1].dropped & self._graph.rule.guessed.keys():
             if not failure:
                 self._record.note_misrouted(self.asked[-1], self._runner.session.evidence)
@@ -96,6 +100,8 @@ class GuardDriver:
         if not goes_on and (failure := self._begin(run[0].source)):
             return failure
         for edge in run[len(self._path) :]:
+            if self._state != edge.source and not self.asked[-1].is_surprising:
+                return _OTHER_CHOICE
             if self._state != edge.source:
                 return f"on the way there, it differs at {step_text(self.asked[-1].label)}"
             self._ask(edge)
@@ -153,7 +159,8 @@ class GuardDriver:
         self._tick()
         self.asked.append(step := replace(edge, seen=None))
         try:
-            step.seen = seen = self._judged(edge)
+            edge, seen = self._judged(edge)
+            step = self.asked[-1] = replace(edge, seen=seen)
         except (ReplayStopped, UsageError) as error:
             step.seen = seen = StepJudgement(Reaction.FAILED, because=str(error))
             if isinstance(error, ReplayStopped):
@@ -166,9 +173,9 @@ class GuardDriver:
             self._path.append(edge)
         return seen
 
-    def _judged(self, edge: Edge) -> StepJudgement:
+    def _judged(self, edge: Edge) -> tuple[Edge, StepJudgement]:
+        """Return the outcome that the code has taken for an edge, and the judgement."""
         graph = self._graph
-        judge = self._judge_of(edge)
         ends = edge.source, edge.source if edge.target is None else edge.target
         label = graph.forms.label(edge.label)
         before, after = map(graph.for_adapter, ends)
@@ -176,12 +183,13 @@ class GuardDriver:
         if stopped and not stopped.is_refusal:
             self._note_fate(edge, stopped, has_answered=False)
             reaction = Reaction.REFUSED if stopped.partly else Reaction.FAILED
-            return judge.broken_off(reaction, shown, stopped.reason)
+            return edge, self._judge_of(edge).broken_off(reaction, shown, stopped.reason)
         self._record.visible = visible_variables(graph.named(ends[1]), shown)
-        seen = judge.judge(shown, has_refused=stopped is not None)
+        edge = edge if stopped else graph.chosen(edge, shown)
+        seen = self._judge_of(edge).judge(shown, has_refused=stopped is not None)
         if stopped and stopped.outcome is Outcome.RAISED and not seen.has_moved:
-            return replace(seen, can_go_on=False)
-        return seen
+            return edge, replace(seen, can_go_on=False)
+        return edge, seen
 
     def _note_fate(self, edge: Edge, stopped: ReplayStopped, *, has_answered: bool) -> None:
         refused = [step for step in self.asked if step.reaction is Reaction.REFUSED]

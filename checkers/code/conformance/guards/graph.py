@@ -18,10 +18,12 @@ from quorate.language.guards import Guard, UnguardedSemantics, UnguardedStep
 from quorate.language.observable import unguarded
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
 
 from ...judge.reactions import ASSERTION, Reaction, StepJudgement
 from ...roles.guards import GuardRule
+from ..reach import CodeChoices
 from .forms import InstanceForms
 
 _KNOWN_LABELS = 64  # of an action, that are tried where a guard supplies its arguments
@@ -89,14 +91,19 @@ class Counterexample(NamedTuple):
 
 
 class UnguardedGraph:
-    """The graph of one instance. A search calls `tick` for each new state, which may raise."""
+    """The graph of one instance. A search calls `tick` for each new state, which may raise.
+
+    If the code makes `choices`, the design has only the states to which those lead.
+    """
 
     def __init__(
         self,
         semantics: UnguardedSemantics,
         rule: GuardRule,
         claims: Collection[str] | None,
+        choices: CodeChoices | None = None,
     ) -> None:
+        self._choices = choices
         self.semantics = semantics
         self.rule = rule
         self.forms = InstanceForms(rule.instance)
@@ -125,7 +132,9 @@ class UnguardedGraph:
     def explore_design(self, most: int) -> None:
         """Find more of the design's states. A claim that the design itself breaks is left out."""
         for start in self.semantics.initial_states():
-            if not isinstance(start, Trap):
+            if not isinstance(start, Trap) and (
+                not self._choices or self._choices.begins_in(start)
+            ):
                 self.came[self.number(start)] = None
                 self._depth[self.number(start)] = 0
         waiting = list(self.came)
@@ -138,7 +147,7 @@ class UnguardedGraph:
                     self.forbidden.append(edge)
                 elif edge.target is None:
                     self.has_assertions &= edge.trap is not TrapKind.ASSERT
-                else:
+                elif self._may_be_chosen(edge.source, edge.label, edge.target):
                     self.allowed[source].append((edge, edge.target))
                     for name in self.false_claims(edge):
                         self.claims.remove(name)
@@ -148,6 +157,10 @@ class UnguardedGraph:
                         waiting.append(edge.target)
             self.tick()
         self.is_whole = len(waiting) <= most
+
+    def _may_be_chosen(self, source: int, label: Label, target: int) -> bool:
+        choices = self._choices
+        return not choices or choices.may_take(self.states[source], label, self.states[target])
 
     def release(self, guard: Guard) -> None:
         """Let the code be asked without a guard on who is up, which may be about another node."""
@@ -191,6 +204,17 @@ class UnguardedGraph:
         allowed = (other for other in self.edges(edge.source) if not other.dropped)
         alike = (other for other in allowed if other.label.action == edge.label.action)
         return [other for other in alike if other.label.parameters == edge.label.parameters]
+
+    def chosen(self, edge: Edge, shown: Named) -> Edge:
+        """The outcome of an allowed step that the code shows: the edge itself, unless another."""
+
+        def is_shown(other: Edge) -> bool:
+            return other.target is not None and not state_differences(
+                self.named(other.target), shown
+            )
+
+        others = () if edge.dropped else self.alternatives(edge)
+        return next(filter(is_shown, (edge, *others)), edge) if others[1:] else edge
 
     def states_instead(self, edge: Edge) -> list[State]:
         """The states after the allowed steps that code may take when it is asked for an edge."""

@@ -31,8 +31,9 @@ class GuardSearch(Search):
         work = self.work
         claims = None if work.family is None else work.family.properties
         assert self.start.graph is not None
+        graph = self.start.graph
         tester = GuardTester(
-            self.start.graph.roles, work.adapter, work.options, claims, self.amount
+            graph.roles, work.adapter, work.options, claims, self.amount, graph.choices
         )
         try:
             with surviving_exits():

@@ -19,6 +19,7 @@ from quorate.support.plurals import counted
 from ...roles.explored import ExploredRoles
 from ...roles.guards import GuardRule
 from ..inputs import ConformanceOptions
+from ..reach import CodeChoices
 from ..runner.lockstep import judged_runner
 from .asking import GuardDriver
 from .graph import UnguardedGraph
@@ -39,6 +40,7 @@ class GuardTester:
     options: ConformanceOptions
     claims: Collection[str] | None
     steps: int
+    choices: CodeChoices | None = None
 
     def __post_init__(self) -> None:
         self._hangs = 0
@@ -52,7 +54,7 @@ class GuardTester:
         if (semantics := unguarded(rule.instance, rule.may_drop)) is None:
             omission = OmissionKind.OTHER_GUARDS.of("the guards of a spec without source")
             return GuardCoverage(omissions=(omission,))
-        graph = UnguardedGraph(semantics, rule, self.claims)
+        graph = UnguardedGraph(semantics, rule, self.claims, self.choices)
         if not (graph.claims or semantics.machine.has_assertions()):
             return GuardCoverage()
         return GuardRecord(graph, GuardNeeds(max(self.steps // _STEPS_PER_STATE, LEAST_STATES)))

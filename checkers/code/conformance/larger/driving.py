@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import islice
 from typing import Generic, NamedTuple, TypeVar
 
@@ -13,18 +14,21 @@ from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.runner import Runner
-from quorate.harness.lockstep.steps import AllowedStep
+from quorate.harness.lockstep.steps import AllowedStep, ProposedStep
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language.instance import Instance
 from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 from quorate.support.limits import NO_DEADLINE, Deadline, LimitReached
 from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome
 
+from ...judge.choices import ChoiceJudge
 from ..overruns import shielded
 from ..result import Divergence, divergence_of
+from ..runner.following import CodeFollower
 from ..runner.lockstep import judged_runner
 from .sizes import Parameters
 
@@ -59,7 +63,8 @@ def symptom(divergence: Divergence) -> object:
 class RunCounts:
     """The runs and steps that were driven, and the crashes between the effects of a step.
 
-    `paths` has the code's path in each step of each run. They are not merged.
+    `paths` has the code's path in each step of each run. Where the code has made choices,
+    `followed` has the run that it surely took, by the number of the drawn one. They are not merged.
     """
 
     runs: int = 0
@@ -68,12 +73,15 @@ class RunCounts:
     actions: Counter[str] = field(default_factory=Counter)
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
     paths: list[list[int]] = field(default_factory=list)
+    followed: dict[int, SpecRun] = field(default_factory=dict)
+    has_chosen: bool = False
 
     def add(self, other: RunCounts) -> None:
         """Merge the counts of other runs."""
         self.runs += other.runs
         self.steps += other.steps
         self.tears += other.tears
+        self.has_chosen |= other.has_chosen
         self.actions += other.actions
         self.compared.add(other.compared)
 
@@ -141,7 +149,7 @@ class CodeUnderTest:
         tell: Callable[[int], None] = lambda steps: None,
     ) -> RunFailure | None:
         """Drive runs until one fails. Raises LimitReached and KeyboardInterrupt."""
-        drive = _RunDriver(self.runner(instance), done or RunCounts())
+        drive = _RunDriver(self.runner(instance), done or RunCounts(), instance)
         drive.runner.parameters = dict(parameters)
         return drive.take(runs, self.deadline, tell)
 
@@ -150,7 +158,14 @@ class CodeUnderTest:
         starts = AutoCapacityEvaluator(instance, instance)(lambda own: own.initial_states())
         runs = [SpecRun((start,)) for start in islice(starts, 1) if not isinstance(start, Trap)]
         with strict_awaiting(self.adapter):
-            return not _RunDriver(self.runner(instance), RunCounts()).take(runs, NO_DEADLINE)
+            drive = _RunDriver(self.runner(instance), RunCounts(), instance)
+            return not drive.take(runs, NO_DEADLINE)
+
+    def own_start(self, instance: Instance, start: State) -> State:
+        """The initial state in which the code begins if it is told to begin in one."""
+        drive = _RunDriver(self.runner(instance), RunCounts(), instance)
+        drive.take([SpecRun((start,))], self.deadline)
+        return drive.run.states[0]
 
     def runner(self, instance: Instance) -> Runner:
         """A new runner for the code."""
@@ -158,20 +173,70 @@ class CodeUnderTest:
 
 
 class _RunDriver(RunProposer[SpecRun, RunFailure]):
-    """Proposes runs of one key."""
+    """Proposes runs of one key. Once the code has left one by its own choice, it is followed."""
 
-    def __init__(self, runner: Runner, done: RunCounts) -> None:
+    def __init__(self, runner: Runner, done: RunCounts, instance: Instance) -> None:
         super().__init__(runner, done)
+        self._instance = instance
         self._torn: Counter[str] = Counter()
-        self._run = SpecRun(())
+        self._planned = SpecRun(())
         self._taken = 0
+
+    @cached_property
+    def _follower(self) -> CodeFollower:
+        judge = ChoiceJudge(self._instance, self.runner.setup.adapter)
+        return CodeFollower(self.runner, judge)
+
+    @property
+    def run(self) -> SpecRun:
+        """The latest run, up to the step that is under way."""
+        return self._follower.run if self.done.has_chosen else self._planned.until(self._taken)
 
     def _propose(self, run: SpecRun) -> None:
-        self._run = run
-        self._taken = 0
-        if stops := self.runner.take(self.runner.named(run.states[0]), self._steps(run)):
+        done = self.done
+        stops = []
+        number = len(done.paths)
+        if not done.has_chosen:
+            self._planned = run
+            self._taken = 0
+            stops = self.runner.take(self.runner.named(run.states[0]), self._steps(run))
+            if stops and self._follower.may_explain(self.run, stops[0].stopped):
+                done.has_chosen = self._follower.makes_own_choice(self.run)
+        if done.has_chosen:
+            del done.paths[number:]
+            stops = self._follower.take(run.states[0], self._followed(run))
+        if stops:
             self.failure = self._failed(stops[0].stopped)
-        self.done.runs += not self.runner.given_up
+        done.runs += not self.runner.given_up
+
+    def _followed(self, run: SpecRun) -> Iterator[ProposedStep]:
+        """Propose the calls of a run. An impossible one gives way to another of its action."""
+        follower = self._follower
+        done = self.done
+        number = len(done.paths)
+        done.paths.append(paths := list[int]())
+        done.followed[number] = follower.run
+        is_sure = follower.is_sure
+        for at, label in enumerate(run.labels):
+            if (step := follower.like(label, run.states[at + 1])) is None:
+                steps, _ = follower.judge.steps(follower.run.states[-1], label.action)
+                step = steps[at % len(steps)] if steps else None
+            if step is None:
+                continue
+            tears = self.runner.tears
+            if not (yield from follower.taken(step, is_torn=self._is_torn(run, at))):
+                return
+            self._count(label.action, tears)
+            if is_sure := is_sure and follower.is_sure:
+                paths.append(self.runner.session.path)
+                done.followed[number] = follower.run
+
+    def _is_torn(self, run: SpecRun, at: int) -> bool:
+        return self._torn[run.labels[at].action] < _TEARS or at + 1 == len(run.labels)
+
+    def _count(self, action: str, earlier_tears: int) -> None:
+        self.done.actions[action] += 1
+        self._torn[action] += self.runner.tears - earlier_tears
 
     def _steps(self, run: SpecRun) -> Iterator[AllowedStep]:
         runner = self.runner
@@ -179,15 +244,14 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
         for at, label in enumerate(run.labels):
             self._taken = at + 1
             before, after = map(runner.named, run.states[at : at + 2])
-            is_torn = self._torn[label.action] < _TEARS or self._taken == len(run.labels)
+            is_torn = self._is_torn(run, at)
             tears = runner.tears
             yield AllowedStep(label, before, after, run.states[at] if is_torn else None)
             paths.append(runner.session.path)
-            self.done.actions[label.action] += 1
-            self._torn[label.action] += runner.tears - tears
+            self._count(label.action, tears)
 
     def _failed(self, stopped: ReplayStopped, *, hangs: bool = False) -> RunFailure:
-        run = self._run.until(self._taken)
+        run = self.run
         state, label = (run.states[-2], run.labels[-1]) if run.labels else (run.states[0], None)
         divergence = divergence_of(stopped, state, label)
         declines = stopped.outcome in (Outcome.STEP_REFUSED, Outcome.INCONCLUSIVE)

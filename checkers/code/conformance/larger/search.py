@@ -98,6 +98,7 @@ class LargerRuns:
        other stages can interrupt the code's steps.
     6. `keys` is the most keys that a run had, if the adapter is a `KeyedAdapter`.
     7. `fraction` is the share of the sizes that is done.
+    8. The code `has_chosen` if it has left a drawn run for another that the spec allows.
     """
 
     runs: int = 0
@@ -113,6 +114,7 @@ class LargerRuns:
     agreed: tuple[AgreedRuns, ...] = ()
     keys: int = 0
     fraction: float = 0.0
+    has_chosen: bool = False
 
 
 def run_larger(
@@ -289,6 +291,7 @@ class _Search:
             agreed=() if finding else tuple(self._agreed()),
             keys=self._most_keys,
             fraction=1 - len(self._left) / self._count,
+            has_chosen=done.has_chosen,
         )
 
     def _agreed(self) -> Iterator[AgreedRuns]:
@@ -449,6 +452,7 @@ class _Search:
             if self.is_rationed:
                 runs = list(_first_steps(runs, _RATION))
             result.failure = self.code.failure(instance, size.parameters, runs, result.counts, tell)
+            runs = [result.counts.followed.pop(at, run) for at, run in enumerate(runs)]
             if size.raised and _has_moments(self.code.adapter):
                 reused = _KEPT // size.length if size.is_reused else 0
                 result.best, result.paths = self._starts(runs, result.counts.paths, reused)

@@ -34,6 +34,8 @@ class LargerSearch(Search):
         work = self.work
         found = self._runs = self._taken()
         self.tested = found.steps
+        if found.has_chosen:
+            work.plan = replace(work.plan, code_chooses=True)
         self.is_late = not (found.is_complete or found.finding or has_interrupt(found.omissions))
         for instance, runs, paths in found.agreed:
             work.larger.append(StartStates(work.nearest(instance), instance, None, runs, paths))

@@ -43,7 +43,6 @@ from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
 
 from ...judge import Judgement
-from ..probes.probes import projected
 from ..runner.cases import HELD, IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.contention import facts_of, remedy
 from ..runner.scheduled import (
@@ -56,7 +55,7 @@ from ..runner.scheduled import (
     observed,
     until,
 )
-from ..runner.watching import CaseDriver
+from ..runner.watching import CaseDriver, projected
 
 DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""

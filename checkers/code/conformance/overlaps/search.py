@@ -42,6 +42,7 @@ from ..probes.probing import StepProber, is_gated
 from ..probes.sections import Interruption
 from ..result import Divergence, DivergenceGroup, OverlapCoverage, campaign_trace, divergence_of
 from ..runner.cases import HELD, Footprint, OverlapCase, OverlappingStep, orders
+from ..runner.following import CodeFollower
 from ..runner.scheduled import CaseRunner
 from ..runner.second_key import keyed_cases
 from ..runner.skipped import Skipped, skipped
@@ -215,6 +216,8 @@ class OverlapTester(CaseRunner):
         )
         if self.plan.has_round_trips:
             work_through(planner.takeovers(), units // 3, partial(self._meet, search, self._pauses))
+        if self.plan.code_chooses:  # A second key need not come the same way.
+            return True
         writes = [x for x in search.ran if not x.then or x.then[:1] not in x.lanes]
         keyed = (keyed_cases(case, self.adapter, self._paths) for case in writes)
         work_through(chain.from_iterable(keyed), units // 3, partial(self._take_each, search))
@@ -454,6 +457,9 @@ class OverlapTester(CaseRunner):
         stops = runner.take(runner.named(run.states[0]), steps)
         if not stops or stops[0].stopped.outcome in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR):
             return None
+        follower = CodeFollower(runner, self._choices)
+        if follower.may_explain(run, stops[0].stopped) and follower.makes_own_choice(run):
+            return None
         length = runner.steps - earlier
         label = run.labels[length - 1] if length else None
         return length, divergence_of(stops[0].stopped, (), label)
@@ -544,6 +550,8 @@ class OverlapTester(CaseRunner):
                 done, ending = self.run_case(
                     case, partial(self._one_by_one, case, order, runs.append)
                 )
+                if self._has_left_way:
+                    return case
                 history = runs[0].history if runs else self._paths.history(case)
                 if not done or ending or not self._judge.judge(replace(history, strict=False)):
                     return skipped(self._subjects, case, [step.label for step in order], history)

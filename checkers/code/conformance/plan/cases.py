@@ -25,7 +25,7 @@ from quorate.traces.formatting import show
 from quorate.traces.participants.events import SYSTEM, message_of
 from quorate.traces.participants.nodes import guess_behind
 
-from ..runner.cases import Lanes, OverlapCase
+from ..runner.cases import LabelFollower, Lanes, OverlapCase
 from ..runner.trust import TrustedSteps
 from .rounds import Rounds
 from .states import SampledStates, SampledStep, in_turn, spread
@@ -87,6 +87,7 @@ class CasePlanner:
         self._answering = answering
         self._guess = cache(partial(guess_behind, roles=states.instance.roles))
         self._way = cache(states.way)
+        self._paths = LabelFollower(states.instance)
         self._dependent_choices: list[tuple[Hashable, _Choice]] | None = None
 
     def _some(self, items: Iterable[T], most: int = _WIDTH) -> list[T]:
@@ -157,19 +158,23 @@ class CasePlanner:
     def _queried(self, case: OverlapCase, start: int, ends: Sequence[int]) -> OverlapCase:
         """The case with queries about the arguments of its steps. They show what `project` hides.
 
-        A query changes nothing in any of the `ends` in which the steps can leave the spec.
+        A query changes nothing in any of the `ends` in which the steps can leave the spec, whatever
+        it chooses.
         """
         later: Sequence[int] | None = ends
         for label in case.recovery:
             later = later and self._after(later, label)
         if not (later and self._answering):
             return case
+        states = list(map(self._states.values, later))
         steps = self._working(start)
         reading = {*self._answering} - {step.label.action for step in steps if step.changes}
         arguments = [value for label in case.steps for _, value in label.parameters]
 
         def is_query(label: Label) -> bool:
-            return label.action in reading and self._after(later, label) == later
+            if label.action not in reading or self._after(later, label) != later:
+                return False
+            return all(self._paths.only_reads(state, label) for state in states)
 
         def distance(label: Label) -> tuple[int, int]:
             others = sum(value not in arguments for _, value in label.parameters)

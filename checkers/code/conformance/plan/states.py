@@ -3,7 +3,16 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Container, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import (
+    Callable,
+    Collection,
+    Container,
+    Hashable,
+    Iterable,
+    Iterator,
+    Mapping,
+    Sequence,
+)
 from functools import cache, lru_cache, partial
 from itertools import zip_longest
 from operator import methodcaller, ne
@@ -149,14 +158,20 @@ class GraphStates(SampledStates):
         moves = edge_coverage(graph)
         steered = [at for at, name in enumerate(self._actions) if name in self._steered]
         usable = ~np.isin(graph.action, steered)[moves.edge]
-        self._tree = ShortestPathTree.of(moves, usable, moves.initial)
-        reached = [x for x in np.concatenate(self._tree.levels).tolist() if x < graph.expanded]
+        if spec.choices is None:
+            tree = ShortestPathTree.of(moves, usable, moves.initial)
+            self._edges_to: Callable[[int], list[int]] = tree.path
+            depths = {x: far for far, level in enumerate(tree.levels) for x in level.tolist()}
+        else:
+            self._edges_to = spec.choices.ways.__getitem__
+            depths = {state: len(edges) for state, edges in spec.choices.ways.items()}
+        reached = [state for state in depths if state < graph.expanded]
         far = Random(seed).sample(reached[_NEAR:], min(_FAR, len(reached[_NEAR:])))
         self._paths: dict[int, int] = {}  # of edges
         self._places = lru_cache(8)(self._places_in)
         self._firsts: dict[int, Collection[SampledStep]] = {}
         self._detours: list[tuple[list[int], int]] = []  # the edges of each, and its last path
-        self._of_paths = self._follow(sightings or Sightings(), usable)
+        self._of_paths = self._follow(sightings or Sightings(), usable, depths)
         detours = range(-1, -1 - len(self._detours), -1)
         first = [*detours, *sorted({*reached[:_NEAR], *self._of_paths})]
         self.starts = [*first, *sorted({*far} - {*first})]
@@ -165,18 +180,15 @@ class GraphStates(SampledStates):
         for state in (*self._of_paths, *detours):  # They show the usual paths.
             self.firsts(state)
 
-    def _follow(self, sightings: Sightings, usable: Mask) -> list[int]:
+    def _follow(self, sightings: Sightings, usable: Mask, depths: dict[int, int]) -> list[int]:
         """Note the paths. Return some states for each one that a shortest way has led to."""
         graph = self._graph
-        depth = np.full(graph.states, -1)
-        for distance, level in enumerate(self._tree.levels):
-            depth[level] = distance
         direct: dict[tuple[str, int], list[int]] = {}
         for move, sighting in sorted(sightings.of_moves.items()):
             edge = self._spec.moves.edge.item(move)
             source = graph.source.item(edge)
             self._paths.setdefault(edge, sighting.path)
-            if sighting.length == depth.item(source) + 1:
+            if sighting.length == depths.get(source, -1) + 1:
                 kind = self._actions[graph.action.item(edge)], sighting.path
                 direct.setdefault(kind, []).append(source)
         for kind, (length, walk, path) in sorted(sightings.of_paths.items(), key=_walk_of):
@@ -201,13 +213,13 @@ class GraphStates(SampledStates):
 
     def way(self, state: int) -> SpecRun:
         """The shortest run, or the detour."""
-        edges = self._tree.path(state) if state >= 0 else self._detours[~state][0][:-1]
+        edges = self._edges_to(state) if state >= 0 else self._detours[~state][0][:-1]
         numbers = [*map(self._graph.source.item, edges), state]
         return SpecRun(tuple(map(self.values, numbers)), tuple(map(self._label, edges)))
 
     def is_shortest(self, way: Sequence[Label]) -> bool:
         """See `SampledStates`."""
-        return tuple(way) not in self._long_ways
+        return self._spec.choices is None and tuple(way) not in self._long_ways
 
     def firsts(self, state: int) -> Collection[SampledStep]:
         """A step for each call and each path that its choices lead to. A detour has only one."""
@@ -230,7 +242,11 @@ class GraphStates(SampledStates):
     def _targets(self, state: int, kind: Kind | None) -> Iterable[tuple[Label, int]]:
         if state >= self._graph.expanded:
             return ()
-        return self._spec.steps(self._in_graph(state), kind)
+        steps = self._spec.steps(self._in_graph(state), kind)
+        if (choices := self._spec.choices) is None:
+            return steps
+        before = self.values(state)
+        return (x for x in steps if choices.may_take(before, x[0], self.values(x[1])))
 
     def free_runs(self) -> tuple[Sequence[int], Sequence[Label], bool]:
         """See `SampledStates`."""

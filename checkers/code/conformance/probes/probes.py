@@ -3,31 +3,29 @@
 from __future__ import annotations
 
 import sys
-from asyncio import CancelledError
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from copy import copy
 from dataclasses import dataclass, field
 from itertools import pairwise
 from types import FrameType
-from typing import Any, NamedTuple, cast
+from typing import NamedTuple
 
 from quorate.harness.event_loop.frames import innermost_line, is_database_frame, program_lines
 from quorate.harness.event_loop.moments import COMMITTED, REQUESTS
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
-from quorate.harness.event_loop.scheduler import HostDied, scheduled_by
 from quorate.harness.event_loop.servers.connections import SERVERS
-from quorate.harness.event_loop.sessions import SessionDriver, quick_copy
+from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.event_loop.threaded import threads
 from quorate.harness.event_loop.threaded.tracing import restore_profile, unprofiled
 from quorate.harness.history import CallerVariables
-from quorate.harness.lockstep.line_tracing import projection_now
 from quorate.harness.user_errors import is_own
 from quorate.traces.partial_states import Named
 
 from ..runner.cases import Footprint, OverlapCase
 from ..runner.scheduled import LoneStep
+from ..runner.watching import projected
 from .power_loss import OwnedFiles
 
 VISITS = 4
@@ -238,17 +236,3 @@ def profiling(
     finally:
         service.profile = None
         restore_profile(outer)
-
-
-def projected(session: Any) -> Named:
-    """The state in the middle of a turn of the loop; empty if the session has none to show.
-
-    It is read with the run's clock, even within a call of a file, which has the real one.
-    """
-    scheduled = threads.local.threads
-    peeking = scheduled.peeking() if scheduled.service or scheduled.jobs else nullcontext()
-    try:
-        with peeking, scheduled_by(scheduled.scheduler):
-            return cast(Named, quick_copy(dict(projection_now(session))))
-    except (Exception, HostDied, CancelledError):  # noqa: BLE001 - it may read a dead task
-        return {}

@@ -41,7 +41,7 @@ from quorate.traces.participants.events import SYSTEM
 
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.scheduled import LoneStep
-from ..runner.watching import CaseDriver
+from ..runner.watching import CaseDriver, projected
 from .power_loss import FileUse, OwnedFiles
 from .probes import (
     CONTAINERS,
@@ -57,7 +57,6 @@ from .probes import (
     is_programs_call,
     point_moment,
     profiling,
-    projected,
 )
 from .sections import Sections
 from .writes import Invocation, WriteMoment, of_the_node

@@ -243,6 +243,10 @@ class LabelFollower:
             states = [after for state in states for _, after in self._next(state, label)]
         return list(map(self.named, states))
 
+    def only_reads(self, state: State, label: Label) -> bool:
+        """True if no outcome of a step changes the state."""
+        return all(after == state for _, after in self._next(state, label))
+
     def successors(self, state: State) -> list[tuple[Label, State]]:
         """All steps out of a state."""
         every = self._semantics(methodcaller("successors", state))

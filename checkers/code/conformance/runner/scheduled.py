@@ -39,7 +39,13 @@ from quorate.harness.event_loop.scheduler import (
     DelayChooser,
     PendingEvent,
 )
-from quorate.harness.event_loop.sessions import ADAPTER, LATE, SessionDriver, StepBlocked
+from quorate.harness.event_loop.sessions import (
+    ADAPTER,
+    LATE,
+    SessionDriver,
+    StepBlocked,
+    not_controlled,
+)
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.runner import Runner
@@ -68,6 +74,7 @@ from ...interleaving.running import run
 from ...interleaving.search import run_silenced
 from ...interleaving.strategies import SEEDS
 from ...judge import Judge, Judgement
+from ...judge.choices import ChoiceJudge
 from ...judge.monitor import SessionMonitor
 from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
@@ -76,7 +83,7 @@ from ..result import Divergence, DivergenceGroup, campaign_trace
 from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .second_key import bring_second_key
 from .trust import TrustedSteps
-from .watching import CaseDriver, has_agreed, way_table
+from .watching import CaseDriver, has_agreed, projected, way_table
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -170,9 +177,12 @@ class CaseRunner(ABC):
         self._judge = self._subjects.judge
         self._trusted = self._subjects.trusted
         self._runner = Runner.of(self.instance, self.adapter, self.flaws, _RUN)
+        self._choices = ChoiceJudge(self.instance, self.adapter)
         self._deadline = NO_DEADLINE
         self._agreed = way_table()
         self._monitor = SessionMonitor(self._judge, {})  # of the latest run
+        self._has_left_way = False  # in the latest run, by a choice of the code
+        self._is_replay = False
         self.is_late = False
         """True once the deadline has left some work undone."""
         self.was_interrupted = False
@@ -230,14 +240,38 @@ class CaseRunner(ABC):
         if case.fault == CRASH:
             driver.points = CrashPoints(driver, keeps_power=self._keeps_power)
             loop.files.tries_zeros = isinstance(self.adapter, ZerosAdapter) and self.adapter.zeros
-        way = self._paths.steps(case.states, case.labels)
+        way = self._way(case, driver)
 
         async def there() -> None:
+            if self._has_left_way:
+                if self._is_replay:
+                    not_controlled(loop, "the code makes another choice on the way to the case")
+                return
             if case.second_key:
                 await bring_second_key(case, driver, self._paths)
             await driver.concluded(work)
 
         await self._runner.take_on_loop(driver, initial, way, there, has_fault=bool(case.fault))
+
+    def _way(self, case: OverlapCase, driver: CaseDriver) -> Iterator[OverlappingStep]:
+        """Yield the steps to a case, unless the code leaves that way by a choice of its own.
+
+        Only a state that can be read at once is looked at, so that no schedule is shifted.
+        """
+        judge = None if self.plan.code_chooses is False else self._choices
+        first = case.states[0]
+        self._has_left_way = False
+        if judge and judge.starts[1:]:
+            starts = judge.fitting_starts(first, projected(driver.session))
+            self._has_left_way = bool(starts) and first not in starts
+        for at, step in enumerate(self._paths.steps(case.states, case.labels)):
+            if self._has_left_way:
+                return
+            yield step
+            before, after = case.states[at : at + 2]
+            if judge and (step.label.choices or judge.like(before, step.label)[1:]):
+                shown = projected(driver.session)
+                self._has_left_way = judge.is_other_outcome(before, step.label, after, shown)
 
     def run_case(
         self, case: OverlapCase, work: Callable[[CaseDriver], Awaitable[T]], *, looks: bool = True
@@ -263,7 +297,7 @@ class CaseRunner(ABC):
         ).ending
         self._monitor.give_up()
         gc.collect(0)
-        if looks and not (found or ending):
+        if looks and not (found or ending or self._has_left_way):
             return self.run_case(case, work, looks=False)
         if ending is not None:
             self._failed[0] = True
@@ -400,6 +434,7 @@ class CaseRunner(ABC):
         assert trace.meta.overlap is not None
         saved = SavedSchedule.of(trace.meta.overlap.schedule)
         self.prepare(trace)
+        self._is_replay = True
         found = interleave(self.overlap, saved=saved, preemptive=self._threaded)
         return found, self._group(found)
 

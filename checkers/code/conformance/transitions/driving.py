@@ -25,6 +25,7 @@ from quorate.traces.trace import Outcome
 
 from ..graph import SpecGraph
 from ..moves import Mask
+from ..reach import Reach
 from ..sightings import Sighting, Sightings
 
 _COLLIDED = ReplayStopped(Outcome.INCONCLUSIVE, COLLISION)
@@ -37,6 +38,7 @@ class PlannedWalk:
     `tries` lists the move counts after which forbidden steps are also tried: all of
     `SpecGraph.others`, or those with the indices `asked`. With `waits`, work that is pending after
     the last move gets time to run. A walk that `is_repeat` is wanted for the order of its moves.
+    One that `goes_on` is continued wherever the code's own choices lead.
     """
 
     start: int
@@ -45,6 +47,7 @@ class PlannedWalk:
     asked: frozenset[int] | None = None
     waits: bool = True
     is_repeat: bool = False
+    goes_on: bool = False
 
 
 @dataclass(frozen=True)
@@ -63,6 +66,12 @@ class WalkFailure:
     late: bool = False
 
     @property
+    def short_walk(self) -> PlannedWalk:
+        """The walk without what would have followed the failure."""
+        moves = self.walk.moves[: self.taken + (self.move is not None)]
+        return PlannedWalk(self.walk.start, moves, waits=self.late)
+
+    @property
     def move(self) -> int | None:
         """The move that failed."""
         if self.beyond is not None or self.taken >= len(self.walk.moves):
@@ -77,6 +86,7 @@ class WalkResults:
     `tried` has the states in which forbidden steps were tried. `refused` counts, per action, those
     that changed nothing; `excused` counts, per step, those that larger bounds allow. A timer was
     pending after the `timed` moves, and `timers` has the shortest walk to each kind of timer.
+    The code `has_chosen` if it has left a planned walk for another run of the spec.
     """
 
     covered: Mask
@@ -93,6 +103,8 @@ class WalkResults:
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
     timers: dict[str, PlannedWalk] = field(default_factory=dict)
     sightings: Sightings = field(default_factory=Sightings)
+    reach: Reach = field(default_factory=Reach)
+    has_chosen: bool = False
 
     def __post_init__(self) -> None:
         """No timer has been seen."""
@@ -127,6 +139,7 @@ class WalkResults:
         for timer, walk in other.timers.items():
             self.note_timer(timer, walk, len(walk.moves))
         self.sightings.add(other.sightings)
+        self.reach.add(other.reach)
 
     def note_timer(self, timer: str, walk: PlannedWalk, taken: int) -> None:
         """Note a timer that is pending after so many moves of a walk."""
@@ -174,9 +187,7 @@ class CodeWalkDriver:
         """Make a failure inconclusive if it needs what a session with the same seed has left."""
         if failure.stopped.outcome is Outcome.INCONCLUSIVE or not self.runner.session.has_drawn:
             return failure
-        moves = failure.walk.moves[: failure.taken + (failure.move is not None)]
-        walk = PlannedWalk(failure.walk.start, moves, waits=failure.late)
-        if not collides(partial(self._agrees, walk)):
+        if not collides(partial(self._agrees, failure.short_walk)):
             return failure
         return replace(failure, stopped=_COLLIDED, late=False)
 
@@ -185,10 +196,8 @@ class CodeWalkDriver:
         steps = map(self._step, walk.moves)
         start = self.spec.at(walk.start)
         runner = self.runner
-        counts = runner.sessions, runner.steps, runner.tears
-        agrees = runner.given_up or not runner.take(start, steps, seed=seed, waits=walk.waits)
-        runner.sessions, runner.steps, runner.tears = counts
-        return agrees
+        with runner.uncounted():
+            return runner.given_up or not runner.take(start, steps, seed=seed, waits=walk.waits)
 
     def _drive(self, walk: PlannedWalk) -> None:
         self._under_way = walk, 0, None
@@ -203,22 +212,31 @@ class CodeWalkDriver:
         """Yield the steps of a walk. Its tries are `postponed` if the session has no `fork`."""
         session = self.runner.session
         for taken in range(len(walk.moves) + 1):
-            for timer in session.timers:
-                self.done.note_timer(timer, walk, taken)
+            self._note_timers(walk, taken, session)
             if taken in walk.tries and session.forks:
                 self._try_others(walk, taken, session)
             elif taken in walk.tries:
                 postponed.append(taken)
             if taken < len(walk.moves):
-                move = walk.moves[taken]
                 self._under_way = walk, taken, None
-                yield (step := self._step(move))
-                self.done.covered[move] = True
-                sighting = Sighting(taken + 1, walk.moves, session.path)
-                self.done.sightings.note(step.label.action, sighting)
-                if session.timers:
-                    self.done.timed[move] = True
+                yield self._step(walk.moves[taken])
+                self._note_agreed(walk, taken + 1, session)
         self._under_way = walk, max(0, len(walk.moves) - 1), None
+
+    def _note_timers(self, walk: PlannedWalk, taken: int, session: SessionRun) -> None:
+        for timer in session.timers:
+            self.done.note_timer(timer, walk, taken)
+
+    def _note_agreed(
+        self, walk: PlannedWalk, taken: int, session: SessionRun, *, is_sure: bool = True
+    ) -> None:
+        """Note the last of so many moves. No case may begin where the code's state is not sure."""
+        move = walk.moves[taken - 1]
+        self.done.covered[move] = True
+        self.done.timed[move] |= bool(session.timers)
+        if is_sure:
+            sighting = Sighting(taken, walk.moves, session.path)
+            self.done.sightings.note(self.spec.label(move).action, sighting)
 
     def _step(self, move: int) -> AllowedStep:
         """The step of a move. Crashes between its effects are tried until it is covered."""
@@ -259,7 +277,7 @@ class CodeWalkDriver:
             label = spec.others[number]
             is_allowed = partial(self._is_allowed, state, label)
             last = ForbiddenStep(label, spec.state(state), is_allowed, self.done.refused)
-            steps: list[Step] = [*map(self._step, way), last]
+            steps: list[AllowedStep | ForbiddenStep] = [*map(self._step, way), last]
             left = iter(steps)
             for phase, stopped in self.runner.take(spec.at(walk.start), left, fork_of=session):
                 if phase is RunPhase.STEP and (untaken := len(list(left))):

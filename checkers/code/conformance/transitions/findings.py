@@ -9,7 +9,6 @@ from typing import NamedTuple
 
 from quorate.language.values.labels import Label
 from quorate.support.shrinking import shrink
-from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace
 
 from ..graph import SpecGraph
@@ -123,16 +122,13 @@ class DivergenceCollector:
 
     def _trace(self, failure: WalkFailure) -> Trace:
         """The run to a failure, with the step that fails if it is one of the spec."""
-        walk = failure.walk
-        moves = walk.moves[: failure.taken + (failure.move is not None)]
+        walk = failure.short_walk
         forbidden = None if failure.beyond is None else self.spec.others[failure.beyond]
-        return trace_of(self.spec, walk.start, moves, failure.stopped.reason, forbidden)
+        return trace_of(self.spec, walk.start, walk.moves, failure.stopped.reason, forbidden)
 
 
 def trace_of(
     spec: SpecGraph, start: int, moves: Sequence[int], note: str, forbidden: Label | None = None
 ) -> Trace:
     """The trace of some moves from a position."""
-    states = [spec.state_after(start, moves, taken) for taken in range(len(moves) + 1)]
-    run = SpecRun(tuple(map(spec.graph.state, states)), tuple(map(spec.label, moves)))
-    return campaign_trace(spec.graph.instance, run, note, forbidden=forbidden)
+    return campaign_trace(spec.graph.instance, spec.run_of(start, moves), note, forbidden=forbidden)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cached_property, partial
 from itertools import accumulate, chain, takewhile
 from random import Random
 
@@ -14,7 +15,7 @@ from quorate.checkers.specs.explorer.bfs.search import SearchLimits
 from quorate.harness.adapter import Adapter, Control
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.runner import RunPhase
+from quorate.harness.lockstep.runner import Runner, RunPhase
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.harness.user_errors import Fate
 from quorate.language.bound_parameters import bound_names
@@ -25,10 +26,12 @@ from quorate.language.outline import SpecOutline
 from quorate.support.limits import NO_DEADLINE, Deadline, Limit, reworded
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
+from quorate.support.processes import announce_finding
 from quorate.support.system import shared_memory
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
 
+from ...judge.choices import ChoiceJudge
 from ...result_parts import (
     CoverageGoal,
     DrivenInstance,
@@ -43,9 +46,11 @@ from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
 from ..result import Conformance
+from ..runner.following import CodeFollower
 from ..runner.lockstep import judged_runner
 from ..runner.workers import together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
+from .exploring import ExploringDriver, onward_walks, open_moves
 from .findings import DivergenceCollector
 from .samples import few_of_each_effect, long_waits
 
@@ -54,12 +59,16 @@ _STUCK = 3  # hanging calls after which the check gives up
 _REPEATED = 5000  # moves among which the steps to repeat are chosen
 _WORTH_A_SAMPLE = 500  # moves
 _PLANNED_AT_ONCE = 200_000  # moves
+_EXPLORING = 4  # steps for each move of a sample, if the code makes choices
 _FEW = 50  # moves that are not worth a process
 
 
 @dataclass(eq=False)
 class TransitionTester:
-    """Drives code through the graph of one instance. `compared` may be shared with others."""
+    """Drives code through the graph of one instance. `compared` may be shared with others.
+
+    Once the code `has_chosen` by itself, the walks are no longer planned: see `exploring`.
+    """
 
     explored: ExploredInstance
     adapter: Adapter
@@ -67,6 +76,7 @@ class TransitionTester:
     compared: ComparedVariableCounts
     ended: StopReason = StopReason.DONE
     are_waits_cut: bool = False
+    has_chosen: bool = False
 
     def __post_init__(self) -> None:
         """Nothing is driven yet."""
@@ -79,6 +89,7 @@ class TransitionTester:
         self._limits = SearchLimits(self.options.max_states, seconds=seconds)
         self.sample: Mask | None = None
         """The moves that are wanted, unless all are."""
+        self._most_steps = math.inf  # for exploring
         self._has_failed = shared_memory(1)  # a flag that workers share, with `fail_fast`
         self._is_wanted = CampaignStage.TRANSITIONS in self.options.stages
         covering = pairs if self.options.cover is CoverageGoal.PATHS else edge_coverage
@@ -94,6 +105,18 @@ class TransitionTester:
     def is_halted(self) -> bool:
         """True after an interrupt, or calls that hang."""
         return self.ended in (StopReason.INTERRUPTED, StopReason.STUCK)
+
+    @property
+    def is_sampled(self) -> bool:
+        """True if the amount leaves some moves out."""
+        if self.has_chosen:
+            return bool(open_moves(self.spec, self.done.reach))
+        return self.sample is not None
+
+    @cached_property
+    def choice_judge(self) -> ChoiceJudge:
+        """The judge of the code's choices."""
+        return ChoiceJudge(self.instance, self.adapter)
 
     @property
     def cannot_start(self) -> bool:
@@ -147,12 +170,14 @@ class TransitionTester:
         """Want only some moves for each effect, unless the graph is tiny."""
         if self.covers_edges and self.moves.number > _WORTH_A_SAMPLE:
             self.sample = few_of_each_effect(self.spec)
+            self._most_steps = _EXPLORING * int(self.sample.sum())
 
     def widen(self, steps: float) -> list[PlannedWalk]:
         """Want all moves, or those of as many random walks as have so many steps. Return those."""
         sample = self.sample
         self.sample = None
-        if sample is None or steps >= self.moves.number * self.graph.states:
+        self._most_steps = self.done.steps + steps
+        if sample is None or self.has_chosen or steps >= self.moves.number * self.graph.states:
             return []
         walks = list(self._planned()[1])
         if sum(len(walk.moves) for walk in walks) > steps:
@@ -182,6 +207,8 @@ class TransitionTester:
         """The plan may skip an initial state that has no successor or is one of several."""
         if given:
             return sum(len(walk.moves) for walk in given), iter(given)
+        if self.has_chosen:
+            return self._planned()
         starts = self.moves.initial
         wanted, walks = self._planned()
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
@@ -191,6 +218,9 @@ class TransitionTester:
 
     def _planned(self) -> tuple[int, Iterator[PlannedWalk]]:
         """Return the number of reachable moves left, and walks that cover them."""
+        if self.has_chosen:
+            onward = self._onward()
+            return sum(len(walk.moves) + 1 for walk in onward), iter(onward)
         usable = ~self.done.failing
         tree = ShortestPathTree.of(self.moves, usable, self.moves.initial)
         wanted = self._wanted(usable & tree.reached()[self.moves.source] & self._is_wanted)
@@ -201,6 +231,26 @@ class TransitionTester:
             runs = ([*tree.path(int(self.moves.source[move])), move] for move in moves)
         walks = (PlannedWalk(int(self.moves.source[run[0]]), run) for run in runs)
         return int(wanted.sum()), self._with_tries(walks) if self.spec.others else walks
+
+    def _onward(self) -> list[PlannedWalk]:
+        """The walks of the next round of exploring. Forbidden steps have the last round."""
+        done = self.done
+        actions = self.graph.action[self.moves.edge]
+        wants_few = self.options.cover is CoverageGoal.ACTIONS
+        is_enough = wants_few and np.isin(actions, actions[done.covered]).all()
+        may_go_on = done.steps < self._most_steps and not is_enough
+        if may_go_on and (walks := onward_walks(self.spec, done.reach, self.options.seed)):
+            return walks
+        ways = (way for way in sorted(done.reach.ways.values()) if not way.is_unsure)
+        ends = {self.spec.state_after(way.start, way.moves, way.length): way for way in ways}
+        untried = [
+            x for x in ends.keys() - done.tried if self.spec.others and x < self.graph.expanded
+        ]
+        done.tried.update(untried)
+        return [
+            PlannedWalk(way.start, way.moves, frozenset([way.length]))
+            for way in map(ends.__getitem__, sorted(untried))
+        ]
 
     def _wanted(self, possible: Mask) -> Mask:
         """The moves that are still to be driven, of those that are possible."""
@@ -237,9 +287,21 @@ class TransitionTester:
             walks = list(walks)
             self._round_steps = sum(len(walk.moves) for walk in walks)
         answers = together(self._driven, walks, workers, self._tell)
+        endings = [ended for _, ended in answers]
+        if any(driven.has_chosen for driven, _ in answers):
+            return [*endings, *self._begin_exploring([driven for driven, _ in answers])]
         for driven, _ in answers:
             self.done.add(driven)
-        return [ended for _, ended in answers]
+        return endings
+
+    def _begin_exploring(self, planned: list[WalkResults]) -> list[StopReason]:
+        """Forget the planned walks, since their number depends on the workers. Failures stay."""
+        failures = [x for done in (self.done, *planned) for x in done.failures]
+        self.has_chosen = True
+        self.done = replace(WalkResults.empty(self.moves.number), compared=self.compared)
+        self.done.failures += failures
+        starts = self.moves.initial.tolist()
+        return self._round([PlannedWalk(start, ()) for start in starts], len(starts))
 
     def _driven(
         self,
@@ -254,12 +316,14 @@ class TransitionTester:
         """
         deadline = self.deadline if done is None else NO_DEADLINE
         is_first = done is None and not self.done.sessions
-        if done is None:
-            done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
-            walks = self._while_open(walks, done)
         options = self.options
         runner = judged_runner(self.instance, self.adapter, options.flaws, options.step_limit)
+        if done is None:
+            done = WalkResults(self.done.covered.copy(), self.done.failing.copy())
+            walks = self._while_open(walks, done, runner)
         drive = CodeWalkDriver(self.spec, runner, done, is_first)
+        if self.has_chosen:
+            drive = self._explorer(runner, done)
         ended = runner.watch(partial(drive, walks), deadline, tell)
         if ended is StopReason.STUCK:
             drive.note(RunPhase.STEP, runner.stuck())
@@ -269,12 +333,35 @@ class TransitionTester:
         done.compared = runner.compared
         return done, ended
 
-    def _while_open(self, walks: Iterable[PlannedWalk], done: WalkResults) -> Iterator[PlannedWalk]:
+    def _explorer(self, runner: Runner, done: WalkResults) -> ExploringDriver:
+        follower = CodeFollower(runner, self.choice_judge)
+        return ExploringDriver(self.spec, runner, done, follower=follower, known=self.done.reach)
+
+    def _unless_chosen(self, done: WalkResults, known: int, runner: Runner) -> None:
+        """Take a walk that has just failed again. If the code chooses, only that run counts."""
+        failure = done.failures[known]
+        walk = failure.short_walk
+        explorer = self._explorer(runner, WalkResults.empty(self.moves.number))
+        run = self.spec.run_of(walk.start, walk.moves)
+        if failure.beyond is None and explorer.follower.may_explain(run, failure.stopped):
+            with runner.uncounted():
+                explorer([replace(walk, is_repeat=True)])
+            if explorer.follower.has_chosen:
+                done.has_chosen = True
+                done.failures[known:] = explorer.done.failures
+                announce_finding("".join(x.stopped.reason for x in done.failures[-1:]))
+
+    def _while_open(
+        self, walks: Iterable[PlannedWalk], done: WalkResults, runner: Runner
+    ) -> Iterator[PlannedWalk]:
         """Yield walks. With `fail_fast`, stop once any worker has a failure."""
         for walk in walks:
-            if self._has_failed[0]:
+            if self._has_failed[0] or done.has_chosen:
                 return
+            known = len(done.failures)
             yield walk
+            if done.failures[known:] and not self.has_chosen:
+                self._unless_chosen(done, known, runner)
             if self.options.fail_fast and done.outcomes - {Outcome.INCONCLUSIVE}:
                 self._has_failed[0] = True
             if done.failures and done.failures[-1].stopped.reason_parts.fate in _COSTLY:
@@ -377,6 +464,10 @@ class TransitionTester:
         """The number of edges, actions or pairs that are covered, and of those that are wanted."""
         covered = self.done.covered
         action = self.graph.action
+        if self.has_chosen:
+            is_late = self.ended is StopReason.LATE
+            left = open_moves(self.spec, self.done.reach) if is_late else []
+            return int(covered.sum()), int(covered.sum()) + len(left)
         if not self._is_wanted:
             return 0, 0
         if self.options.cover is CoverageGoal.ACTIONS:

@@ -17,6 +17,7 @@ from ...stages import CampaignStage
 from ..campaign_work import Finding, Search, StartStates, lack_of_time
 from ..result import Conformance
 from ..totals import total
+from .reached import choices_of, unreached
 from .search import TransitionTester
 from .timer_findings import TimerFindings
 
@@ -34,13 +35,9 @@ class TransitionSearch(Search):
             TransitionTester(explored, work.adapter, work.options, work.compared)
             for explored in work.instances
         ]
-        self._starts = {
-            x: StartStates(x.explored, x.instance, x.spec, sightings=x.done.sightings)
-            for x in self.testers
-        }
         self._omissions: list[Omission] = []
         self._timers = TimerFindings()
-        work.small = list(self._starts.values())
+        work.small = list(map(_start_states, self.testers))
 
     @property
     def failed(self) -> list[TransitionTester]:
@@ -55,6 +52,7 @@ class TransitionSearch(Search):
             with strict_awaiting(work.adapter):
                 self._drive(tester, parts=len(self.testers) - at)
                 self._resume_late(tester)
+                tester.spec.choices = choices_of(tester) if tester.has_chosen else None
                 self._pass_time(tester)
             if tester.cannot_start and not (tester.explored.is_named or tester.is_halted):
                 unstarted.append(tester)
@@ -62,7 +60,10 @@ class TransitionSearch(Search):
                 del self.testers[at + 1 :]
                 break
         self._leave_out(unstarted)
-        work.small = [self._starts[tester] for tester in self.failed or self.testers]
+        work.small = list(map(_start_states, self.failed or self.testers))
+        has_chosen = any(tester.has_chosen for tester in self.testers)
+        if has_chosen or CampaignStage.TRANSITIONS in work.options.stages:
+            work.plan = replace(work.plan, code_chooses=has_chosen)
         self.tested = sum(tester.done.steps for tester in self.testers)
         wanted = sum(tester.moves.number for tester in self.testers)
         self.amount = max(min(wanted, self._most_steps), self.tested, 1)
@@ -82,7 +83,7 @@ class TransitionSearch(Search):
         work.revise_plan()
         has_failed = bool(tester.done.failures)
         is_enough = work.plan.fail_fast if has_failed else work.options.quick
-        if tester.sample is None or is_enough or tester.ended is not StopReason.DONE:
+        if not tester.is_sampled or is_enough or tester.ended is not StopReason.DONE:
             return
         earlier = sum(other.done.steps for other in self.testers if other is not tester)
         walks = tester.widen((self._most_steps - earlier) / parts - tester.done.steps)
@@ -158,17 +159,22 @@ class TransitionSearch(Search):
         if not result.transitions.edges:
             reasons.insert(0, "the instance has no step that could be tried")
         omissions = [doubt for tester in self.testers for doubt in tester.spec.unasked_guards()]
-        omissions += self._omissions
+        omissions += *self._omissions, *unreached(self.testers)
         for tester in (tester for tester in self.testers if tester.done.unguarded):
             omissions += tester.spec.roles.bounds.doubts_if_raised(tester.done.unguarded)
         for tester in self.testers:
             what = f"transitions of {tester.explored.name or 'the instance'}"
             if tester.ended is StopReason.LATE:
                 omissions.append(lack_of_time(what, tester.done.steps))
-            elif not (tester.sample is None or tester.done.failures or self.work.options.quick):
+            elif tester.is_sampled and not (tester.done.failures or self.work.options.quick):
                 omissions.append(replace(OmissionKind.SAMPLE.of(f"other {what}"), own_remedy=_ALL))
         stage = CampaignStage.TRANSITIONS if self.failed else None
         result = replace(
             result, reasons=tuple(reasons), left_out=tuple(omissions), failed_stage=stage
         )
         return self._timers.added_to(result, specs, automatic_actions(self.work.adapter, specs[0]))
+
+
+def _start_states(tester: TransitionTester) -> StartStates:
+    sightings = tester.done.sightings
+    return StartStates(tester.explored, tester.instance, tester.spec, sightings=sightings)

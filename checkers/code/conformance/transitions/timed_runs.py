@@ -34,6 +34,7 @@ from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Trace
 
+from ...judge.choices import ChoiceJudge
 from ...judge.steps import SpecSteps
 from ...judge.timers import SEARCHED, TimeJudge
 
@@ -53,12 +54,14 @@ class TimedRun:
     `stopped` is what went wrong in the state with the index `position`. It proves a mistake if it
     `is_failure`. `broken_in` is a state of the
     code with a false claim. `pending` and `timers` are as in `SessionRun`, when time began to pass.
+    With a judge of `choices`, the run ends where the code takes another outcome than the trace.
     """
 
     runner: Runner
     judge: TimeJudge
     trace: Trace
     is_patient: bool = False
+    choices: ChoiceJudge | None = None
 
     def __post_init__(self) -> None:
         """Nothing has run yet."""
@@ -96,12 +99,21 @@ class TimedRun:
                 break
             at += 1
             yield (tried := TriedStep(AllowedStep.of(trace, at)))
+            if tried.failure is not None and self._is_choice(at, tried.failure):
+                break
             if (failure := tried.failure) is not None:  # Time has changed what `project` hides.
                 self.position = at
                 reason = f"{step_text(trace.labels[at - 1])} fails afterwards: {failure.reason}"
                 self.stopped = ReplayStopped(failure.outcome, reason, failure.differences)
                 break
         yield BreakOff()
+
+    def _is_choice(self, at: int, failure: ReplayStopped) -> bool:
+        if self.choices is None or failure.outcome is not Outcome.STATE_MISMATCH:
+            return False
+        before, after = self.trace.states[at - 1 : at + 1]
+        shown = self.runner.session.project()
+        return self.choices.is_other_outcome(before, self.trace.labels[at - 1], after, shown)
 
     def _pause(self, position: int) -> None:
         trace = self.trace

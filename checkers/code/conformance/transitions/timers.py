@@ -48,6 +48,10 @@ class TimerTester:
         self._judge.tick = self._runner.calls.excuse
         self._patience = 2 * PATIENT_FIRINGS
         self._runs: list[TimedRun] = []
+        self._starts = tester.moves.initial
+        self._choices = tester.choice_judge if tester.has_chosen else None
+        if tester.has_chosen:
+            self._starts = np.unique([way.start for way in tester.done.reach.ways.values()])
         self._due_to_leaps: set[tuple[str, str]] = set()
 
     def test(self, deadline: Deadline, *, is_rationed: bool) -> bool:
@@ -97,7 +101,9 @@ class TimerTester:
     def _taken(self, trace: Trace, *, is_patient: bool) -> TimedRun:
         # A search that finds nothing is long, so a quick run that can add little cuts it short.
         self._judge.searched = SEARCHED // 10 if self._found.doubts and not is_patient else SEARCHED
-        self._runs.append(run := TimedRun(self._runner, self._judge, trace, is_patient))
+        self._runs.append(
+            run := TimedRun(self._runner, self._judge, trace, is_patient, self._choices)
+        )
         run.take()
         return run
 
@@ -137,7 +143,7 @@ class TimerTester:
         """Yield short walks for each action, random ones, and one for each timer that is left."""
         tester = self._tester
         moves = tester.moves
-        tree = ShortestPathTree.of(moves, tester.done.covered, moves.initial)
+        tree = ShortestPathTree.of(moves, tester.done.covered, self._starts)
         usable = tester.done.covered & tree.reached()[moves.source]
         actions = tester.graph.action[moves.edge]
         names = [action.name for action in tester.instance.ir.actions]
@@ -148,7 +154,7 @@ class TimerTester:
         groups = [found for mask in wanted if len(found := np.flatnonzero(mask & usable))]
         each = max(amount // max(len(groups), 1), 1)
         spread = (group[np.linspace(0, len(group) - 1, each, dtype=int)] for group in groups)
-        yield PlannedWalk(int(moves.initial[0]), ())
+        yield PlannedWalk(int(self._starts[0]), ())
         for move in sorted({move for chosen in spread for move in chosen.tolist()}):
             path = [*tree.path(int(moves.source[move])), move]
             yield PlannedWalk(int(moves.source[path[0]]), path)
@@ -162,7 +168,7 @@ class TimerTester:
         moves = self._tester.moves
         random = Random(0)
         for number in range(amount):
-            start = position = int(random.choice(moves.initial))
+            start = position = int(random.choice(self._starts))
             path: list[int] = []
             for _ in range(3 + number):
                 first = int(moves.first[position])

@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple, cast
 
+from quorate.checkers.code.judge.choices import FittingRun
 from quorate.checkers.code.judge.keys import (
     SHARED_KINDS,
-    KeyHistory,
     KeyJudge,
     KeyMismatch,
     Undecidable,
@@ -30,7 +30,7 @@ from quorate.traces.trace import KeyedSteps, Outcome
 from ...result import Divergence, divergence_of
 from ..driving import RunCounts, RunProposer
 
-Histories = list[list[KeyHistory]]
+Histories = list[list[FittingRun]]
 """For each key, the runs of the spec that explain it."""
 
 
@@ -95,14 +95,14 @@ class KeyDriver(RunProposer[KeyedWalk, KeyedFailure]):
             if is_shared and not all(judge.allows(own, label) for own in self._keys):
                 self._held_back.add(label.action)
                 continue
-            options = list(judge.like(self._keys[key][0].last, label))
+            options = judge.like(self._keys[key][0].last, label)
             step = next((step for step in options if step.label == label), options[0])
             assert not isinstance(step.target, Trap)
             self.taken.append((key, step.label))
             before = [judge.named(own[0].last) for own in self._keys]
             after = judge.named(step.target)
             struck = {
-                other: judge.named(cast(State, next(judge.like(own[0].last, label)).target))
+                other: judge.named(cast(State, judge.like(own[0].last, label)[0].target))
                 for other, own in enumerate(self._keys)
                 if other != key and label.kind in SHARED_KINDS
             }

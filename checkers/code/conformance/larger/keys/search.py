@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cache, partial
 from itertools import cycle
 from operator import eq
 
@@ -80,6 +80,9 @@ class KeyTester:
             length = _STEPS_EACH * keys
             runs = max(_VIEWS * len(plans) // (keys * length), 1)
             walks += [self._walk(plan, keys, length) for plan in plans[:runs]]
+        if self._judge.starts[1:]:
+            own = cache(partial(self.code.own_start, self.instance))
+            walks = [walk._replace(start=own(walk.start)) for walk in walks]
         self.most_keys = max(walk.keys for walk in walks)
         drive = KeyDriver(self.code.runner(self.instance), self._judge, done)
         try:
@@ -95,7 +98,7 @@ class KeyTester:
 
     def like(self, failure: KeyedFailure) -> KeyedFailure | None:
         """The same failure in this instance, if the steps of another one show it here."""
-        starts = self._judge.starts()
+        starts = self._judge.starts
         start = max(starts, key=lambda state: sum(map(eq, state, failure.run.states[0])))
         found = None if failure.hangs else self.repeated(start, failure.steps).failure
         return found if found and symptom(found.divergence) == symptom(failure.divergence) else None
@@ -132,7 +135,7 @@ class KeyTester:
 
     def _walk(self, plan: RunPlan, keys: int, length: int) -> KeyedWalk:
         chance = random.Random(f"{plan.seed} {keys}")
-        start = chance.choice(self._judge.starts())
+        start = chance.choice(self._judge.starts)
         return KeyedWalk(start, keys, partial(self._drawn, plan, chance, length))
 
     def _drawn(

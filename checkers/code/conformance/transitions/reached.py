@@ -1,0 +1,64 @@
+"""Tells the later stages, and the user, what code that makes choices has reached."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.plurals import counted
+
+from ..reach import CodeChoices
+from .search import TransitionTester
+
+_IDLE = "let the code do that work, or take the outcome that changes nothing out of the spec"
+
+
+def choices_of(tester: TransitionTester) -> CodeChoices:
+    """The choices that the code has made in an instance."""
+    spec = tester.spec
+    moves = tester.moves
+    ways: dict[int, list[int]] = {}
+    for way in sorted(tester.done.reach.ways.values()):
+        if not way.is_unsure:
+            state = spec.state_after(way.start, way.moves, way.length)
+            ways.setdefault(state, moves.edge[list(way.moves)].tolist())
+    covered = np.flatnonzero(tester.done.covered)
+    sources = moves.state[moves.source[covered]].tolist()
+    targets = moves.state[moves.target[covered]].tolist()
+    labels = map(spec.label, covered.tolist())
+    return CodeChoices(ways, spec.values, zip(sources, labels, targets, strict=True))
+
+
+def unreached(testers: Sequence[TransitionTester]) -> Iterator[Omission]:
+    """Say how much of the graphs the code reaches, and name the actions in which it never acts."""
+    choosing = [tester for tester in testers if tester.has_chosen]
+    if not choosing or any(tester.done.failures for tester in testers):
+        return
+    states = starts = 0
+    for tester in choosing:
+        ways = tester.done.reach.ways
+        states += len({tester.moves.state.item(position) for position in ways})
+        starts += sum(not way.length for way in ways.values())
+    every = sum(tester.graph.states for tester in choosing)
+    subject = f"{states:,} of {counted(every, 'state')}"
+    if starts < (initial := sum(len(tester.moves.initial) for tester in choosing)):
+        subject += f", and begins in {starts:,} of the {initial:,} initial ones"
+    yield OmissionKind.UNCHOSEN_OUTCOME.of(subject)
+    taken, changing, able = (set().union(*x) for x in zip(*map(_actions, testers), strict=True))
+    for name in sorted((taken & able) - changing):
+        yield replace(OmissionKind.UNDRIVEN_ACTION.of(name), own_remedy=_IDLE)
+
+
+def _actions(tester: TransitionTester) -> tuple[set[str], ...]:
+    """The actions that the code has taken, those with which it has changed the state, and all
+    that can change it.
+    """
+    graph = tester.graph
+    edges = tester.moves.edge[tester.done.covered]
+    changes = graph.source != graph.target
+    actions = tester.instance.ir.actions
+    groups = graph.action[edges], graph.action[edges[changes[edges]]], graph.action[changes]
+    return tuple({actions[at].name for at in np.unique(group).tolist()} for group in groups)
