@@ -105,6 +105,8 @@ class ImplementationEntry:
     """`go`, `rust`, `java` or `typescript` if `command` runs a test from `init --language`."""
     other_instances: tuple[str, ...] = ()
     """The instances to test beside `instance`, in place of the small ones that resemble it."""
+    beyond: bool = False
+    """If true, the code is asked for every step that the spec forbids, as with `--beyond`."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""

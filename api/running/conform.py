@@ -33,6 +33,7 @@ from quorate.language.bound_parameters import bound_names
 from quorate.language.instance import Instance
 from quorate.language.ir.analysis.bound_counters import bound_counters
 from quorate.language.roles.library import library_drift
+from quorate.language.roles.table import Role
 from quorate.reports.json_objects import Json, conformance_json
 from quorate.reports.summaries import ConformanceSummary, DivergenceSummary
 from quorate.support.annotations import annotations_of
@@ -388,6 +389,9 @@ def run(
 ) -> tuple[ConformanceReport, str]:
     """Run a campaign. Return the report, and the reason if traces were not saved."""
     asked.validate()
+    entries = model.manifest.implementations if model.manifest else ()
+    if any(entry.beyond and entry.name == asked.name for entry in entries):
+        asked = replace(asked, beyond=True)
     clock = Deadline()
     with asked.meter or progress_meter(quiet=quiet) as progress:
         folder = trace_dir or DEFAULT_TRACE_DIR
@@ -616,7 +620,9 @@ def _larger(model: Model, settings: CheckSettings, instance: Instance) -> Instan
     A declared size stays: a step that overfills it is one that the code must refuse.
     """
     if (sizes := instance.declared_sizes()) is not None:
-        bounds = filter(sizes.names.cuts_steps, sizes.bounds)
+        declared = instance.roles.declared.get(Role.BOUNDS, ())
+        numbers = (name for name in declared if type(instance.parameters.get(name)) is int)
+        bounds = *filter(sizes.names.cuts_steps, sizes.bounds), *numbers
         raised = {name: 2 * instance.parameters[name] + 1 for name in bounds}
         with suppress(UsageError, SpecErrors):
             return runnable(model, {**instance.parameters, **raised}, ())

@@ -80,6 +80,7 @@ class OmissionKind(BaseKind):
     UNUSED_ASSUMPTION = auto()
     NETWORK_GUARD = auto()
     DOWNTIME_GUARD = auto()
+    FORBIDDEN_CHANGE = auto()
     IGNORED_GUARD = auto()
     OTHER_GUARDS = auto()
     EFFECTS = auto()

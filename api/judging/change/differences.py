@@ -189,6 +189,8 @@ def _facts(outline: DesignOutline, common: set[str]) -> Iterator[tuple[tuple[str
         words = [code.expected, code.instance, *sorted(assignments(code.parameters))]
         words += sorted(code.other_instances)
         words += [f"has the mistake of {name}" for name in sorted(code.mistakes)]
+        if code.beyond:
+            words.append("refuses every forbidden step")
         if not code.fast:
             words.append("only with --slow")
         yield ("Code", f"expected of {code.name}"), ", ".join(filter(None, words))

@@ -400,7 +400,9 @@ class Conformance:
 
     def _of_guards(self, *, beyond: bool) -> Iterator[Omission]:
         if beyond:
-            unrefused = (name for name, times in self.forbidden.refused.items() if not times)
+            bounded = {step.partition("(")[0] for step in self.forbidden.excused}
+            refused = self.forbidden.refused
+            unrefused = (name for name in refused if not (refused[name] or name in bounded))
             yield from OmissionKind.UNREFUSED_ACTION.each(unrefused)
         else:
             yield OmissionKind.FORBIDDEN_STEP.of()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from quorate.harness.lockstep.stops import ReasonParts, ReplayStopped
@@ -59,6 +59,26 @@ def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
         trace = attempt
     doubt = OmissionKind.MISSING_GUARD.of(names, reason, next(guards_of(run)).place)
     return DivergenceGroup(first, 1, trace, doubt=doubt, guard=MissingGuard(names, claim, attempt))
+
+
+def forbidden_change(
+    graph: UnguardedGraph, guard: Guard, run: Sequence[Edge], step: Edge
+) -> DivergenceGroup:
+    """The doubt about a run of the design, whose last `step` changes the state unguarded."""
+    assert step.seen is not None
+    states = tuple(graph.forms.state(graph.states[edge.source]) for edge in run)
+    *labels, label = (graph.forms.label(edge.label) for edge in run)
+    after = dict(zip(graph.semantics.variables, step.seen.values, strict=True))
+    differences = state_differences(graph.named(step.source), after)
+    fields = ", ".join(dict.fromkeys(difference.field for difference in differences))
+    reason = f"{step_text(label)} changes {fields} in step {len(run)}"
+    first = Divergence(
+        states[-1], label, Outcome.UNEXPECTED_EFFECT, reason, differences, beyond=True
+    )
+    way = SpecRun(states, tuple(labels))
+    trace = campaign_trace(graph.rule.instance, way, reason, forbidden=label)
+    doubt = OmissionKind.FORBIDDEN_CHANGE.of(f"`{guard.name}`", reason, guard.place)
+    return DivergenceGroup(first, 1, trace, doubt=doubt)
 
 
 def fatal_step(

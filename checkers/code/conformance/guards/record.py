@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import filterfalse
 
 from quorate.harness.evidence.summary import Refuser, StepEvidence
 from quorate.harness.lockstep.stops import ReplayStopped
@@ -20,7 +21,7 @@ from ...judge.claims import broken_claim_doubt
 from ...judge.reactions import ASSERTION, Reaction
 from ..result import DivergenceGroup
 from ..tested_guards import GuardVerdict, TestedGuard
-from .findings import assumed_guards, fatal_step, finding_of, waiting_guards
+from .findings import assumed_guards, fatal_step, finding_of, forbidden_change, waiting_guards
 from .graph import Edge, UnguardedGraph, guards_of, in_order
 from .needed import LEAST_STATES, GuardNeeds
 
@@ -31,6 +32,7 @@ class GuardCoverage:
 
     guards: tuple[TestedGuard, ...] = ()
     findings: tuple[DivergenceGroup, ...] = ()
+    doubted: tuple[DivergenceGroup, ...] = ()
     omissions: tuple[Omission, ...] = ()
     steps: int = 0
     is_late: bool = False
@@ -60,6 +62,7 @@ class GuardRecord:
         self.is_sample = False
         self.is_followed = False
         self.is_asking_again = False
+        self._changes: dict[Guard, tuple[Sequence[Edge], Edge]] = {}  # the plainest without each
         self._failed: dict[Guard, str] = {}
         self._unsteady: dict[Guard, str] = {}  # The code's reaction depends on its history.
         self._refusals = Counter[frozenset[Guard]]()
@@ -109,10 +112,20 @@ class GuardRecord:
             self._note_unsteady([edge], f"it refuses the step, but not after {_steps(run[:-1])}")
         else:
             self.lacked |= dict.fromkeys(guards_of([edge]))
+        if step.reaction is Reaction.TAKEN and all(map(self.graph.is_of_design, run[:-1])):
+            self._note_change(run, step)
         edge.seen = step.seen
         edge.end = step.end
         edge.way = run[:-1]
         edge.is_closed |= bool(step.violation)
+
+    def _note_change(self, run: Sequence[Edge], step: Edge) -> None:
+        """Note a forbidden step that has changed the state. A mere bound forbids nothing."""
+        for guard in filterfalse(self.graph.rule.bounds.limits, guards_of([step])):
+            known = self._changes.get(guard, (run, step))
+            self._changes[guard] = min(
+                known, (run, step), key=lambda x: (len(x[1].dropped), len(x[0]))
+            )
 
     def note_misrouted(self, step: Edge, evidence: StepEvidence) -> None:
         """Note a step without guards that are guessed to route. Right code may never meet it."""
@@ -246,6 +259,10 @@ class GuardRecord:
         return GuardCoverage(
             guards=(*guards, *assumed_guards(graph.rule), *waiting_guards(graph.rule, waiting)),
             findings=(*findings, *self.fates.values()),
+            doubted=tuple(
+                forbidden_change(graph, guard, *self._changes[guard])
+                for guard in sorted(self._changes.keys() - self.missing.keys(), key=in_order)
+            ),
             omissions=(*self._other_doubts(), *self._limits(), *self._partly_assumed(guards)),
             steps=self.steps,
             is_late=self.is_late,
@@ -349,7 +366,7 @@ class GuardRecord:
         yield from rule.network.doubts({*rule.waiting, *self.needs.withheld, *self.undecided})
         yield from rule.routing_limits()
         yield from OmissionKind.DOWNTIME_GUARD.each(sorted(rule.up))
-        for guard in self.lacked:
+        for guard in filterfalse(self._changes.__contains__, self.lacked):
             if not (guard in self.needs.needed or guard in self.missing or guard in self.undecided):
                 yield lacked_guard_limit(guard, self.graph.excused.get(guard, ()))
 

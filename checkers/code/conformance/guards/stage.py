@@ -68,6 +68,8 @@ class GuardSearch(Search):
         for search in searches:
             known = [group.guard.names for group in doubted if group.guard]
             doubted += [x for x in search.further if x.guard and x.guard.names not in known]
+        changes = [group for search in searches for group in search.coverage.doubted]
+        doubted += {group.doubt.subject: group for group in changes[::-1] if group.doubt}.values()
         return replace(
             result,
             guards=combined(guards),

@@ -55,8 +55,6 @@ class GuardTester:
             omission = OmissionKind.OTHER_GUARDS.of("the guards of a spec without source")
             return GuardCoverage(omissions=(omission,))
         graph = UnguardedGraph(semantics, rule, self.claims, self.choices)
-        if not (graph.claims or semantics.machine.has_assertions()):
-            return GuardCoverage()
         return GuardRecord(graph, GuardNeeds(max(self.steps // _STEPS_PER_STATE, LEAST_STATES)))
 
     def coverage(self) -> GuardCoverage:

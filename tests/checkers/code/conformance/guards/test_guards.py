@@ -178,7 +178,7 @@ def test_code_is_followed_into_a_state_that_the_spec_would_not_reach():
 
 
 @pytest.mark.slow
-def test_a_guard_that_no_claim_needs_may_be_missing():
+def test_a_guard_that_no_claim_needs_is_a_doubt_if_it_is_missing():
     def write(self, segment):
         self.written.add(segment)
         self.local.add(segment)
@@ -186,7 +186,7 @@ def test_a_guard_that_no_claim_needs_may_be_missing():
     result = run(variant(write=write))
     assert result.agreement.value == "conforms"
     assert verdicts(result) == {SHIPPED: "kept"}
-    assert not doubts(result)
+    assert doubts(result) == {"FORBIDDEN_CHANGE"}
 
 
 @pytest.mark.slow
