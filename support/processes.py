@@ -250,10 +250,9 @@ def announce_finding(text: str) -> None:
     """In an interruptible task or its forks, tell the pool of a failure as soon as it is seen.
 
     After an interrupt, the pool then waits for the task's answer, or else has the latest text.
-    An empty text takes the announcement back.
     """
     for flag in _finding_flags:
-        flag[0] = bool(text)
+        flag[0] = True
     if _InterruptOnce.current is not None:
         encoded = text.encode(errors="replace")[:_FINDING]
         _InterruptOnce.current.finding[:] = encoded.ljust(_FINDING)

@@ -7,6 +7,7 @@ from dataclasses import asdict
 
 from quorate.checkers.code.conformance import Conformance, DivergenceGroup
 from quorate.checkers.code.conformance.result import Divergence
+from quorate.checkers.code.result_parts import CoverageGoal
 from quorate.checkers.code.stages import CampaignStage
 from quorate.harness.replay import ReplayResult
 from quorate.reports.json_objects import Json
@@ -219,6 +220,6 @@ def coverage_line(report: ConformanceReport) -> str:
     if CampaignStage.TRANSITIONS not in result.stages:
         edges = counted(transitions.edges, "transition")
         return f"the spec has {edges} between {states}; {report.seconds:.1f} s"
-    wanted = transitions.edges if report.asked.quick else transitions.wanted
+    wanted = transitions.edges if transitions.cover is CoverageGoal.EDGES else transitions.wanted
     told = f"the code agreed on {transitions.covered:,} of the spec's {wanted:,} {what}"
     return f"{told}, between {states}; {report.seconds:.1f} s"

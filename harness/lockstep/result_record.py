@@ -101,6 +101,10 @@ class ResultRecord:
         lost = {name: run for name, run in self._missing.items() if name in self.answered}
         return sorted((lost | self._wrong).values(), key=lambda wrong: wrong.length)
 
+    def odd(self) -> list[WrongResult]:
+        """The wrong results, also those that may only be missing."""
+        return [*self._wrong.values(), *self._missing.values()]
+
     def uncompared(self) -> list[Omission]:
         """A doubt for each action that has a result, and has never returned one."""
         return OmissionKind.UNCOMPARED_RESULT.each(sorted(self._missing.keys() - self.answered))

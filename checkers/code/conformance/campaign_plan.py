@@ -91,8 +91,7 @@ class CampaignPlan:
     5. A campaign that `is_quick` has the plan, and a small part of the amounts.
     6. Code `may_have_threads` if its adapter lacks `threaded`.
     7. `statements` is the size of the code, if all its work is in sight.
-    8. `code_chooses` is true if the code has taken another outcome of a step than it was told,
-       or another first state. It is None while that is not known.
+    8. `code_chooses` is true if the code was seen to take another outcome than it was told.
     """
 
     resources: RunProfile = field(default_factory=RunProfile)
@@ -106,7 +105,7 @@ class CampaignPlan:
     is_quick: bool = False
     may_have_threads: bool = False
     statements: int | None = None
-    code_chooses: bool | None = None
+    code_chooses: bool = False
 
     def scaled(self, amount: int) -> int:
         """A default amount on top of the plan, for code of this size."""

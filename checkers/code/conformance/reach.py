@@ -62,15 +62,21 @@ class CodeChoices:
     ) -> None:
         self.ways = ways
         self._starts = {values(state) for state, edges in ways.items() if not edges}
+        self._unsure: set[State] = set()
         self._outcomes: dict[tuple[State, object], set[State]] = {}
         for source, label, target in taken:
-            outcomes = self._outcomes.setdefault((values(source), call_of(label)), set())
-            outcomes.update([values(target)] if target in ways else [])
+            self._outcomes.setdefault((values(source), call_of(label)), set()).add(values(target))
+            if target not in ways:
+                self._unsure.add(values(target))
 
     def begins_in(self, state: State) -> bool:
         """True for an initial state of the code."""
         return state in self._starts
 
+    def is_unsure(self, state: State) -> bool:
+        """True for a state that has fitted the code only together with others."""
+        return state in self._unsure
+
     def may_take(self, before: State, label: Label, after: State) -> bool:
-        """False if the code was seen to take a call, but never surely with this outcome."""
+        """False if the code was seen to take a call, but never with this outcome."""
         return after in self._outcomes.get((before, call_of(label)), (after,))

@@ -106,12 +106,14 @@ class ChoiceJudge:
         steps = self._evaluator(methodcaller("taken", state, label))
         return [step for step in steps if not isinstance(step.target, Trap)]
 
+    def can_choose(self, state: State, label: Label) -> bool:
+        """True if a step may have another outcome. Only the label of a class tells its choices."""
+        is_module = self._instance.spec is None
+        return bool(label.choices or (is_module and self.like(state, label)[1:]))
+
     def has_choice(self, run: SpecRun) -> bool:
-        """True if the spec has another start than a run's, or another outcome of some step."""
-        steps = zip(run.states, run.labels, strict=False)
-        return len(self.starts) > 1 or any(
-            step[1].choices or self.like(*step)[1:] for step in steps
-        )
+        """True if the spec may have another start than a run's, or another outcome of a step."""
+        return len(self.starts) > 1 or any(map(self.can_choose, run.states, run.labels))
 
     def is_other_outcome(self, before: State, label: Label, after: State, shown: Named) -> bool:
         """True if the code is not in the state `after` a step, but in one that it may choose."""

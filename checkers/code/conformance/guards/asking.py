@@ -41,6 +41,7 @@ class GuardDriver:
         self._runner = runner
         self._path: list[Edge] = []  # the graph's edges for the steps that were taken
         self._state: int | None = None  # None if the session cannot go on
+        self._is_unsure = False  # True if the adapter hides what the code has chosen last
 
     def take_all(self, runs: Iterable[Sequence[Edge]]) -> None:
         """Take runs. An empty one ends the session."""
@@ -100,10 +101,12 @@ class GuardDriver:
         if not goes_on and (failure := self._begin(run[0].source)):
             return failure
         for edge in run[len(self._path) :]:
-            if self._state != edge.source and not self.asked[-1].is_surprising:
+            if self._is_unsure:
                 return _OTHER_CHOICE
             if self._state != edge.source:
-                return f"on the way there, it differs at {step_text(self.asked[-1].label)}"
+                last = self.asked[-1]
+                differs = f"on the way there, it differs at {step_text(last.label)}"
+                return differs if last.dropped or last.is_surprising else _OTHER_CHOICE
             self._ask(edge)
         return ""
 
@@ -147,6 +150,7 @@ class GuardDriver:
         self.close()
         self.asked = []
         self._path = []
+        self._is_unsure = False
         try:
             self._runner.start(self._graph.for_adapter(start))
         except (ReplayStopped, UsageError) as error:
@@ -185,7 +189,9 @@ class GuardDriver:
             reaction = Reaction.REFUSED if stopped.partly else Reaction.FAILED
             return edge, self._judge_of(edge).broken_off(reaction, shown, stopped.reason)
         self._record.visible = visible_variables(graph.named(ends[1]), shown)
-        edge = edge if stopped else graph.chosen(edge, shown)
+        fitting = [edge] if stopped else graph.fitting(edge, shown, self._runner.session.result)
+        edge = fitting[0]
+        self._is_unsure = bool(graph.choices and fitting[1:])
         seen = self._judge_of(edge).judge(shown, has_refused=stopped is not None)
         if stopped and stopped.outcome is Outcome.RAISED and not seen.has_moved:
             return edge, replace(seen, can_go_on=False)

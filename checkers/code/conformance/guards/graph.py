@@ -12,6 +12,7 @@ from itertools import count, islice
 from typing import NamedTuple
 
 from quorate.harness.in_flight import messages_in
+from quorate.harness.lockstep.results import result_differences
 from quorate.harness.lockstep.steps import UNAIMED
 from quorate.language.base.kinds import TrapKind
 from quorate.language.guards import Guard, UnguardedSemantics, UnguardedStep
@@ -103,7 +104,7 @@ class UnguardedGraph:
         claims: Collection[str] | None,
         choices: CodeChoices | None = None,
     ) -> None:
-        self._choices = choices
+        self.choices = choices
         self.semantics = semantics
         self.rule = rule
         self.forms = InstanceForms(rule.instance)
@@ -132,9 +133,7 @@ class UnguardedGraph:
     def explore_design(self, most: int) -> None:
         """Find more of the design's states. A claim that the design itself breaks is left out."""
         for start in self.semantics.initial_states():
-            if not isinstance(start, Trap) and (
-                not self._choices or self._choices.begins_in(start)
-            ):
+            if not isinstance(start, Trap) and (not self.choices or self.choices.begins_in(start)):
                 self.came[self.number(start)] = None
                 self._depth[self.number(start)] = 0
         waiting = list(self.came)
@@ -159,8 +158,10 @@ class UnguardedGraph:
         self.is_whole = len(waiting) <= most
 
     def _may_be_chosen(self, source: int, label: Label, target: int) -> bool:
-        choices = self._choices
-        return not choices or choices.may_take(self.states[source], label, self.states[target])
+        if (choices := self.choices) is None:
+            return True
+        after = self.states[target]
+        return choices.may_take(self.states[source], label, after) and not choices.is_unsure(after)
 
     def release(self, guard: Guard) -> None:
         """Let the code be asked without a guard on who is up, which may be about another node."""
@@ -205,16 +206,21 @@ class UnguardedGraph:
         alike = (other for other in allowed if other.label.action == edge.label.action)
         return [other for other in alike if other.label.parameters == edge.label.parameters]
 
-    def chosen(self, edge: Edge, shown: Named) -> Edge:
-        """The outcome of an allowed step that the code shows: the edge itself, unless another."""
+    def fitting(self, edge: Edge, shown: Named, result: object) -> list[Edge]:
+        """The outcomes of an allowed step that fit the code's state and, if possible, its result.
 
-        def is_shown(other: Edge) -> bool:
-            return other.target is not None and not state_differences(
-                self.named(other.target), shown
-            )
-
-        others = () if edge.dropped else self.alternatives(edge)
-        return next(filter(is_shown, (edge, *others)), edge) if others[1:] else edge
+        The edge itself comes first. It is the only one if the step has no other, or none fits.
+        """
+        others = [] if edge.dropped else self.alternatives(edge)
+        shown_ones: dict[State, Edge] = {}
+        for other in (edge, *others) if others[1:] else ():
+            if other.target is not None and not state_differences(self.named(other.target), shown):
+                shown_ones.setdefault(self.states[other.target], other)
+        if len(shown_ones) < 2:
+            return [*shown_ones.values()] or [edge]
+        outcomes = self.semantics.outcomes(self.states[edge.source], edge.label)
+        ends = [step.target for step in outcomes if not result_differences(step.result, result)]
+        return [x for end, x in shown_ones.items() if end in ends] or [*shown_ones.values()]
 
     def states_instead(self, edge: Edge) -> list[State]:
         """The states after the allowed steps that code may take when it is asked for an edge."""

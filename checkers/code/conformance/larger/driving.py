@@ -13,7 +13,8 @@ from typing import Generic, NamedTuple, TypeVar
 from quorate.harness.adapter import Adapter
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
-from quorate.harness.lockstep.runner import Runner
+from quorate.harness.lockstep.result_record import ResultRecord
+from quorate.harness.lockstep.runner import Runner, RunStop
 from quorate.harness.lockstep.steps import AllowedStep, ProposedStep
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.lockstep.timeouts import StopReason
@@ -28,7 +29,7 @@ from quorate.traces.trace import Outcome
 from ...judge.choices import ChoiceJudge
 from ..overruns import shielded
 from ..result import Divergence, divergence_of
-from ..runner.following import CodeFollower
+from ..runner.following import CodeFollower, new_results
 from ..runner.lockstep import judged_runner
 from .sizes import Parameters
 
@@ -197,17 +198,28 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
         stops = []
         number = len(done.paths)
         if not done.has_chosen:
-            self._planned = run
-            self._taken = 0
-            stops = self.runner.take(self.runner.named(run.states[0]), self._steps(run))
-            if stops and self._follower.may_explain(self.run, stops[0].stopped):
-                done.has_chosen = self._follower.makes_own_choice(self.run)
+            stops = self._as_planned(run)
         if done.has_chosen:
             del done.paths[number:]
             stops = self._follower.take(run.states[0], self._followed(run))
         if stops:
             self.failure = self._failed(stops[0].stopped)
         done.runs += not self.runner.given_up
+
+    def _as_planned(self, run: SpecRun) -> list[RunStop]:
+        """Take a run as it was drawn, and find out if a failure or a wrong result is a choice."""
+        runner = self.runner
+        self._planned = run
+        self._taken = 0
+        results = runner.compared.results.odd()
+        stops = runner.take(runner.named(run.states[0]), self._steps(run))
+        suspects = [x for x in new_results(runner, results) if self._follower.may_explain(x)]
+        is_suspect = bool(stops) and self._follower.may_explain(self.run, stops[0].stopped)
+        suspects += [self.run] if is_suspect else []
+        if any(self._follower.makes_own_choice(suspect) for suspect in suspects):
+            self.done.has_chosen = True
+            runner.compared.results = ResultRecord()
+        return [] if is_suspect and runner.given_up else stops
 
     def _followed(self, run: SpecRun) -> Iterator[ProposedStep]:
         """Propose the calls of a run. An impossible one gives way to another of its action."""

@@ -13,7 +13,7 @@ from typing import cast
 
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.collisions import COLLISION
-from quorate.harness.lockstep.result_record import ReturningRun
+from quorate.harness.lockstep.result_record import ReturningRun, WrongResult
 from quorate.harness.lockstep.runner import Runner, RunPhase, RunStop
 from quorate.harness.lockstep.steps import (
     AllowedStep,
@@ -25,7 +25,6 @@ from quorate.harness.lockstep.steps import (
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Transition
-from quorate.support.processes import announce_finding
 from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import Named
 from quorate.traces.spec_run import SpecRun
@@ -58,10 +57,12 @@ class CodeFollower:
         """True if no other state of the spec fits the session."""
         return len(self._fitting) == 1
 
-    def may_explain(self, run: SpecRun, stopped: ReplayStopped) -> bool:
-        """True if the failure of a planned run could be a choice. Processes are always steered."""
-        is_open = stopped.outcome is Outcome.INCONCLUSIVE and stopped.reason != COLLISION
-        if is_open or stopped.reason_parts.fate or self.runner.given_up:
+    def may_explain(self, run: SpecRun, stopped: ReplayStopped | None = None) -> bool:
+        """True if the failure of a planned run, or its wrong result, could be a choice.
+
+        Processes are always steered.
+        """
+        if stopped is not None and (stopped.reason_parts.fate or _is_undecided(stopped)):
             return False
         return not self.runner.setup.processes and self.judge.has_choice(run)
 
@@ -69,8 +70,6 @@ class CodeFollower:
         """Take a planned run again, without adding to the counts. True if the code leaves it."""
         with self.runner.uncounted():
             self.take(run.states[0], self.along(run))
-        if self.has_chosen:
-            announce_finding("")
         return self.has_chosen
 
     def take(
@@ -170,7 +169,11 @@ class CodeFollower:
         """See `ChosenStep`."""
         fits = [fit for x, steps in outcomes for fit in self.judge.moved(x, steps, shown, result)]
         if fitting := agreeing(fits):
-            self.has_chosen |= bool(fits[0].differences)
+            told = fits[0]
+            has_better_result = told.history.wrong_result and not all(
+                x.wrong_result for x in fitting
+            )
+            self.has_chosen |= bool(told.differences or has_better_result)
             self._keep(fitting)
             return self._last_step(is_torn=is_torn), ()
         nearest = min(fits, key=lambda fit: (not fit.history.wrong_result, len(fit.differences)))
@@ -200,6 +203,17 @@ class CodeFollower:
             length = len(nearest.run.labels)
             result = runner.session.result
             runner.compared.results.note(action, result, nearest.wrong_result, length, run)
+
+
+def new_results(runner: Runner, known: list[WrongResult]) -> Iterator[SpecRun]:
+    """The runs to wrong results that have not ended their runs, but for the `known` ones."""
+    for wrong in runner.compared.results.odd():
+        if not any(wrong is other for other in known):
+            yield SpecRun(wrong.run.states, wrong.run.labels)
+
+
+def _is_undecided(stopped: ReplayStopped) -> bool:
+    return stopped.outcome is Outcome.INCONCLUSIVE and stopped.reason != COLLISION
 
 
 def _is_declined(stops: list[RunStop]) -> bool:

@@ -49,6 +49,7 @@ from quorate.harness.event_loop.sessions import (
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.runner import Runner
+from quorate.harness.outside import note_omission
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
 from quorate.language.observable import observable
@@ -97,6 +98,7 @@ _LOCK_OR_LINE = (
     "protect the steps with a lock; if a host takes one step at a time,"
     " write `concurrent = False` in the adapter"
 )
+_OTHER_WAYS = OmissionKind.SAMPLE.of("cases on the way to which the code has chosen otherwise")
 _SHRINKING = 120  # other ways to a case that are tried
 
 
@@ -178,6 +180,7 @@ class CaseRunner(ABC):
         self._trusted = self._subjects.trusted
         self._runner = Runner.of(self.instance, self.adapter, self.flaws, _RUN)
         self._choices = ChoiceJudge(self.instance, self.adapter)
+        self._has_several_starts = len(self._choices.starts) > 1
         self._deadline = NO_DEADLINE
         self._agreed = way_table()
         self._monitor = SessionMonitor(self._judge, {})  # of the latest run
@@ -246,6 +249,7 @@ class CaseRunner(ABC):
             if self._has_left_way:
                 if self._is_replay:
                     not_controlled(loop, "the code makes another choice on the way to the case")
+                note_omission(_OTHER_WAYS)
                 return
             if case.second_key:
                 await bring_second_key(case, driver, self._paths)
@@ -258,10 +262,10 @@ class CaseRunner(ABC):
 
         Only a state that can be read at once is looked at, so that no schedule is shifted.
         """
-        judge = None if self.plan.code_chooses is False else self._choices
+        judge = self._choices
         first = case.states[0]
         self._has_left_way = False
-        if judge and judge.starts[1:]:
+        if self._has_several_starts:
             starts = judge.fitting_starts(first, projected(driver.session))
             self._has_left_way = bool(starts) and first not in starts
         for at, step in enumerate(self._paths.steps(case.states, case.labels)):
@@ -269,7 +273,7 @@ class CaseRunner(ABC):
                 return
             yield step
             before, after = case.states[at : at + 2]
-            if judge and (step.label.choices or judge.like(before, step.label)[1:]):
+            if judge.can_choose(before, step.label):
                 shown = projected(driver.session)
                 self._has_left_way = judge.is_other_outcome(before, step.label, after, shown)
 

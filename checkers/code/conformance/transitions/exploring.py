@@ -77,7 +77,7 @@ class ExploringDriver(CodeWalkDriver):
             self._under_way = replace(taken, waits=walk.waits), max(len(taken.moves) - 1, 0), None
         for stop in stops:
             self.note(*stop)
-        for length in walk.tries if not stops and self._walk.moves == walk.moves else ():
+        for length in walk.tries if not stops and self._walk.moves == tuple(walk.moves) else ():
             self._try_others(walk, length, None)
 
     def _followed(self, walk: PlannedWalk) -> Iterator[ProposedStep]:

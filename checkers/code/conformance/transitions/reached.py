@@ -47,6 +47,8 @@ def unreached(testers: Sequence[TransitionTester]) -> Iterator[Omission]:
     if starts < (initial := sum(len(tester.moves.initial) for tester in choosing)):
         subject += f", and begins in {starts:,} of the {initial:,} initial ones"
     yield OmissionKind.UNCHOSEN_OUTCOME.of(subject)
+    if any(way.is_unsure for tester in choosing for way in tester.done.reach.ways.values()):
+        yield OmissionKind.HIDDEN_CHOICE.of()
     taken, changing, able = (set().union(*x) for x in zip(*map(_actions, testers), strict=True))
     for name in sorted((taken & able) - changing):
         yield replace(OmissionKind.UNDRIVEN_ACTION.of(name), own_remedy=_IDLE)

@@ -1,4 +1,4 @@
-"""Chooses from a graph the transitions of the small pass, and walks with long waits."""
+"""Chooses from a graph the transitions of the small pass, and walks for special questions."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ from random import Random
 
 import numpy as np
 
+from quorate.language.values.labels import call_of
+
 from ..graph import SpecGraph
 from ..moves import Mask
 from ..plan.states import spread
@@ -17,6 +19,7 @@ from .driving import PlannedWalk
 
 _OF_AN_EFFECT = 12  # transitions
 _LOOKED_AT = 6000  # transitions, and states in which a task waits
+_OF_AN_ACTION = 3  # calls whose outcomes are all asked for
 _LONG_WAITS = 240  # walks
 
 
@@ -38,6 +41,27 @@ def _effect(spec: SpecGraph, edge: int, since: int) -> Hashable:
     graph = spec.graph
     changed = map(ne, spec.values(since), spec.values(graph.target.item(edge)))
     return graph.action.item(edge), *changed
+
+
+def each_outcome(spec: SpecGraph, agreed: Mask) -> list[PlannedWalk]:
+    """Walks that ask for each outcome of a few calls, all after the same steps.
+
+    Code that chooses by itself cannot follow them all. Other walks may agree with it by luck, as
+    when they ask for jobs in the order in which they have added them.
+    """
+    moves = spec.moves
+    tree = ShortestPathTree.of(moves, agreed, moves.initial)
+    calls: dict[Hashable, list[int]] = {}
+    for move in np.flatnonzero(agreed & tree.reached()[moves.source])[:_LOOKED_AT].tolist():
+        calls.setdefault((moves.source.item(move), call_of(spec.label(move))), []).append(move)
+    counts = Counter[Hashable]()
+    walks = []
+    for outcomes in sorted((x for x in calls.values() if x[1:]), key=len, reverse=True):
+        counts[action := spec.label(outcomes[0]).action] += 1
+        for move in outcomes if counts[action] <= _OF_AN_ACTION else ():
+            whole = [*tree.path(moves.source.item(move)), move]
+            walks.append(PlannedWalk(moves.source.item(whole[0]), whole, is_repeat=True))
+    return walks
 
 
 def long_waits(spec: SpecGraph, starters: Collection[str], seed: int) -> list[PlannedWalk]:

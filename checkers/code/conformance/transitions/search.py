@@ -26,7 +26,6 @@ from quorate.language.outline import SpecOutline
 from quorate.support.limits import NO_DEADLINE, Deadline, Limit, reworded
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
-from quorate.support.processes import announce_finding
 from quorate.support.system import shared_memory
 from quorate.traces.claims.verification import variables_read
 from quorate.traces.trace import Outcome, stored
@@ -46,13 +45,13 @@ from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
 from ..result import Conformance
-from ..runner.following import CodeFollower
+from ..runner.following import CodeFollower, new_results
 from ..runner.lockstep import judged_runner
 from ..runner.workers import together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
 from .exploring import ExploringDriver, onward_walks, open_moves
 from .findings import DivergenceCollector
-from .samples import few_of_each_effect, long_waits
+from .samples import each_outcome, few_of_each_effect, long_waits
 
 _COSTLY = Fate.HANGS, Fate.DIES  # Each takes a new process, so one is enough.
 _STUCK = 3  # hanging calls after which the check gives up
@@ -128,7 +127,7 @@ class TransitionTester:
     def _has_nothing_left(self) -> bool:
         """True if all that is wanted is covered, and there are no forbidden steps to try."""
         covered, wanted = self._progress()
-        return covered == wanted and not self.spec.others
+        return covered == wanted and not (self.spec.others or self.has_chosen)
 
     # -- driving -----------------------------------------------------------------------------------
 
@@ -189,6 +188,14 @@ class TransitionTester:
                 sample[list(walk.moves)] = True
         return walks
 
+    def look_for_choices(self, deadline: Deadline) -> None:
+        """See whether the code has only followed the walks by luck. All transitions have agreed."""
+        if not (self.has_chosen or self.instance.processes):
+            done = self.done
+            counts = done.steps, done.sessions
+            self._take_further(each_outcome(self.spec, done.covered), deadline)
+            done.steps, done.sessions = counts
+
     def resume_late(self, deadline: Deadline) -> None:
         """Drive the walks in which the code's tasks wait long. All transitions have agreed."""
         starters = self.compared.leave_tasks
@@ -197,11 +204,19 @@ class TransitionTester:
         walks = long_waits(self.spec, starters, self.options.seed)
         if self.options.quick:
             del walks[len(walks) // 4 + 1 :]
+        self.are_waits_cut = StopReason.LATE in self._take_further(walks, deadline)
+
+    def _take_further(self, walks: list[PlannedWalk], deadline: Deadline) -> list[StopReason]:
+        """Drive some more walks. If they show that the code chooses, explore what it reaches."""
         self.deadline = deadline
-        for ended in self._round(walks, len(walks)):
-            self.are_waits_cut = ended is StopReason.LATE
+        had_chosen = self.has_chosen
+        endings = self._round(walks, len(walks)) if walks else []
+        for ended in endings:
             if ended in (StopReason.INTERRUPTED, StopReason.STUCK):
                 self.ended = ended
+        if self.has_chosen and not (had_chosen or self.is_halted):
+            self.drive(deadline)
+        return endings
 
     def _first_planned(self, given: Sequence[PlannedWalk]) -> tuple[int, Iterator[PlannedWalk]]:
         """The plan may skip an initial state that has no successor or is one of several."""
@@ -338,18 +353,21 @@ class TransitionTester:
         return ExploringDriver(self.spec, runner, done, follower=follower, known=self.done.reach)
 
     def _unless_chosen(self, done: WalkResults, known: int, runner: Runner) -> None:
-        """Take a walk that has just failed again. If the code chooses, only that run counts."""
-        failure = done.failures[known]
+        """Take a walk again that has failed since so many failures were `known`.
+
+        If the code chooses, only that second run counts. If it is given up, neither does.
+        """
+        failure = next((x for x in done.failures[known:] if x.beyond is None), None)
+        if failure is None:
+            return
         walk = failure.short_walk
         explorer = self._explorer(runner, WalkResults.empty(self.moves.number))
-        run = self.spec.run_of(walk.start, walk.moves)
-        if failure.beyond is None and explorer.follower.may_explain(run, failure.stopped):
+        if explorer.follower.may_explain(self.spec.run_of(walk.start, walk.moves), failure.stopped):
             with runner.uncounted():
                 explorer([replace(walk, is_repeat=True)])
-            if explorer.follower.has_chosen:
-                done.has_chosen = True
+            done.has_chosen = explorer.follower.has_chosen
+            if done.has_chosen or runner.given_up:
                 done.failures[known:] = explorer.done.failures
-                announce_finding("".join(x.stopped.reason for x in done.failures[-1:]))
 
     def _while_open(
         self, walks: Iterable[PlannedWalk], done: WalkResults, runner: Runner
@@ -359,9 +377,13 @@ class TransitionTester:
             if self._has_failed[0] or done.has_chosen:
                 return
             known = len(done.failures)
+            results = runner.compared.results.odd()
             yield walk
             if done.failures[known:] and not self.has_chosen:
                 self._unless_chosen(done, known, runner)
+            for run in () if self.has_chosen else list(new_results(runner, results)):
+                follower = CodeFollower(runner, self.choice_judge)
+                done.has_chosen |= follower.may_explain(run) and follower.makes_own_choice(run)
             if self.options.fail_fast and done.outcomes - {Outcome.INCONCLUSIVE}:
                 self._has_failed[0] = True
             if done.failures and done.failures[-1].stopped.reason_parts.fate in _COSTLY:

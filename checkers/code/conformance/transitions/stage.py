@@ -51,7 +51,7 @@ class TransitionSearch(Search):
         for at, tester in enumerate(self.testers):
             with strict_awaiting(work.adapter):
                 self._drive(tester, parts=len(self.testers) - at)
-                self._resume_late(tester)
+                self._drive_further(tester)
                 tester.spec.choices = choices_of(tester) if tester.has_chosen else None
                 self._pass_time(tester)
             if tester.cannot_start and not (tester.explored.is_named or tester.is_halted):
@@ -61,9 +61,7 @@ class TransitionSearch(Search):
                 break
         self._leave_out(unstarted)
         work.small = list(map(_start_states, self.failed or self.testers))
-        has_chosen = any(tester.has_chosen for tester in self.testers)
-        if has_chosen or CampaignStage.TRANSITIONS in work.options.stages:
-            work.plan = replace(work.plan, code_chooses=has_chosen)
+        work.plan = replace(work.plan, code_chooses=any(x.has_chosen for x in self.testers))
         self.tested = sum(tester.done.steps for tester in self.testers)
         wanted = sum(tester.moves.number for tester in self.testers)
         self.amount = max(min(wanted, self._most_steps), self.tested, 1)
@@ -89,7 +87,9 @@ class TransitionSearch(Search):
         walks = tester.widen((self._most_steps - earlier) / parts - tester.done.steps)
         tester.drive(work.deadline, walks)  # The shortest failure may lie outside the sample.
 
-    def _resume_late(self, tester: TransitionTester) -> None:
+    def _drive_further(self, tester: TransitionTester) -> None:
+        if tester.ended is StopReason.DONE and not tester.done.failures:
+            tester.look_for_choices(self.work.deadline)
         if tester.ended is StopReason.DONE and not tester.done.failures:
             tester.resume_late(self.work.deadline)
             if tester.are_waits_cut:

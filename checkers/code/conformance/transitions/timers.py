@@ -13,6 +13,7 @@ from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Cause, OmissionKind
+from quorate.traces.spec_run import SpecRun
 from quorate.traces.trace import Outcome, Trace
 
 from ...judge.timers import SEARCHED, TimeJudge
@@ -20,6 +21,7 @@ from ..campaign_work import lack_of_time
 from ..moves import Mask
 from ..planning import ShortestPathTree
 from ..result import DivergenceGroup, divergence_of
+from ..runner.following import CodeFollower
 from ..runner.lockstep import judged_runner
 from .driving import PlannedWalk
 from .findings import trace_of
@@ -49,7 +51,7 @@ class TimerTester:
         self._patience = 2 * PATIENT_FIRINGS
         self._runs: list[TimedRun] = []
         self._starts = tester.moves.initial
-        self._choices = tester.choice_judge if tester.has_chosen else None
+        self._follower = CodeFollower(self._runner, tester.choice_judge)
         if tester.has_chosen:
             self._starts = np.unique([way.start for way in tester.done.reach.ways.values()])
         self._due_to_leaps: set[tuple[str, str]] = set()
@@ -101,11 +103,22 @@ class TimerTester:
     def _taken(self, trace: Trace, *, is_patient: bool) -> TimedRun:
         # A search that finds nothing is long, so a quick run that can add little cuts it short.
         self._judge.searched = SEARCHED // 10 if self._found.doubts and not is_patient else SEARCHED
-        self._runs.append(
-            run := TimedRun(self._runner, self._judge, trace, is_patient, self._choices)
-        )
+        run = TimedRun(self._runner, self._judge, trace, is_patient, self._follower.judge)
+        self._runs.append(run)
         run.take()
+        if run.stopped is not None and self._is_off_the_trace(trace, run.stopped):
+            return TimedRun(self._runner, self._judge, trace)
         return run
+
+    def _is_off_the_trace(self, trace: Trace, stopped: ReplayStopped) -> bool:
+        """True if the code's choices may have led it elsewhere, even before any time has passed."""
+        follower = self._follower
+        steps = SpecRun(trace.states, trace.labels)
+        if not follower.may_explain(steps, stopped):
+            return False
+        return follower.makes_own_choice(steps) or (
+            self._tester.has_chosen and not follower.is_sure
+        )
 
     def _note(self, run: TimedRun) -> None:
         found = self._found
@@ -157,6 +170,8 @@ class TimerTester:
         yield PlannedWalk(int(self._starts[0]), ())
         for move in sorted({move for chosen in spread for move in chosen.tolist()}):
             path = [*tree.path(int(moves.source[move])), move]
+            if tester.has_chosen and (seen := tester.done.sightings.of_moves.get(move)):
+                path = list(seen.moves[: seen.length])
             yield PlannedWalk(int(moves.source[path[0]]), path)
         yield from self._random_walks(usable, amount // 2)
         for timer, walk in sorted(tester.done.timers.items()):

@@ -178,6 +178,35 @@ def test_each_stage_still_finds_its_mistakes(conform, quorate, stage, change):
 
 
 @pytest.mark.slow
+def test_every_forbidden_step_is_asked_for_where_the_code_goes(conform):
+    ran = conform("--stages", "transitions", "--beyond", change=("raise KeyError(job)", "pass"))
+    assert ran.status == 1, ran
+
+
+@pytest.mark.slow
+def test_a_choice_is_noticed_even_if_all_planned_walks_agree_with_it(conform):
+    always = SPEC.replace("parameter(3)", "parameter(2)").replace(" or choose([False, True])", "")
+    ran = conform(change=(SPEC, always))
+    assert (ran.status, ran.json["doubts"]) == (0, []), ran
+    assert "unchosen_outcome" in str(ran.json["limits"])
+
+
+@pytest.mark.slow
+def test_a_choice_that_never_shows_is_a_doubt(conform):
+    salted = "    salt: int = 0\n\n    @start\n    def begin(self): self.salt = choose([0, 1])\n"
+    ran = conform(change=("    @crash", f"{salted}\n    @crash"))
+    assert "hidden_choice" in [doubt["kind"] for doubt in ran.json["doubts"]]
+
+
+@pytest.mark.slow
+def test_a_result_can_show_a_choice_to_all_stages(conform):
+    ran = conform(change=("for name, jobs in self.disk.items()", "for name, jobs in ()"))
+    kinds = {doubt["kind"] for doubt in ran.json["doubts"]}
+    assert ran.status != 1, ran
+    assert kinds.isdisjoint({"undecided_step", "forbidden_change"})
+
+
+@pytest.mark.slow
 def test_an_adapter_that_takes_the_choices_must_follow_them(conform):
     steering = (
         "async def claim(self):\n        return",
@@ -215,6 +244,10 @@ class Dice(Spec):
     def turn(self) -> None:
         self.face = 2 if self.face else 0
 
+    @request
+    def peek(self) -> int:
+        return choose([self.face, 5])
+
     @invariant
     def small(self) -> bool:
         return self.face < 3
@@ -227,6 +260,8 @@ class Session:
             raise StepRefused("not that face")
 
     def apply(self, label, before, after):
+        if label.action == "peek":
+            return self.face
         self.face = 2
 
     def project(self):
@@ -241,6 +276,15 @@ class Adapter:
     def start(self, parameters, flaws):
         return Session()
 """
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("stage", ["transitions", "larger"])
+def test_a_session_may_show_its_choice_only_in_a_result(quorate, monkeypatch, stage):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=9")
+    write(Path(), "dice.py", DICE.format(face=1, declines=False).replace("range(3)", "[1]"))
+    ran = quorate("conform", "dice.py:Dice", "--against", "dice.py:Adapter", "--stages", stage)
+    assert ran.status == 0, ran
 
 
 @pytest.mark.parametrize(
