@@ -444,6 +444,10 @@ class LayeredSession(ABC):
     def takes_choices(self, label: Label) -> bool:
         """True if the user's method for a step gets its choices."""
 
+    @abstractmethod
+    def are_alike(self, first: Label, second: Label) -> bool:
+        """True if two steps of an action differ only in arguments that the user's method lacks."""
+
     def lose_messages(self, key: int, before: Named, after: Named) -> None:  # noqa: B027
         """Drop the messages that a fault takes from another key than the selected one."""
 

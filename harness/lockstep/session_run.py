@@ -230,6 +230,10 @@ class SessionRun:
         """True if the adapter is known to pass the choices of a step on to the code."""
         return isinstance(self._own, LayeredSession) and self._own.takes_choices(label)
 
+    def are_alike(self, first: Label, second: Label) -> bool:
+        """True if the adapter is known to make the same call for two steps of an action."""
+        return isinstance(self._own, LayeredSession) and self._own.are_alike(first, second)
+
     def require_result(self) -> None:
         """Raise ReplayStopped if the last step has not returned what the spec's action does."""
         self._refuse_result(self.trail.differences if self.trail else ())

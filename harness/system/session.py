@@ -167,6 +167,14 @@ class SystemSession(LayeredSession):
         method = self._plan.step(label).method
         return method is not None and CHOICES in method.arguments.values()
 
+    def are_alike(self, first: Label, second: Label) -> bool:
+        """See `LayeredSession`. Any argument may select the message that a method gets."""
+        method = self._plan.step(first).method
+        if method is None or PAYLOAD in (given := method.arguments.values()):
+            return False
+        pairs = zip(first.parameters, second.parameters, strict=True)
+        return all(ours == theirs for ours, theirs in pairs if ours[0] in given)
+
     async def apply(self, label: Label, before: Named, after: Named) -> object:
         """See `Session`."""
         with self._on_key(), taking_step():

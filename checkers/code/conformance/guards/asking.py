@@ -91,8 +91,25 @@ class GuardDriver:
             self._record.note_failure(run, failure)
         else:
             self._record.note_reaction(run, self.asked[-1], self._runner.session.evidence)
+            if self._has_left_design(run):
+                self._record.note_change(run, self.asked[-1])
         if self.asked and self.asked[-1].violation:
             self._conclude(self.asked)
+
+    def _has_left_design(self, run: Sequence[Edge]) -> bool:
+        """True if the last step of a run is its first forbidden one, and has changed the state.
+
+        A step may be forbidden only for an argument that the code never gets, such as a quorum.
+        The code has then been asked for an allowed step.
+        """
+        graph = self._graph
+        step = self.asked[-1]
+        is_first = bool(step.dropped) and all(map(graph.is_of_design, run[:-1]))
+        if not is_first or step.reaction is not Reaction.TAKEN:
+            return False
+        allowed = (x.label for x in graph.edges(step.source) if not x.dropped)
+        alike = (label for label in allowed if label.action == step.label.action)
+        return not any(self._runner.session.are_alike(step.label, label) for label in alike)
 
     def _follow(self, run: Sequence[Edge]) -> str:
         """Ask for the steps of a run. Return the reason if the code does not come to the last."""

@@ -112,15 +112,13 @@ class GuardRecord:
             self._note_unsteady([edge], f"it refuses the step, but not after {_steps(run[:-1])}")
         else:
             self.lacked |= dict.fromkeys(guards_of([edge]))
-        if step.reaction is Reaction.TAKEN and all(map(self.graph.is_of_design, run[:-1])):
-            self._note_change(run, step)
         edge.seen = step.seen
         edge.end = step.end
         edge.way = run[:-1]
         edge.is_closed |= bool(step.violation)
 
-    def _note_change(self, run: Sequence[Edge], step: Edge) -> None:
-        """Note a forbidden step that has changed the state. A mere bound forbids nothing."""
+    def note_change(self, run: Sequence[Edge], step: Edge) -> None:
+        """Note a run of the design whose last step is taken, unless only a bound forbids that."""
         for guard in filterfalse(self.graph.rule.bounds.limits, guards_of([step])):
             known = self._changes.get(guard, (run, step))
             self._changes[guard] = min(

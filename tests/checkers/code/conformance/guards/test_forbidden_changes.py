@@ -79,12 +79,12 @@ RIGHT = "self.holder == guest"
 def conform(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,schedules=0")
 
-    def run(condition, *, trusted=(), claim="INVARIANT Known", entry=""):
+    def run(condition, *, trusted=(), claim="INVARIANT Known", entry="", adapter=ADAPTER):
         write(Path(), "Door.tla", MODULE)
         write(Path(), "Door.cfg", f"INIT Init NEXT Next CONSTANT Most = 2 {claim}")
         write(Path(), "Door.manifest.toml", MANIFEST + entry)
         write(Path(), "door.py", CODE.format(condition=condition))
-        write(Path(), "adapter.py", ADAPTER.format(trusted=trusted))
+        write(Path(), "adapter.py", adapter.format(trusted=trusted))
         return quorate("conform", "Door.tla", "--workers", 1, "--json", "-")
 
     return run
@@ -106,6 +106,13 @@ def test_a_guest_who_unlocks_for_another_is_shown_with_the_run(conform, quorate,
 @pytest.mark.parametrize(("condition", "trusted"), [(RIGHT, ()), ("True", ("Unlock",))])
 def test_the_guard_or_trust_settles_it_and_a_bound_needs_neither(conform, condition, trusted):
     ran = conform(condition, trusted=trusted)
+    assert (ran.status, kinds(ran)) == (0, set()), ran
+
+
+@pytest.mark.slow
+def test_an_argument_that_the_code_never_gets_forbids_nothing(conform):
+    nameless = ADAPTER.replace("unlock(self, guest)", "unlock(self)")
+    ran = conform("True", adapter=nameless.replace("unlock(guest)", "unlock(None)"))
     assert (ran.status, kinds(ran)) == (0, set()), ran
 
 
