@@ -125,7 +125,6 @@ class OmissionKind(BaseKind):
     UNDECLARED_HOSTS = auto()
     UNDRIVEN_ACTION = auto()
     UNCHOSEN_OUTCOME = auto()
-    HIDDEN_CHOICE = auto()
     OVERRIDDEN_CODE = auto()
     UNDECIDED_STEP = auto()
     UNREFUSED_ACTION = auto()
@@ -343,6 +342,8 @@ class Variant(BaseKind):
 
     DISCONNECTED_RUNS = auto()
     CANCELLED_RUNS = auto()
+
+    HIDDEN_CHOICE = auto()
 
     HIDDEN_INPUT = auto()
     HIDDEN_PROGRESS = auto()

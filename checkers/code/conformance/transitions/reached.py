@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 
 from ..reach import CodeChoices
@@ -48,7 +48,7 @@ def unreached(testers: Sequence[TransitionTester]) -> Iterator[Omission]:
         subject += f", and begins in {starts:,} of the {initial:,} initial ones"
     yield OmissionKind.UNCHOSEN_OUTCOME.of(subject)
     if any(way.is_unsure for tester in choosing for way in tester.done.reach.ways.values()):
-        yield OmissionKind.HIDDEN_CHOICE.of()
+        yield Variant.HIDDEN_CHOICE.of()
     taken, changing, able = (set().union(*x) for x in zip(*map(_actions, testers), strict=True))
     for name in sorted((taken & able) - changing):
         yield replace(OmissionKind.UNDRIVEN_ACTION.of(name), own_remedy=_IDLE)

@@ -195,7 +195,7 @@ def test_a_choice_is_noticed_even_if_all_planned_walks_agree_with_it(conform):
 def test_a_choice_that_never_shows_is_a_doubt(conform):
     salted = "    salt: int = 0\n\n    @start\n    def begin(self): self.salt = choose([0, 1])\n"
     ran = conform(change=("    @crash", f"{salted}\n    @crash"))
-    assert "hidden_choice" in [doubt["kind"] for doubt in ran.json["doubts"]]
+    assert "hides what the code has chosen" in str(ran.json["doubts"])
 
 
 @pytest.mark.slow
