@@ -423,12 +423,22 @@ class LayeredAdapter(ABC):
     """An adapter whose sessions are Quorate's, and call the methods of an object of the user's."""
 
     @abstractmethod
+    def _in_background(self) -> tuple[str, ...]:
+        """The actions that are the work of the code's background loops."""
+
+    @abstractmethod
     def fit_to(self, spec: AttachedSpec) -> None:
         """Called before the first run. Raises UsageError if the adapter does not fit the spec."""
 
     @abstractmethod
     def in_campaign(self) -> AbstractContextManager[None]:
         """A block around many runs, after which nothing is left of those that were broken off."""
+
+
+def background_actions(adapter: object) -> tuple[str, ...]:
+    """The actions that the code takes whenever it likes. To ask for one only lets the code run."""
+    listed = getattr(adapter, "_in_background", tuple)  # A wrapper may hand it on.
+    return listed()
 
 
 class LayeredSession(ABC):
@@ -446,7 +456,7 @@ class LayeredSession(ABC):
 
     @abstractmethod
     def are_alike(self, first: Label, second: Label) -> bool:
-        """True if two steps of an action differ only in arguments that the user's method lacks."""
+        """True if two steps call the same method of the user's, with the same arguments."""
 
     def lose_messages(self, key: int, before: Named, after: Named) -> None:  # noqa: B027
         """Drop the messages that a fault takes from another key than the selected one."""

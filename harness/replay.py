@@ -447,7 +447,7 @@ class CodeReplay:
         self._note_agreed(runner)
         for self._step in range(1, last + 1):
             is_last = self._step == last
-            step = AllowedStep.of(trace, self._step)
+            step = AllowedStep.of(trace, self._step, runner.setup.background)
             if is_last and trace.meta.engine == "conform":  # It may have found a crash within it.
                 step = step._replace(torn_from=trace.states[-2])
             yield step

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.harness import outside
-from quorate.harness.adapter import Adapter, Control
+from quorate.harness.adapter import Adapter, Control, background_actions
 from quorate.harness.clearing import ClearingAudit, is_clearing, with_audit_of
 from quorate.harness.evidence.record import StepRecord, recording
 from quorate.harness.flaws import STUCK, FlawTester, lacks
@@ -20,6 +20,7 @@ from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
 from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
 from quorate.harness.replay import (
     IMPLEMENTATION,
+    PARTED,
     CodeReplay,
     ReplayResult,
     omitting,
@@ -226,6 +227,28 @@ def _audited(
 
 
 def _replayed(
+    loaded: LoadedTrace, adapter: Adapter | None, flaws: tuple[str, ...], correct: Instance | None
+) -> ReplayResult:
+    """Replay the trace. If the code leaves it in a way that the spec allows, follow the code."""
+    result = _as_written(loaded, adapter, flaws, correct)
+    if adapter is None or result.on != IMPLEMENTATION:
+        return result
+    if result.outcome not in PARTED and not background_actions(adapter):
+        return result
+    from quorate.checkers.code.replays.following import ReplayFollower
+
+    def replayed(trace: Trace) -> ReplayResult:
+        return _as_written(replace(loaded, trace=trace), adapter, flaws, correct)
+
+    with running_user_code():
+        right = correct or loaded.design(frozenset(flaws))
+        follower = ReplayFollower(loaded.trace, loaded.instance, right, adapter, flaws)
+        return (
+            follower.after_repair(result) if result.repair else follower.revised(result, replayed)
+        )
+
+
+def _as_written(
     loaded: LoadedTrace, adapter: Adapter | None, flaws: tuple[str, ...], correct: Instance | None
 ) -> ReplayResult:
     with running_user_code():

@@ -104,6 +104,9 @@ class TimerHolder(Protocol):
     def release(self) -> None:
         """Let all timers fire at their times, until the next step."""
 
+    def resume(self) -> None:
+        """Begin a step, in which no loop counts as polling yet."""
+
     def names(self) -> set[str]:
         """Name the kinds of timer that are held."""
 

@@ -103,6 +103,10 @@ class Resource:
         """True if the followed step's next line can use it without a call, as a `for` on rows."""
         return False
 
+    def is_midway(self) -> bool:
+        """True if the code has begun changes that only it can see so far, as in a transaction."""
+        return False
+
     def watch(self, *, is_on: bool) -> None:
         """Begin or end a step that a crash may interrupt at any of its points."""
 

@@ -21,7 +21,7 @@ from quorate.language.values.core import Node
 from quorate.language.values.labels import Label
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show
-from quorate.traces.partial_states import Named
+from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Outcome, Setting
 
 from ..adapter import (
@@ -31,6 +31,7 @@ from ..adapter import (
     NondeterministicStep,
     StepRefused,
     ThreadedAdapter,
+    background_actions,
     concurrency,
     is_threaded,
 )
@@ -47,6 +48,7 @@ LATE = 2.0
 """Virtual seconds for which work is watched that goes on after a step has answered."""
 ADAPTER = "the adapter"
 """The name under which an exception ends a run, if it is not the code's."""
+_STRETCHES = 20  # of short timers, for which a step waits while background work changes the state
 _ATOMS = {int, bool, str, float, bytes, type(None), Node}
 
 
@@ -66,6 +68,8 @@ class SessionDriver:
     seen: Named | None = None
     outcomes: Sequence[Named] = ()
     """Further states in which the present step may end."""
+    background: Collection[str] = ()
+    """The adapter's `background_actions`."""
     points: Any = None
     """The `CrashPoints` of a run with a crash."""
     applying = 0
@@ -94,6 +98,7 @@ class SessionDriver:
     ) -> None:
         """Make the session."""
         self.adapter = adapter
+        self.background = background_actions(adapter)
         if is_threaded(adapter):
             self.loop.threads.service = ThreadedService(
                 self.loop, isinstance(adapter, ThreadedAdapter)
@@ -144,15 +149,12 @@ class SessionDriver:
     async def _projected(self, project: Callable[[], Any]) -> Any:
         may_use_server = self.loop.servers.is_used or not self._has_projected
         self._has_projected = True
-        if self._record is not None:
-            self._record.observing(1)
-        try:
-            with self.loop.servers.observing() if may_use_server else nullcontext():
-                found = project()
-                return await found if _is_awaitable(found) else found
-        finally:
-            if self._record is not None:
-                self._record.observing(-1)
+        with (
+            self._record.observed() if self._record else nullcontext(),
+            self.loop.servers.observing() if may_use_server else nullcontext(),
+        ):
+            found = project()
+            return await found if _is_awaitable(found) else found
 
     @contextmanager
     def _applying(self, label: Label) -> Iterator[None]:
@@ -328,9 +330,12 @@ class SessionDriver:
         """Take a step by itself. One that blocks is refused.
 
         One that is late may catch up with the state `after` it, or with another that is `expected`.
+        A step of the background is left out if the code has gone on by itself already.
         """
         expected = after if expected is None else expected
         self.seen = None
+        if label.action in self.background and differs(before, await self.shown()):
+            return IGNORE
         task = self.spawn(self.call("apply", label, dict(before), dict(after)), label.action)
         await self.loop.idle(task)
         if not task.done():
@@ -346,10 +351,23 @@ class SessionDriver:
 
     async def complete(self, before: Named, expected: Named) -> bool:
         """End a step once `apply` has returned and the loop is idle. True if that took time."""
+        if self.background:
+            await self._finish_background()
+            return False
         waited = await self._until_quiet()
         # A step that must change nothing has no work to finish: time would only undo a mistake.
         may_lag = self.loop.deadlines() and before != expected
         return bool(may_lag and await self.catch_up(expected)) or waited
+
+    async def _finish_background(self) -> None:
+        """Let short timers fire while the state changes. A long batch looks like polling."""
+        last = None
+        for _ in range(_STRETCHES):
+            await self.pass_short_timers()
+            if not self.loop.deadlines() or last == (last := await self.shown()):
+                return
+            if self.loop.held_timers is not None:
+                self.loop.held_timers.resume()
 
     def end_unless_codes(self, error: Exception) -> bool:
         """End the run for an exception that says nothing about the code. False for any other."""

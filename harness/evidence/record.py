@@ -405,6 +405,15 @@ class StepRecord(LineRecorder):
                 if not _has_same_keys(old, new):
                     self.table.note(Fact.NEW_KEYS, name)
 
+    @contextmanager
+    def observed(self) -> Iterator[None]:
+        """The span of a call of `project`."""
+        self.observing(1)
+        try:
+            yield
+        finally:
+            self.observing(-1)
+
     def observing(self, change: int) -> None:
         """Count a call of `project` as it begins (1) and ends (-1). Its lines are no step's."""
         if change > 0:

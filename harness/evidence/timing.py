@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from quorate.language.ir.nodes import SpecIR
 
-from ..adapter import AutomaticAdapter, LayeredAdapter
+from ..adapter import AutomaticAdapter, LayeredAdapter, background_actions
 from ..assumptions import listed_as_automatic, played_actions
 from .record import OF_NETWORK, REBOOTS, Fact, current_record
 
 
 def automatic_actions(adapter: object, ir: SpecIR) -> tuple[str, ...]:
-    """The actions in an adapter's `automatic`. Without that, those that only a timer takes."""
+    """Those of the background, and of `automatic` or, without that, those that a timer takes."""
+    background = background_actions(adapter)
     if isinstance(adapter, AutomaticAdapter):
-        return listed_as_automatic(adapter)
+        return tuple(dict.fromkeys((*listed_as_automatic(adapter), *background)))
     others = _actions(Fact.ADVANCED) | _actions(Fact.USED_CALLS)
-    fired = _actions(Fact.FIRED) - others
-    return tuple(action.name for action in ir.actions if action.name in fired)
+    automatic = (_actions(Fact.FIRED) - others).union(background)
+    return tuple(action.name for action in ir.actions if action.name in automatic)
 
 
 def timed_actions() -> set[str]:
@@ -33,7 +34,8 @@ def leaves_time_to_code(adapter: object, ir: SpecIR) -> bool:
         return True
     if not isinstance(adapter, LayeredAdapter) or played_actions(adapter):
         return False
-    own = (action.name for action in ir.actions if action.kind not in (*REBOOTS, *OF_NETWORK))
+    own = {action.name for action in ir.actions if action.kind not in (*REBOOTS, *OF_NETWORK)}
+    own.difference_update(background_actions(adapter))
     return not _actions(Fact.ADVANCED) and all(map(_was_taken, own))
 
 

@@ -14,7 +14,7 @@ from quorate.support.files import from_here
 from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
 from quorate.support.suggestions import suggestion
 
-from ..adapter import LayeredAdapter
+from ..adapter import LayeredAdapter, background_actions
 from .echoes import RESULT, EchoSearch
 from .elsewhere import UNTRACEABLE
 from .lines import Gap
@@ -64,7 +64,10 @@ class RecordReader:
         )
 
     def _needs_code(self, name: str) -> bool:
-        """False for a step of the network, and for that half of a reboot which starts nothing."""
+        """False for a step of the network, and for that half of a reboot which starts nothing.
+
+        Nor does a step of the background need any, since the code may take it within others.
+        """
         kind = self._kinds[name]
         crashes = [action for action, other in self._kinds.items() if other is Kind.CRASH]
         if kind is Kind.CRASH:
@@ -72,7 +75,7 @@ class RecordReader:
             return self._table.has(Fact.IN_PLACE, name) and restarts < len(crashes)
         if kind is Kind.RESTART:
             return not (crashes and all(self._table.has(Fact.BUILT, one) for one in crashes))
-        return kind not in OF_NETWORK
+        return kind not in OF_NETWORK and name not in background_actions(self._record.adapter)
 
     def _unseen(self, actions: tuple[ActionEvidence, ...]) -> str:
         if self._record.is_apart:

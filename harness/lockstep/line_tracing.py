@@ -10,7 +10,7 @@ import dis
 import inspect
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import closing, suppress
+from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import partial
@@ -25,11 +25,12 @@ from quorate.traces.partial_states import Named
 from quorate.traces.statements import StatementRow
 from quorate.traces.trace import Outcome, Trace
 
-from ..adapter import AnyAdapter
+from ..adapter import AnyAdapter, background_actions
 from ..event_loop.scheduler import here
 from ..event_loop.servers.connections import ServerConnections
 from ..event_loop.servers.recording import StatementRecorder
 from .external import ExternalAdapter
+from .peeking import projection_now
 from .runner import Runner, RunPhase, RunStop
 from .setup import SessionSetup
 from .steps import BreakOff, ProposedStep, UncomparedStep
@@ -166,7 +167,11 @@ def _traced_steps(
     """Propose the steps up to the first that disagrees. Pending work counts for the last."""
     tracer.record(None)
     found.shown = runner.look()
+    background = background_actions(runner.setup.adapter)
     for step in _steps(trace):
+        if not found.agrees and step.label.action in background and not step.is_forbidden:
+            found.expected = step.after  # The code has gone on by itself, within the last step.
+            continue
         if not found.agrees:
             break
         found.label = step.label
@@ -339,23 +344,3 @@ class _TracedCall:
     def __call__(self, frame: FrameType, event: str, value: Any) -> Any:
         self.within(self, frame, event, value)
         return self
-
-
-def projection_now(session: Any) -> Any:
-    """The state of a session, or None if it would have to wait for that."""
-    if here.scheduler is None or not here.scheduler.loop.servers.is_used:
-        return _without_waiting(session)
-    with suppress(BlockingIOError), here.scheduler.loop.servers.peeking():
-        return _without_waiting(session)
-    return None
-
-
-def _without_waiting(session: Any) -> Any:
-    if not inspect.iscoroutine(shown := session.project()):
-        return shown
-    with closing(shown):
-        try:
-            shown.send(None)
-        except StopIteration as end:
-            return end.value
-    return None

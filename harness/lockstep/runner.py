@@ -365,9 +365,9 @@ class Runner:
 
     def _step(self, session: SessionRun, step: Step) -> Named | None:
         match step:
-            case AllowedStep(label, before, after, torn_from):
+            case AllowedStep(label, before, after, torn_from, is_passed):
                 self.steps += 1
-                self.shown = session.step(label, before, after)
+                self.shown = session.step(label, before, after, is_passed=is_passed)
                 if torn_from is not None:
                     self._tear(session, torn_from, label)
                 return after

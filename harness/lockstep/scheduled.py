@@ -38,8 +38,9 @@ from ..event_loop.sessions import LATE, SessionDriver, differs, process_name
 from ..event_loop.threaded.threads import THREAD_PREFIX
 from ..outside import note_omission
 from ..user_errors import BUGS, UnhandledTaskError, raised_by_code
+from .sections import recording_sections
 from .setup import SessionSetup
-from .steps import Firing
+from .steps import Firing, SectionEnd
 
 T = TypeVar("T")
 
@@ -294,6 +295,9 @@ class ScheduledSession:
         self._steps: list[_ReplayedSpecStep] = []
         self._initial: Named = {}
         self._first_try: tuple[int, ...] = ()
+        self.records_sections = False
+        self.sections: Sequence[SectionEnd] = ()
+        """The states within the last step, if they are recorded."""
         self.has_drawn = False
         """True once it is closed, if it has used random values."""
         self._contexts = ExitStack()
@@ -401,7 +405,10 @@ class ScheduledSession:
             if label.action == ALL_ENDED:
                 return
             if not self._tables:
-                self._now.run(partial(self._now.step, label, before, after))
+                with ExitStack() as stack:
+                    if self.records_sections:
+                        self.sections = stack.enter_context(recording_sections(self.driver))
+                    self._now.run(partial(self._now.step, label, before, after))
                 return
             step = _ReplayedSpecStep(label, before, after, move_of(self._tables, label, after))
             if self._extended(step) or step.move is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import os
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from copy import deepcopy
 from functools import wraps
@@ -53,7 +53,7 @@ from .external import ExternalAdapter
 from .result_record import wrong_result_reason
 from .results import ResultTrail
 from .setup import SessionSetup
-from .steps import AllowedStep, ChosenStep, Firing
+from .steps import AllowedStep, ChosenStep, Firing, SectionEnd
 from .stops import ReasonParts, ReplayStopped, stop_for
 from .torn_steps import described, is_covered
 
@@ -188,6 +188,8 @@ class SessionRun:
             self.initial = chosen(self.project())
         elif results := self._setup.results:
             self.trail = ResultTrail(results, parameters, results.start(initial), initial)
+        if chosen is None and self._setup.background:  # It may have begun already.
+            return {}
         return self._compare(self.initial, tuple)
 
     def _made(self, parameters: Mapping[str, Setting], flaws: tuple[str, ...]) -> Any:
@@ -203,15 +205,16 @@ class SessionRun:
         return made
 
     @_unless_unreached
-    def step(self, label: Label, before: Named, after: Named) -> Named:
-        """Take a step of the spec; the state, which agrees with the one after it."""
+    def step(self, label: Label, before: Named, after: Named, *, is_passed: bool = False) -> Named:
+        """Take an `AllowedStep`. Return the state, as far as it was compared."""
         self.take(label, before, after)
-        shown = self._compare(after, self.effects)
+        shown = {} if is_passed else self._compare(after, self.effects)
         if self.trail is not None:
             self.trail = self.trail.after(label, after, self.result, self.compared.results)
             if self.trail.results.are_binding:
                 self.require_result()
-        self.compared.note_step(label, before, after, shown)
+        if not is_passed:
+            self.compared.note_step(label, before, after, shown)
         return shown
 
     @_unless_unreached
@@ -219,6 +222,7 @@ class SessionRun:
         """Take a step with several outcomes. Return the one that the code took, and its state."""
         if self._scheduled is not None:
             self._scheduled.driver.outcomes = step.ends
+            self._scheduled.records_sections = bool(self._setup.background)
         self.take(*step.asked[:3])
         taken, wrong_result = step.chosen(self.project(), self.result)
         shown = self._compare(taken.after, self.effects)
@@ -226,12 +230,17 @@ class SessionRun:
         self.compared.note_step(*taken[:3], shown)
         return taken, shown
 
+    @property
+    def sections(self) -> Sequence[SectionEnd]:
+        """The states within the last `chosen_step` of code with background work."""
+        return () if self._scheduled is None else self._scheduled.sections
+
     def is_steered(self, label: Label) -> bool:
         """True if the adapter is known to pass the choices of a step on to the code."""
         return isinstance(self._own, LayeredSession) and self._own.takes_choices(label)
 
     def are_alike(self, first: Label, second: Label) -> bool:
-        """True if the adapter is known to make the same call for two steps of an action."""
+        """True if the adapter is known to make the same call for two steps."""
         return isinstance(self._own, LayeredSession) and self._own.are_alike(first, second)
 
     def require_result(self) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cached_property
 
 from quorate.language.declare.processes import ProcessTable
 from quorate.language.ir.nodes import SpecIR
@@ -11,7 +12,7 @@ from quorate.language.ir.types import is_string
 from quorate.language.ir.walk import types_of
 from quorate.language.semantics import Semantics
 
-from ..adapter import AnyAdapter, AttachedSpec, Control, LayeredAdapter
+from ..adapter import AnyAdapter, AttachedSpec, Control, LayeredAdapter, background_actions
 from .external import ExternalAdapter
 from .option_names import require_known_options
 from .results import SpecResults
@@ -69,6 +70,11 @@ class SessionSetup:
             is_passive=is_passive(ir),
             spec=spec,
         )
+
+    @cached_property
+    def background(self) -> tuple[str, ...]:
+        """The adapter's `background_actions`."""
+        return background_actions(self.adapter)
 
     @property
     def call_limit(self) -> float:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -32,18 +32,29 @@ def is_passive(ir: SpecIR) -> bool:
 class AllowedStep(NamedTuple):
     """A step of the spec, after which the states must agree.
 
-    With the state `torn_from`, which is `before`, crashes between its effects are tried too.
+    With the state `torn_from`, which is `before`, crashes between its effects are tried too. If it
+    `is_passed`, background work follows it, so the code may be further and is not compared.
     """
 
     label: Label
     before: Named
     after: Named
     torn_from: State | None = None
+    is_passed: bool = False
 
     @classmethod
-    def of(cls, trace: Trace, number: int) -> AllowedStep:
+    def of(cls, trace: Trace, number: int, background: Collection[str] = ()) -> AllowedStep:
         """The step of a trace that leads to the state with a number."""
-        return cls(trace.labels[number - 1], trace.named(number - 1), trace.named(number))
+        is_passed = any(label.action in background for label in trace.labels[number : number + 1])
+        before, after = map(trace.named, (number - 1, number))
+        return cls(trace.labels[number - 1], before, after, is_passed=is_passed)
+
+
+class SectionEnd(NamedTuple):
+    """The code's state within a step, and the lines at which its tasks and threads wait."""
+
+    shown: Named
+    waiting: tuple[str, ...] = ()
 
 
 class ChosenStep(NamedTuple):

@@ -12,6 +12,7 @@ from .base import System, latency
 from .calls import Call, Calls
 from .hosts import HostGroup, host
 from .keys import current_key
+from .methods import background
 from .network import Network
 
 __all__ = [
@@ -23,6 +24,7 @@ __all__ = [
     "StepRefused",
     "System",
     "any_of",
+    "background",
     "current_key",
     "host",
     "latency",

@@ -25,7 +25,7 @@ from ..evidence.record import Fact, impossible, note_in_step
 from ..host import Host
 from .calls import Calls
 from .hosts import HostDeclaration, HostMethod, called, host_behind
-from .methods import declared
+from .methods import background_methods, declared
 from .network import Network
 from .plan import SystemPlan
 from .session import SystemSession
@@ -132,6 +132,9 @@ class System(LayeredAdapter):
     def message_variables(self) -> Collection[str] | None:
         """See `NamesNetwork`."""
         return tuple(declared(type(self), Network)) or None
+
+    def _in_background(self) -> tuple[str, ...]:
+        return tuple(background_methods(type(self)))
 
     def fit_to(self, spec: AttachedSpec) -> None:
         """See `LayeredAdapter`."""

@@ -2,15 +2,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from types import FunctionType
-from typing import Any
+from typing import Any, TypeVar
 
 from quorate.language.base.kinds import Kind
 from quorate.language.spellings.table import folded
+from quorate.support.errors import UsageError
+
+F = TypeVar("F", bound=Callable[..., Any])
 
 DELIVER = "deliver"
+_ACTIONS = "_quorate_background"
 Methods = Mapping[str, FunctionType]
+
+
+def background(*actions: str) -> Callable[[F], F]:
+    """Declare the actions that are a loop's work, on the method that lets the loop run.
+
+    The code may take those actions at any time, and any number of them at once. The method usually
+    calls `fire`, and may take the parameters that all of the actions have.
+    """
+    if not actions or not all(isinstance(action, str) for action in actions):
+        raise UsageError('`@background` needs the names of actions, as in `@background("retry")`')
+
+    def mark(method: F) -> F:
+        vars(method)[_ACTIONS] = actions
+        return method
+
+    return mark
+
+
+def background_methods(adapter: type) -> dict[str, str]:
+    """The name of the method for each action that some `@background` lists."""
+    methods = declared(adapter, FunctionType).items()
+    return {action: name for name, x in methods for action in vars(x).get(_ACTIONS, ())}
 
 
 def declared(adapter: type, kind: type) -> dict[str, Any]:

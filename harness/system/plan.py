@@ -18,8 +18,9 @@ from quorate.support.suggestions import suggestion
 from ..adapter import AttachedSpec
 from ..assumptions import played_actions
 from ..evidence.record import REBOOTS
+from ..lockstep.steps import BY_ENVIRONMENT
 from .hosts import HostDeclaration
-from .methods import declared, method_key, method_name, own_methods
+from .methods import background_methods, declared, method_key, method_name, own_methods
 from .network import Network
 from .values import values_of
 
@@ -68,6 +69,7 @@ class SystemPlan:
         self._reserved = reserved
         self._problems: list[str] = []
         self._methods = own_methods(type(adapter), reserved)
+        self.background = background_methods(type(adapter))
         self._spec_name = spec.ir.name
         self._actions = {
             action.name: _Action(action.name, action.kind, tuple(x.name for x in action.parameters))
@@ -101,6 +103,8 @@ class SystemPlan:
         for name, host in self.hosts.items():
             for action in (*host.crash, *host.restart):
                 self._require(action, self._actions, f"`{name}` names `{action}`, no action")
+        for action, name in self.background.items():
+            self._require(action, self._actions, f"`{name}` names `{action}`, no action")
         lines = "".join(f"\n  {problem}" for problem in dict.fromkeys(self._problems))
         self._problems = []
         raise UsageError(f"{type(self._adapter).__name__} does not fit {self._spec_name}:{lines}")
@@ -126,6 +130,8 @@ class SystemPlan:
             self._problems.append(f"{problem} of the spec; {hint}")
 
     def _step(self, action: _Action) -> StepPlan:
+        if action.name in self.background:
+            return self._background_step(action)
         crashes = self._hosts_of(action, Kind.CRASH)
         restarts = self._hosts_of(action, Kind.RESTART)
         if not restarts:  # A host that no action restarts comes back within its crash.
@@ -141,6 +147,13 @@ class SystemPlan:
         if not (crashes or restarts or self._needs_no_method(action)):
             self._problems.append(self._missing(action))
         return StepPlan(None, crashes, restarts)
+
+    def _background_step(self, action: _Action) -> StepPlan:
+        if action.kind in BY_ENVIRONMENT or (action.kind is Kind.DELIVER and self.networks):
+            why = f"since it is up to Quorate when a `@{action.kind.value}` step happens"
+            self._problems.append(f"`{action.name}` cannot be in `@background`, {why}")
+        name = self.background[action.name]
+        return StepPlan(self._method(name, self._methods[name], list(action.parameters)))
 
     def _hosts_of(self, action: _Action, kind: Kind) -> tuple[str, ...]:
         """The hosts that name an action. Without any, those to which its arguments can refer."""
@@ -183,6 +196,6 @@ class SystemPlan:
             elif parameter.kind not in _VARIADIC:
                 self._problems.append(
                     f"`{name}` has the parameter `{parameter.name}`, but can get only "
-                    f"{', '.join(offered)}"
+                    f"{', '.join(offered) or 'self'}"
                 )
         return Method(name, arguments)

@@ -27,7 +27,7 @@ from ..assumptions import played_actions
 from ..event_loop.hosts import task_of
 from ..event_loop.resources import COSTLY
 from ..event_loop.scheduler import unscheduled
-from ..event_loop.sessions import SessionDriver, quick_copy
+from ..event_loop.sessions import SessionDriver, differs, quick_copy
 from ..evidence.record import REBOOTS, impossible
 from ..lockstep.setup import NO_NUMBER
 from ..lockstep.steps import BY_ENVIRONMENT
@@ -43,6 +43,7 @@ from .timers import HeldTimers
 __tracebackhide__ = True  # for pytest
 
 _ATTEMPTS = 5  # of a step in an overlap, since each of the others may go first
+_ROUNDS = 12  # of a background loop in one step, since it may wait for a batch or a backoff
 
 
 class SystemSession(LayeredSession):
@@ -172,8 +173,8 @@ class SystemSession(LayeredSession):
         method = self._plan.step(first).method
         if method is None or PAYLOAD in (given := method.arguments.values()):
             return False
-        pairs = zip(first.parameters, second.parameters, strict=True)
-        return all(ours == theirs for ours, theirs in pairs if ours[0] in given)
+        ours, theirs = ([x for x in step.parameters if x[0] in given] for step in (first, second))
+        return method == self._plan.step(second).method and ours == theirs
 
     async def apply(self, label: Label, before: Named, after: Named) -> object:
         """See `Session`."""
@@ -188,6 +189,9 @@ class SystemSession(LayeredSession):
         self._timers.resume()
         if self._is_alone():
             self._timers.note_rest()
+        if label.action in self._plan.background:
+            await self._let_run(label, before, after)
+            return IGNORE
         if label.kind is Kind.REQUEST:
             return await self._attempt(label, before, after)
         for attempt in count(1):
@@ -203,6 +207,23 @@ class SystemSession(LayeredSession):
         await self._wait_for_work()
         return result
 
+    async def _let_run(self, label: Label, before: Named, after: Named) -> None:
+        """Give a background loop rounds until the state changes. It may be waiting for a call."""
+        lives = [life for life in self._driver.loop.hosts.lives.values() if not life.dead]
+        for _ in range(_ROUNDS):
+            is_last = before == after
+            try:
+                await self._attempt(label, before, after)
+            except StepRefused:
+                is_last = True
+            await self._wait_for_work()
+            if is_last or self._driver.applying > 1 or any(life.dead for life in lives):
+                return
+            shown = await self._driver.shown()
+            if differs(before, shown) or not differs(after, shown):
+                return
+            self._timers.resume()
+
     def _is_alone(self) -> bool:
         """True if no other step is under way, and no task is about to run."""
         return self._driver.applying == 1 and not any(map(task_of, self._driver.loop._ready))
@@ -210,8 +231,9 @@ class SystemSession(LayeredSession):
     async def _attempt(self, label: Label, before: Named, after: Named) -> object:
         step = self._plan.step(label)
         taken: list[Taken] = []
+        networks = {} if label.action in self._plan.background else self._networks
         try:
-            for name, network in self._networks.items():
+            for name, network in networks.items():
                 taken += _taken_by(label, network, before[name], after[name])
             with self._timers.calling():
                 result = await self._perform(step, label, taken)

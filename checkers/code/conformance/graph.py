@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 
@@ -121,6 +121,17 @@ class SpecGraph:
         """Yield the targets of the steps that may happen in place of this one; see `UNAIMED`."""
         if label.kind in UNAIMED:
             yield from (self.state(to) for _, to in self.steps(state, label.kind))
+
+    def after_steps_of(self, actions: Collection[str], start: int) -> Iterator[Named]:
+        """Yield the other states to which some actions lead."""
+        states = [start]
+        seen = {start}
+        for state in states:
+            for label, to in self.steps(state, None) if state < self.graph.expanded else ():
+                if label.action in actions and to not in seen:
+                    seen.add(to)
+                    states.append(to)
+                    yield self.state(to)
 
     def beyond_bounds(self, state: int, label: Label) -> Iterator[Named]:
         """Yield the targets of a step that only the instance's bounds forbid.

@@ -6,6 +6,7 @@ and `half_steps` have what a fault may leave behind, and `processes` follows fre
 `reactions` judges a single step that may be forbidden, and `claims` any state that code shows.
 `monitor` sees to it that each step of a session is judged or named, whatever becomes of its run.
 `choices` keeps the runs that fit code which makes choices, and `keys` does so for several keys.
+`background` does so for code that takes steps by itself, which `nearest` finds.
 `halfway` has the values within a step.
 `timers` follows code that runs by itself as time passes.
 

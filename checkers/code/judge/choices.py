@@ -12,7 +12,7 @@ from functools import cached_property, lru_cache
 from operator import methodcaller
 from typing import Any, NamedTuple, cast
 
-from quorate.harness.adapter import AnyAdapter
+from quorate.harness.adapter import AnyAdapter, background_actions
 from quorate.harness.designs import state_like
 from quorate.harness.lockstep.results import SpecResults
 from quorate.language.instance import Instance
@@ -58,7 +58,10 @@ class ChoiceJudge:
 
     def __init__(self, instance: Instance, adapter: AnyAdapter) -> None:
         self.names = tuple(variable.name for variable in instance.ir.variables)
-        self._instance = instance
+        self.background = tuple(
+            x.name for x in instance.ir.actions if x.name in background_actions(adapter)
+        )
+        self.instance = instance
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._results = SpecResults.of(instance.reference(), adapter)
         self.like = lru_cache(_KEPT)(self._like)
@@ -106,14 +109,19 @@ class ChoiceJudge:
         steps = self._evaluator(methodcaller("taken", state, label))
         return [step for step in steps if not isinstance(step.target, Trap)]
 
+    def background_steps(self, state: State) -> list[Transition]:
+        """The steps that the code may take by itself."""
+        return [step for action in self.background for step in self.steps(state, action)[0]]
+
     def can_choose(self, state: State, label: Label) -> bool:
         """True if a step may have another outcome. Only the label of a class tells its choices."""
-        is_module = self._instance.spec is None
+        is_module = self.instance.spec is None
         return bool(label.choices or (is_module and self.like(state, label)[1:]))
 
     def has_choice(self, run: SpecRun) -> bool:
         """True if the spec may have another start than a run's, or another outcome of a step."""
-        return len(self.starts) > 1 or any(map(self.can_choose, run.states, run.labels))
+        is_open = bool(self.background) or len(self.starts) > 1
+        return is_open or any(map(self.can_choose, run.states, run.labels))
 
     def is_other_outcome(self, before: State, label: Label, after: State, shown: Named) -> bool:
         """True if the code is not in the state `after` a step, but in one that it may choose."""
@@ -136,7 +144,7 @@ class ChoiceJudge:
 
     @cached_property
     def _unbounded(self) -> SpecSteps:
-        return SpecSteps(observable(self._instance))
+        return SpecSteps(observable(self.instance))
 
     def moved(
         self,

@@ -3,12 +3,12 @@
 A call takes effect at one moment between its beginning and its end. An interrupted call has
 happened wholly or, unless it has told its client so, not at all. It may have lost its messages, and
 the variables that its caller keeps may be ahead or behind. A call that has given way to another
-need not have happened, unless it claims so.
+need not have happened, unless it claims so. Background work may come between any two calls.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import combinations
@@ -17,13 +17,14 @@ from quorate.harness.history import CallerVariables, Fault, History
 from quorate.harness.lockstep.results import result_differences
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.lockstep.torn_steps import may_replace
-from quorate.language.base.kinds import Kind
+from quorate.language.base.kinds import Kind, TrapKind
 from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, Trap
 from quorate.traces.partial_states import IGNORE
 
 from .calls import CallSpan, calls_of
 from .messages import taken_by
+from .nearest import nearest_first
 from .steps import SpecSteps
 
 _MOST_SPLIT = 6  # variables whose subsets are tried one by one
@@ -59,6 +60,10 @@ class Explanation:
         return replace(self, state=state, order=(*self.order, label), length=self.length + 1)
 
 
+_Placing = tuple[Explanation, tuple[CallSpan, ...]]
+"""An explanation, and the calls that it still lacks."""
+
+
 class OrderSearch:
     """Lets the calls of one history take effect.
 
@@ -67,7 +72,7 @@ class OrderSearch:
 
     def __init__(self, spec: SpecSteps, history: History) -> None:
         self._spec = spec
-        self._history = history
+        self.history = history
         self.is_thorough = False
         self._has_fault = any(isinstance(event, Fault) for event in history.events)
         self.starts = spec.starts(history)
@@ -77,7 +82,7 @@ class OrderSearch:
     @cached_property
     def networks(self) -> frozenset[str]:
         """The variables that deliveries take messages from. Others may be tables, as an outbox."""
-        messages = frozenset(self._history.messages)
+        messages = frozenset(self.history.messages)
         if len(messages) < 2:
             return messages
         return messages & self._spec.semantics.roles.network or messages
@@ -87,14 +92,44 @@ class OrderSearch:
         if not calls or start.is_beyond:
             yield start
             return
+        for after, others in self._next(start, calls):
+            yield from self.placed(after, others)
+
+    def placed_near(
+        self,
+        starts: Iterable[Explanation],
+        calls: Sequence[CallSpan],
+        distance: Callable[[Explanation], int],
+        *,
+        may_leave_types: bool,
+    ) -> Iterator[Explanation]:
+        """The same with background work, for which only the most promising orders are tried."""
+
+        def onward(node: _Placing) -> Iterator[_Placing]:
+            before, left = node
+            if before.is_beyond:
+                return
+            yield from self._next(before, left)
+            for step in self._spec.background_steps(before.state):
+                if not isinstance(step.target, Trap):
+                    yield replace(before.after(step.label, step.target), length=before.length), left
+                elif may_leave_types and step.target.kind is TrapKind.BOUND:
+                    yield replace(before, is_beyond=True), ()
+
+        nodes = ((start, tuple(calls)) for start in starts)
+        found = nearest_first(nodes, onward, lambda node: distance(node[0]) + len(node[1]))
+        return (end for (end, left), _ in found if end.is_beyond or not left)
+
+    def _next(self, start: Explanation, calls: Sequence[CallSpan]) -> Iterator[_Placing]:
+        """Let one more call take effect, or the first half of one."""
         for call in calls:
-            others = [other for other in calls if other is not call]
+            others = tuple(other for other in calls if other is not call)
             if not any(x.ended <= call.began and x.began < call.began for x in others):
                 for after in dict.fromkeys(self._effects(start, call)):
-                    yield from self.placed(after, others)
+                    yield after, others
                 if call.has_parts and self.is_thorough and others:
                     for half in dict.fromkeys(self._first_halves(start, call.label)):
-                        yield from self.placed(half, [replace(call, has_parts=False), *others])
+                        yield half, (replace(call, has_parts=False), *others)
 
     def _first_halves(self, before: Explanation, label: Label) -> Iterator[Explanation]:
         """The spec's own steps for half of a call: the call goes on from them to its usual end."""
@@ -113,6 +148,9 @@ class OrderSearch:
                 yield replace(before.after(step.label, half), is_whole=False)
 
     def _effects(self, before: Explanation, call: CallSpan) -> Iterator[Explanation]:
+        if call.label.action in self._spec.background:  # It has only let the code run.
+            yield self._lossy(before, call) if call.is_interrupted else before
+            return
         if call.is_interrupted and call.label.kind in (Kind.RESTART, Kind.CRASH):
             yield self._of_interrupted_restart(before, call)
         elif call.is_interrupted:
@@ -123,11 +161,7 @@ class OrderSearch:
         is_silent = not call.is_acknowledged and (call.result is None or call.result is IGNORE)
         if call.may_be_dropped and is_silent:
             yield replace(self._lossy(before, call), is_whole=False)
-        if (
-            call.has_given_way
-            and self._history.may_give_way
-            and not self._claims_work(before, call)
-        ):
+        if call.has_given_way and self.history.may_give_way and not self._claims_work(before, call):
             yield replace(before, is_whole=False)
 
     def _claims_work(self, before: Explanation, call: CallSpan) -> bool:
@@ -142,15 +176,15 @@ class OrderSearch:
                 for _, target, result in spec.outcomes(state, call.label)
             )
         if call.label.kind is Kind.DELIVER:  # Its message must be seen to stay.
-            shown = self._history.shown
-            return all(shown.get(name, IGNORE) is IGNORE for name in self._history.messages)
+            shown = self.history.shown
+            return all(shown.get(name, IGNORE) is IGNORE for name in self.history.messages)
         return call.label.kind is Kind.REQUEST
 
     def _as_answered(self, before: Explanation, call: CallSpan) -> Iterator[Explanation]:
         """The steps of a call that give the code's answer."""
         outcomes = self._spec.outcomes(before.state, call.label)
         is_recovery = self._has_fault and call.label.kind in BY_ENVIRONMENT
-        if not outcomes and (call.is_refused or not (self._history.strict or is_recovery)):
+        if not outcomes and (call.is_refused or not (self.history.strict or is_recovery)):
             yield before
         has_result = self._spec.semantics.returns(call.label.action)
         for label, target, result in outcomes:
@@ -228,7 +262,7 @@ class OrderSearch:
 
         Messages are not: what was sent shows that the step has happened.
         """
-        own = self._spec.changes(base.state, other) - set(self._history.messages)
+        own = self._spec.changes(base.state, other) - set(self.history.messages)
         for start in self.starts:
             for rival in self.interrupted:
                 ends = self._spec.ends(start, [rival.label]) if rival is not call else []
@@ -261,14 +295,14 @@ class OrderSearch:
     def _of_interrupted_restart(self, before: Explanation, call: CallSpan) -> Explanation:
         """Only what neither the restart nor its crash changes is known. The next one follows."""
         spec = self._spec
-        path = self._history.path
+        path = self.history.path
         changed = {
             name
             for end in spec.ends(before.state, [call.label])
-            for name in spec.changes(before.state, end)
+            for name in spec.changes(before.state, end) | spec.changed_in_background(end)
         }
         crashes = [x for x in (*(label for label, _ in path), call.label) if x.kind is Kind.CRASH]
-        earlier = (self._history.initial, *(after for _, after in path))
+        earlier = (self.history.initial, *(after for _, after in path))
         for old, (label, new) in zip(earlier, path, strict=False):
             if crashes and label.action == crashes[-1].action:
                 changed |= {name for name in old if old[name] != new[name]}

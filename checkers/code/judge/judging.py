@@ -7,11 +7,15 @@ from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import NamedTuple
 
+from quorate.harness.adapter import background_actions
 from quorate.harness.designs import state_like
 from quorate.harness.history import Call, FreeRun, History, Observation, Reboot
 from quorate.harness.lockstep.coverage import hidden_parts
 from quorate.harness.lockstep.results import result_differences
 from quorate.language.base.kinds import Kind
+from quorate.language.instance import Instance
+from quorate.language.instance_bounds import InstanceBounds
+from quorate.language.observable import observable, unguarded
 from quorate.language.semantics import ObservableSemantics
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
@@ -23,10 +27,12 @@ from quorate.traces.differences import (
 )
 from quorate.traces.partial_states import IGNORE, Named
 
+from .calls import CallSpan
 from .claims import broken_claims, truths
 from .explanations import Explanation, OrderSearch
 from .half_steps import finds_harm, half_of
 from .messages import only_lacks
+from .nearest import distance_between
 from .processes import ProcessFollower
 from .steps import SpecSteps
 
@@ -73,13 +79,28 @@ class _Comparison(NamedTuple):
 
 
 class Judge:
-    """Judges histories by one instance of a spec. For `forced`, see `SpecSteps`."""
+    """Judges histories by one instance of a spec. It has the arguments of `SpecSteps`."""
 
-    def __init__(self, semantics: ObservableSemantics, forced: Collection[Kind] = ()) -> None:
-        self._spec = SpecSteps(semantics, forced)
+    def __init__(
+        self,
+        semantics: ObservableSemantics,
+        forced: Collection[Kind] = (),
+        background: Collection[str] = (),
+        *,
+        past_bounds: bool = False,
+    ) -> None:
+        self._spec = SpecSteps(semantics, forced, background, past_bounds=past_bounds)
         _ = semantics.roles  # They may be read from files, which a run would intercept.
         self._harmless: dict[State, list[State]] = {}
         self._follower = cache(partial(ProcessFollower, self._spec))
+
+    @classmethod
+    def of(cls, instance: Instance, adapter: object) -> Judge:
+        """The judge of an adapter's code. Its background work knows no bounds."""
+        background = background_actions(adapter)
+        if background and (semantics := unguarded(instance, InstanceBounds(instance).limits)):
+            return cls(semantics, background=background, past_bounds=True)
+        return cls(observable(instance), background=background)
 
     def returns(self, action: str) -> bool:
         """True if an action has a result."""
@@ -137,12 +158,15 @@ class Judge:
         return all(truth.holds or truth.is_broken for truth in found)
 
     def _unlike(self, expected: Sequence[Named], shown: Named) -> list[State]:
-        """The expected states in the spec's values; none if the code shows the last."""
+        """The expected states in the spec's values; none if the code has come to the last."""
         if not state_differences(expected[-1], shown):
             return []
         semantics = self._spec.semantics
         values = (tuple(named[name] for name in semantics.variables) for named in expected)
-        return [state for x in values if (state := state_like(semantics, x)) is not None]
+        states = [state for x in values if (state := state_like(semantics, x)) is not None]
+        starts = states if self._spec.background else ()
+        further = (end for start in starts for end in self._spec.after_background(start))
+        return [] if any(self._spec.shows(end, shown) for end in further) else states
 
     def completed(self, expected: Named, shown: Named, *, like: Named) -> Named | None:
         """A state of the code in the spec's values, with the `expected` ones for hidden parts.
@@ -189,6 +213,8 @@ class Judge:
         if len(search.interrupted) != 1 or not isinstance(last, Observation):
             return None
         (struck,) = search.interrupted
+        if struck.label.action in self._spec.background:
+            return None
         for start in search.starts:
             for ending in search.placed(Explanation(start), search.calls):
                 if ending.length < len(search.calls):  # without the step
@@ -217,7 +243,7 @@ class Judge:
                 lost = self._lost_in(reboot, history, last_look, event.state)
                 return replace(found, is_explained=not lost, differences=lost)
             calls = [call for call in search.calls if last_look < call.ended <= at]
-            placed = (end for start in explanations for end in search.placed(start, calls))
+            placed = self._placed(search, explanations, calls, event.state)
             compared = [self._compared(x, event.state, history) for x in dict.fromkeys(placed)]
             compared = [x for x in compared if x.wrong or self._is_sound(x.explanation)]
             if not (fitting := [x for x in compared if not x.wrong]):
@@ -232,6 +258,24 @@ class Judge:
             explanations = [self._settled(x, event.state, search) for x in best]
             last_look = at
         return found
+
+    def _placed(
+        self,
+        search: OrderSearch,
+        starts: Sequence[Explanation],
+        calls: Sequence[CallSpan],
+        observed: Named,
+    ) -> Iterable[Explanation]:
+        if not self._spec.background:
+            return (end for start in starts for end in search.placed(start, calls))
+
+        def distance(explanation: Explanation) -> int:
+            wrong = self._compared(explanation, observed, search.history).wrong
+            named = self._spec.named(explanation.state)
+            return distance_between({name: named[name] for name in wrong}, observed)
+
+        is_typed = self.completed(self._spec.named(starts[0].state), observed, like=observed)
+        return search.placed_near(starts, calls, distance, may_leave_types=not is_typed)
 
     def _compared(self, explanation: Explanation, observed: Named, history: History) -> _Comparison:
         if explanation.is_beyond:
@@ -296,6 +340,7 @@ class Judge:
                 after = next(iter(spec.ends(state, [label])), state)
                 durable -= spec.changes(state, after)
                 state = after
+            durable -= spec.changed_in_background(state)
         before = history.events[last_look]
         assert isinstance(before, Observation)
         kept = {name: before.state[name] for name in sorted(durable) if name in before.state}

@@ -11,7 +11,7 @@ from quorate.language.base.kinds import Kind, PropertyKind
 from quorate.language.guards import UnguardedSemantics
 from quorate.language.semantics import ObservableSemantics, StepOutcome
 from quorate.language.values.core import State
-from quorate.language.values.labels import Label, Trap, Trapped
+from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
 
@@ -20,11 +20,26 @@ _NEARBY = 200  # states in which the results of an action are looked for
 
 
 class SpecSteps:
-    """Remembers the answers of a semantics, which must be unguarded if some steps are `forced`."""
+    """Remembers the answers of a semantics, which must be unguarded if some steps are `forced`.
 
-    def __init__(self, semantics: ObservableSemantics, forced: Collection[Kind] = ()) -> None:
+    The code takes the `background` actions by itself. With `past_bounds`, the semantics is
+    unguarded too, and drops the guards that are mere bounds.
+    """
+
+    def __init__(
+        self,
+        semantics: ObservableSemantics,
+        forced: Collection[Kind] = (),
+        background: Collection[str] = (),
+        *,
+        past_bounds: bool = False,
+    ) -> None:
         self.semantics = semantics
+        self.background = [name for name in semantics.actions if name in background]
         self._forced = forced
+        self._past_bounds = past_bounds
+        self.background_steps = lru_cache(_KEPT)(self._background_steps)
+        self.changed_in_background = lru_cache(_NEARBY)(self._changed_in_background)
         self._outcomes = lru_cache(_KEPT)(self._take)
         self._arrivals = lru_cache(_KEPT)(self._arrive)
         self.successors = lru_cache(_KEPT)(semantics.successors)
@@ -52,6 +67,29 @@ class SpecSteps:
         steps = unguarded.unguarded_steps(label.action, state, [label])
         same = (step for step in steps if step.label.parameters == label.parameters)
         return [StepOutcome(step.label, step.target, None) for step in same]
+
+    def _background_steps(self, state: State) -> list[Transition]:
+        if not self.background:
+            return []
+        steps = list(self.semantics.unbounded_steps(state, self.background))
+        for action in self.background if self._past_bounds else ():
+            found = cast(UnguardedSemantics, self.semantics).unguarded_steps(action, state, ())
+            steps += (Transition(step.label, step.target) for step in found if step.dropped)
+        return steps
+
+    def after_background(self, start: State) -> list[State]:
+        """A state, and the nearest of those to which background work can lead from it."""
+        states = [start]
+        for state in states:
+            if len(states) < _NEARBY:
+                targets = dict.fromkeys(step.target for step in self.background_steps(state))
+                states += [x for x in targets if not isinstance(x, Trap) and x not in states]
+        return states
+
+    def _changed_in_background(self, start: State) -> frozenset[str]:
+        return frozenset[str]().union(
+            *(self.changes(start, x) for x in self.after_background(start))
+        )
 
     def _results(self, starts: tuple[State, ...], label: Label) -> list[object]:
         """The results of a call in the states near some states, and near the initial ones."""

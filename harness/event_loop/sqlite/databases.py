@@ -87,6 +87,10 @@ class SqliteDatabases(Resource):
         """See `Resource`."""
         return self.private is not None and self.private.has_open_query()
 
+    def is_midway(self) -> bool:
+        """See `Resource`."""
+        return any(map(is_in_transaction, self._owners))
+
     def watch(self, *, is_on: bool) -> None:
         """See `Resource`."""
         self._is_watching = is_on

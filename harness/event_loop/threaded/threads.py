@@ -430,6 +430,11 @@ class ScheduledThread(Contender):
         """The lines at which it stands, outermost first."""
         return thread_stack(sys._current_frames().get(self.real.ident or 0))
 
+    def holds(self, lock: object) -> bool:
+        """True if it still has a lock that it has taken last. A condition waits for its own one."""
+        awaited = getattr(getattr(self.until, "__self__", None), "_real", None)
+        return not (self._done or lock is awaited or _is_unlocked(lock))
+
     def _profile(self) -> None:
         service = self.threads.service
         of_all = threading.getprofile()
@@ -731,6 +736,10 @@ def join(scheduler: Scheduler, real: threading.Thread, timeout: float | None = N
         _join(real)
 
 
+def _is_unlocked(real: object) -> bool:
+    return "<unlocked" in repr(real)  # an RLock has no other way to tell
+
+
 class SimulatedLock:
     """`threading.Lock`, which waits in virtual time within a run. It may wrap an older lock."""
 
@@ -768,7 +777,7 @@ class SimulatedLock:
         return not self._is_free()
 
     def _is_free(self) -> bool:
-        return "<unlocked" in repr(self._real)  # an RLock has no other way to tell
+        return _is_unlocked(self._real)
 
     def _restore(self, state: Any) -> None:
         """`_acquire_restore` of an RLock, by which a condition takes it back."""

@@ -207,7 +207,9 @@ class CrashTester(CaseRunner):
     def _forcing(self) -> TrialSubjects:
         """The subjects with a judge for which crashes and restarts have no guards."""
         semantics = unguarded(self.instance, lambda _: True)
-        judge = self._judge if semantics is None else Judge(semantics, (Kind.CRASH, Kind.RESTART))
+        if semantics is None:
+            return self._subjects
+        judge = Judge(semantics, (Kind.CRASH, Kind.RESTART), self._choices.background)
         return replace(self._subjects, judge=judge)
 
     def _can_force(self, case: OverlapCase) -> bool:

@@ -19,6 +19,7 @@ from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
 from quorate.harness.event_loop.sessions import StepBlocked
 from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Reboot
 from quorate.harness.lockstep.crash_points import CrashPoints
+from quorate.harness.lockstep.sections import projected
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.servers.protocols import is_database_library
 from quorate.harness.system.keys import on_key
@@ -47,7 +48,7 @@ from ..runner.scheduled import (
     observed,
     until,
 )
-from ..runner.watching import CaseDriver, projected
+from ..runner.watching import CaseDriver
 from .declared import DeclaredHosts
 
 _WALK = 6  # steps after a crash between two commits
@@ -477,6 +478,8 @@ class CrashInStep(FaultTrial):
 
     def _can_follow(self, label: Label) -> bool:
         """True if the spec allows a step after those so far, with the outcomes that they had."""
+        if label.action in self.driver.background:  # The code may always be let run.
+            return True
         steps = *self._order, label
         return len(self._paths.taken(self._start, steps)) == len(steps)
 

@@ -204,12 +204,12 @@ class GuardDriver:
         if stopped and not stopped.is_refusal:
             self._note_fate(edge, stopped, has_answered=False)
             reaction = Reaction.REFUSED if stopped.partly else Reaction.FAILED
-            return edge, self._judge_of(edge).broken_off(reaction, shown, stopped.reason)
+            return edge, self._judge_of(edge, shown).broken_off(reaction, shown, stopped.reason)
         self._record.visible = visible_variables(graph.named(ends[1]), shown)
         fitting = [edge] if stopped else graph.fitting(edge, shown, self._runner.session.result)
         edge = fitting[0]
         self._is_unsure = bool(graph.choices and fitting[1:])
-        seen = self._judge_of(edge).judge(shown, has_refused=stopped is not None)
+        seen = self._judge_of(edge, shown).judge(shown, has_refused=stopped is not None)
         if stopped and stopped.outcome is Outcome.RAISED and not seen.has_moved:
             return edge, replace(seen, can_go_on=False)
         return edge, seen
@@ -218,7 +218,7 @@ class GuardDriver:
         refused = [step for step in self.asked if step.reaction is Reaction.REFUSED]
         self._record.note_fate([*self._path, edge], refused, stopped, has_answered=has_answered)
 
-    def _judge_of(self, edge: Edge) -> StepJudge:
+    def _judge_of(self, edge: Edge, shown: Named) -> StepJudge:
         graph = self._graph
         network = graph.rule.network
         return StepJudge(
@@ -230,7 +230,7 @@ class GuardDriver:
             claims=graph.counting(graph.claims, [*self._path, edge]),
             false_after=graph.false_claims(edge),
             messages=network.variables | network.receipt(edge.label.action).variables,
-            instead=partial(graph.states_instead, edge),
+            instead=partial(graph.states_instead, edge, shown),
             decide=partial(self._holds_in_code, edge),
             may_run_on=self._runner.setup.adapter.control is Control.SCHEDULED,
         )

@@ -18,13 +18,14 @@ from quorate.traces.trace import Outcome
 from ...roles.guards import GuardRule
 from ..result import Divergence, DivergenceGroup, MissingGuard, campaign_trace, divergence_of
 from ..tested_guards import GuardVerdict, TestedGuard
-from .graph import Edge, UnguardedGraph, guards_of
+from .graph import Edge, UnguardedGraph, guards_of, spec_steps
 
 _REFUSALS = 3  # that a finding lists
 
 
 def finding_of(graph: UnguardedGraph, run: list[Edge]) -> DivergenceGroup:
     """The divergence of code that has taken a run, and has broken a claim at its end."""
+    run = spec_steps(run)
     last = run[-1]
     assert last.seen is not None
     claim = last.violation
@@ -66,6 +67,7 @@ def forbidden_change(
 ) -> DivergenceGroup:
     """The doubt about a run of the design, whose last `step` changes the state unguarded."""
     assert step.seen is not None
+    run = spec_steps(run)
     states = tuple(graph.forms.state(graph.states[edge.source]) for edge in run)
     *labels, label = (graph.forms.label(edge.label) for edge in run)
     after = dict(zip(graph.semantics.variables, step.seen.values, strict=True))
@@ -92,6 +94,7 @@ def fatal_step(
         steps = ", ".join(step_text(step.label) for step in refused[-_REFUSALS:])
         text = f"{stopped.reason}; it has just refused {steps}, which a replay does not ask for"
         stopped = ReplayStopped(stopped.outcome, ReasonParts(text, fate=stopped.reason_parts.fate))
+    run = spec_steps(run)
     *way, last = run
     states = [graph.forms.state(graph.states[step.source]) for step in run]
     labels = [graph.forms.label(step.label) for step in run]

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import heapq
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import count, islice
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from quorate.harness.in_flight import messages_in
 from quorate.harness.lockstep.results import result_differences
@@ -22,6 +22,7 @@ from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
 
+from ...judge.nearest import distance_between, nearest_first
 from ...judge.reactions import ASSERTION, Reaction, StepJudgement
 from ...roles.guards import GuardRule
 from ..reach import CodeChoices
@@ -41,7 +42,8 @@ class Edge:
     `seen` is the code's latest reaction, after the steps of `way`, and `end` the state from which
     it is expected to go on. Those only guide the search, since another way may have another end.
     The code is not asked for one that `is_withheld`: it may need a message that nobody has sent,
-    or a node that is down. No search leads over one that `is_closed`.
+    or a node that is down. No search leads over one that `is_closed`. If the code goes on by
+    itself, the `target` is where it rests, and `steps` has the spec's steps up to there.
     """
 
     source: int
@@ -54,6 +56,7 @@ class Edge:
     seen: StepJudgement | None = None
     way: Sequence[Edge] = ()
     is_closed: bool = False
+    steps: Sequence[Edge] | None = None
 
     @property
     def reaction(self) -> Reaction | None:
@@ -79,6 +82,18 @@ def guards_of(run: Iterable[Edge]) -> Iterator[Guard]:
     return (guard for edge in run for guard in sorted(edge.dropped, key=in_order))
 
 
+def spec_steps(run: Sequence[Edge]) -> list[Edge]:
+    """A run with an edge for each step of the spec. The last keeps the code's reaction."""
+    edges = [step for edge in run for step in ([edge] if edge.steps is None else edge.steps)]
+    return [*edges[:-1], replace(edges[-1], seen=run[-1].seen)]
+
+
+def _with_steps(edge: Edge, steps: Sequence[Edge]) -> Edge:
+    target = steps[-1].target if steps else edge.source
+    plain = [replace(step, end=step.target, seen=None) for step in steps]
+    return replace(edge, target=target, end=target, steps=plain)
+
+
 def in_order(guard: Guard) -> tuple[str, int, str, str]:
     """The key that sorts guards as their spec has them."""
     return guard.place.file, guard.place.line, guard.action, guard.text
@@ -94,7 +109,8 @@ class Counterexample(NamedTuple):
 class UnguardedGraph:
     """The graph of one instance. A search calls `tick` for each new state, which may raise.
 
-    If the code makes `choices`, the design has only the states to which those lead.
+    If the code makes `choices`, the design has only the states to which those lead. The code takes
+    the `background` actions by itself.
     """
 
     def __init__(
@@ -103,7 +119,9 @@ class UnguardedGraph:
         rule: GuardRule,
         claims: Collection[str] | None,
         choices: CodeChoices | None = None,
+        background: Collection[str] = (),
     ) -> None:
+        self.background = background
         self.choices = choices
         self.semantics = semantics
         self.rule = rule
@@ -139,7 +157,7 @@ class UnguardedGraph:
         waiting = list(self.came)
         for source in islice(waiting, len(self.allowed), most):
             self.allowed[source] = []
-            for edge in self._possible(source):
+            for edge in self._as_seen(source) if self.background else self._possible(source):
                 if edge.is_withheld:
                     self.withheld.append(edge)
                 elif edge.dropped:
@@ -148,7 +166,7 @@ class UnguardedGraph:
                     self.has_assertions &= edge.trap is not TrapKind.ASSERT
                 elif self._may_be_chosen(edge.source, edge.label, edge.target):
                     self.allowed[source].append((edge, edge.target))
-                    for name in self.false_claims(edge):
+                    for name in dict.fromkeys(self.false_claims(edge)):
                         self.claims.remove(name)
                     if edge.target not in self.came:
                         self.came[edge.target] = edge
@@ -157,8 +175,50 @@ class UnguardedGraph:
             self.tick()
         self.is_whole = len(waiting) <= most
 
-    def _may_be_chosen(self, source: int, label: Label, target: int) -> bool:
+    def _as_seen(self, source: int) -> Iterator[Edge]:
+        """Yield the steps out of a state, each with the background work that has followed it."""
         if (choices := self.choices) is None:
+            return
+        state = self.states[source]
+        for edge in self._possible(source):
+            if edge.dropped or edge.target is None:
+                yield from [edge] if choices.rests_in(state) else []
+            elif run := choices.round_of(state, edge.label, self.states[edge.target]):
+                steps = [edge]
+                for after in run.states[2:]:
+                    onward = self._in_background(steps[-1].target)
+                    steps += [x for x in onward if self._state_after(x) == after][:1]
+                yield _with_steps(edge, steps)
+
+    def _in_background(self, source: int | None) -> list[Edge]:
+        edges = () if source is None else self._possible(source)
+        own = (x for x in edges if x.label.action in self.background)
+        return [x for x in own if not x.dropped and x.target is not None]
+
+    def _state_after(self, edge: Edge) -> State:
+        assert edge.target is not None
+        return self.states[edge.target]
+
+    def with_background(self, edge: Edge, shown: Named) -> Edge | None:
+        """An edge with the allowed steps that lead to the code's state, if there are any."""
+        starts: list[tuple[Edge, ...]] = [()]
+        if not edge.dropped and edge.label.action not in self.background:
+            starts = [(x,) for x in self.alternatives(edge) if x.target is not None]
+
+        def end(steps: tuple[Edge, ...]) -> int:
+            return cast(int, steps[-1].target) if steps else edge.source
+
+        def onward(steps: tuple[Edge, ...]) -> Iterator[tuple[Edge, ...]]:
+            return ((*steps, step) for step in self._in_background(end(steps)))
+
+        def distance(steps: tuple[Edge, ...]) -> int:
+            return distance_between(self.named(end(steps)), shown)
+
+        found = nearest_first(starts if self.background else (), onward, distance, end)
+        return next((_with_steps(edge, steps) for steps, far in found if not far), None)
+
+    def _may_be_chosen(self, source: int, label: Label, target: int) -> bool:
+        if (choices := self.choices) is None or self.background:
             return True
         after = self.states[target]
         return choices.may_take(self.states[source], label, after) and not choices.is_unsure(after)
@@ -211,6 +271,11 @@ class UnguardedGraph:
 
         The edge itself comes first. It is the only one if the step has no other, or none fits.
         """
+        if self.background and not edge.dropped:
+            is_as_planned = edge.target is not None and not state_differences(
+                self.named(edge.target), shown
+            )
+            return [edge if is_as_planned else self.with_background(edge, shown) or edge]
         others = [] if edge.dropped else self.alternatives(edge)
         shown_ones: dict[State, Edge] = {}
         for other in (edge, *others) if others[1:] else ():
@@ -222,8 +287,10 @@ class UnguardedGraph:
         ends = [step.target for step in outcomes if not result_differences(step.result, result)]
         return [x for end, x in shown_ones.items() if end in ends] or [*shown_ones.values()]
 
-    def states_instead(self, edge: Edge) -> list[State]:
+    def states_instead(self, edge: Edge, shown: Named) -> list[State]:
         """The states after the allowed steps that code may take when it is asked for an edge."""
+        if worked := self.with_background(edge, shown):
+            return [self._state_after(worked)]
         allowed = (other for other in self.edges(edge.source) if not other.dropped)
         alike = [other for other in allowed if other.label.kind is edge.label.kind in UNAIMED]
         targets = (other.target for other in (*alike, *self.alternatives(edge)))
@@ -322,6 +389,8 @@ class UnguardedGraph:
 
     def false_claims(self, edge: Edge) -> list[str]:
         """The claims that a step, or the state after it, breaks."""
+        if edge.steps is not None:
+            return [name for step in edge.steps for name in self.false_claims(step)]
         if edge.target is None or edge.target == edge.source:
             return []
         false = (*self._false_on((edge.target,)), *self._false_on((edge.source, edge.target)))

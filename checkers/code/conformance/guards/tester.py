@@ -8,7 +8,7 @@ from functools import cached_property, partial
 from itertools import chain, takewhile
 
 from quorate.harness import outside
-from quorate.harness.adapter import Adapter
+from quorate.harness.adapter import Adapter, background_actions
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.language.observable import unguarded
@@ -54,7 +54,8 @@ class GuardTester:
         if (semantics := unguarded(rule.instance, rule.may_drop)) is None:
             omission = OmissionKind.OTHER_GUARDS.of("the guards of a spec without source")
             return GuardCoverage(omissions=(omission,))
-        graph = UnguardedGraph(semantics, rule, self.claims, self.choices)
+        background = background_actions(self.adapter)
+        graph = UnguardedGraph(semantics, rule, self.claims, self.choices, background)
         return GuardRecord(graph, GuardNeeds(max(self.steps // _STEPS_PER_STATE, LEAST_STATES)))
 
     def coverage(self) -> GuardCoverage:

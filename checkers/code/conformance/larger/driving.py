@@ -29,6 +29,7 @@ from quorate.traces.trace import Outcome
 from ...judge.choices import ChoiceJudge
 from ..overruns import shielded
 from ..result import Divergence, divergence_of
+from ..runner.background import follower_of
 from ..runner.following import CodeFollower, new_results
 from ..runner.lockstep import judged_runner
 from .sizes import Parameters
@@ -73,7 +74,7 @@ class RunCounts:
     tears: int = 0
     actions: Counter[str] = field(default_factory=Counter)
     compared: ComparedVariableCounts = field(default_factory=ComparedVariableCounts)
-    paths: list[list[int]] = field(default_factory=list)
+    paths: list[list[int | None]] = field(default_factory=list)
     followed: dict[int, SpecRun] = field(default_factory=dict)
     has_chosen: bool = False
 
@@ -182,11 +183,12 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
         self._torn: Counter[str] = Counter()
         self._planned = SpecRun(())
         self._taken = 0
+        done.has_chosen |= bool(runner.setup.background)
 
     @cached_property
     def _follower(self) -> CodeFollower:
         judge = ChoiceJudge(self._instance, self.runner.setup.adapter)
-        return CodeFollower(self.runner, judge)
+        return follower_of(self.runner, judge)
 
     @property
     def run(self) -> SpecRun:
@@ -226,21 +228,27 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
         follower = self._follower
         done = self.done
         number = len(done.paths)
-        done.paths.append(paths := list[int]())
+        done.paths.append(paths := list[int | None]())
         done.followed[number] = follower.run
         is_sure = follower.is_sure
+        paths += [None] * len(follower.run.labels)
         for at, label in enumerate(run.labels):
+            if follower.has_passed(label, run.states[at]):
+                continue
             if (step := follower.like(label, run.states[at + 1])) is None:
                 steps, _ = follower.judge.steps(follower.run.states[-1], label.action)
                 step = steps[at % len(steps)] if steps else None
             if step is None:
                 continue
             tears = self.runner.tears
+            known = len(follower.run.labels)
             if not (yield from follower.taken(step, is_torn=self._is_torn(run, at))):
                 return
-            self._count(label.action, tears)
+            taken = follower.run.labels[known:]
+            for action in (label.action for label in taken):
+                self._count(action, tears)
             if is_sure := is_sure and follower.is_sure:
-                paths.append(self.runner.session.path)
+                paths += [self.runner.session.path, *[None] * len(taken)][: len(taken)]
                 done.followed[number] = follower.run
 
     def _is_torn(self, run: SpecRun, at: int) -> bool:
@@ -252,7 +260,7 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
 
     def _steps(self, run: SpecRun) -> Iterator[AllowedStep]:
         runner = self.runner
-        self.done.paths.append(paths := list[int]())
+        self.done.paths.append(paths := list[int | None]())
         for at, label in enumerate(run.labels):
             self._taken = at + 1
             before, after = map(runner.named, run.states[at : at + 2])

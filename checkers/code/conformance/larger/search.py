@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from quorate.checkers.specs.explorer.states.layout import LayoutError, layout_of
 from quorate.checkers.specs.second_opinion.aliasing import may_differ
-from quorate.harness.adapter import Adapter, Control, KeyedAdapter
+from quorate.harness.adapter import Adapter, Control, KeyedAdapter, background_actions
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.external import ExternalAdapter
@@ -175,7 +175,7 @@ def run_larger(
         known=known,
         kept=kept or KeptRuns(),
     )
-    if isinstance(adapter, KeyedAdapter):
+    if isinstance(adapter, KeyedAdapter) and not background_actions(adapter):
         usual = len(plans) - len(plans) // _FOR_KEYS
         search.plans = plans[:usual]
         search.key_plans = plans[usual::2] or plans

@@ -27,6 +27,7 @@ from quorate.harness.history import (
     ProcessesEnd,
     Refusal,
 )
+from quorate.harness.lockstep.sections import projected
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT, is_passive
 from quorate.harness.outside import note_limit, note_omission
 from quorate.harness.system.firings import FIRINGS, Firing
@@ -55,7 +56,7 @@ from ..runner.scheduled import (
     observed,
     until,
 )
-from ..runner.watching import CaseDriver, projected
+from ..runner.watching import CaseDriver
 
 DELAY = 0.05
 """The seconds of all delays in a run. More would let the code's leases run out unasked."""
@@ -360,7 +361,7 @@ class LaneRun:
         case = self.case
         judgement, shown = await self._observe()
         if not judgement:
-            self._diverge(shown, ())
+            self._diverge(judgement, shown, ())
         else:
             self._name_excuses()
         if driver.loop.servers.is_used and driver.loop.scheduler.is_timed:
@@ -375,12 +376,12 @@ class LaneRun:
                 text = f"{fields_of(found)} changed after {steps} had ended{pending}"
                 data = ClosestOrder(case.steps, found)
                 driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
-        nearest, state = self._nearest(shown, ())
+        nearest, state = self._nearest(judgement, shown, ())
         network = {name: x for name, x in self._paths.named(state).items() if name in case.messages}
         # Past a bound, the code has messages that a further step would not be told of.
         if not state_differences(network, shown):
             # If a step has given way, the state may be one that allows no query.
-            is_foreseen = not nearest.differences and len(nearest.order) == len(case.steps)
+            is_foreseen = not nearest.differences and len(nearest.order) >= len(case.steps)
             await self._go_on(state, case.queries if is_foreseen else ())
 
     async def _go_on(self, state: State, queries: Sequence[Label]) -> None:
@@ -393,7 +394,7 @@ class LaneRun:
                 await self._take(step.label, partial(self.driver.step, *step))
             judgement, shown = await self._observe()
             if not judgement:
-                self._diverge(shown, labels)
+                self._diverge(judgement, shown, labels)
                 return
 
     async def _observe(self) -> tuple[Judgement, Named]:
@@ -402,12 +403,15 @@ class LaneRun:
 
     # -- the words for a failure -------------------------------------------------------------------
 
-    def _nearest(self, shown: Named, then: Sequence[Label]) -> tuple[ClosestOrder, State]:
+    def _nearest(
+        self, judgement: Judgement, shown: Named, then: Sequence[Label]
+    ) -> tuple[ClosestOrder, State]:
         """The order of the steps whose last state is most like the code's, and that state."""
         start = self.case.states[-1]
         found = []
-        for order in orders(self.case.own_lanes):
-            taken = self._paths.taken(start, (*order, *then))
+        ways = [(*order, *then) for order in orders(self.case.own_lanes)]
+        for way in [judgement.order, *ways] if self.driver.background else ways:
+            taken = self._paths.taken(start, way)
             last = taken[-1][1] if taken else start
             differences = state_differences(self._paths.named(last), shown)
             found.append((ClosestOrder(tuple(label for label, _ in taken), differences), last))
@@ -433,7 +437,7 @@ class LaneRun:
         names = (lane_name(lanes, at) for at, lane in enumerate(lanes) if label in lane)
         return next(names, label.action)
 
-    def _diverge(self, shown: Named, then: Sequence[Label]) -> None:
+    def _diverge(self, judgement: Judgement, shown: Named, then: Sequence[Label]) -> None:
         case = self.case
         loop = self.driver.loop
         told = self._answers()
@@ -442,7 +446,7 @@ class LaneRun:
             loop.raised(self._raiser(told[first][0]), self._errors[first], handled=True)
             self._name_ambiguity()
             return
-        nearest = self._nearest(shown, then)[0].showing(shown)
+        nearest = self._nearest(judgement, shown, then)[0].showing(shown)
         texts = [step_text(label) + result for label, result in told.values()]
         overlapping = len(texts) - len(then)
         steps = " and ".join(texts[:overlapping])

@@ -167,7 +167,7 @@ class OverlapTester(CaseRunner):
 
     def _without_overlap(self, case: OverlapCase) -> DivergenceGroup | None:
         """The plain divergence of a failed case, if its steps also fail one after the other."""
-        if case.second_key or self._is_of_processes(case):
+        if case.second_key or self._is_of_processes(case) or self._choices.background:
             return None
         runs = self._paths.in_turn(case)
         found = self.in_workers(self._divergence_in, runs, bool, is_needed=True)

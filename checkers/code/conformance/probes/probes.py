@@ -20,12 +20,12 @@ from quorate.harness.event_loop.sessions import SessionDriver
 from quorate.harness.event_loop.threaded import threads
 from quorate.harness.event_loop.threaded.tracing import restore_profile, unprofiled
 from quorate.harness.history import CallerVariables
+from quorate.harness.lockstep.sections import projected
 from quorate.harness.user_errors import is_own
 from quorate.traces.partial_states import Named
 
 from ..runner.cases import Footprint, OverlapCase
 from ..runner.scheduled import LoneStep
-from ..runner.watching import projected
 from .power_loss import OwnedFiles
 
 VISITS = 4

@@ -28,6 +28,7 @@ from quorate.harness.event_loop.sessions import LATE, SessionDriver
 from quorate.harness.event_loop.threaded import threads
 from quorate.harness.event_loop.threaded.tracing import unprofiled
 from quorate.harness.history import CallerVariables
+from quorate.harness.lockstep.sections import projected
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_omission
 from quorate.harness.servers.protocols import is_database_library
@@ -41,7 +42,7 @@ from quorate.traces.participants.events import SYSTEM
 
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.scheduled import LoneStep
-from ..runner.watching import CaseDriver, projected
+from ..runner.watching import CaseDriver
 from .power_loss import FileUse, OwnedFiles
 from .probes import (
     CONTAINERS,

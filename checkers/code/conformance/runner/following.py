@@ -6,7 +6,7 @@ choose. Only when such a run fails does it ask whether the code `makes_own_choic
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable, Iterator
 from functools import partial
 from itertools import islice
 from typing import cast
@@ -72,8 +72,18 @@ class CodeFollower:
             self.take(run.states[0], self.along(run))
         return self.has_chosen
 
+    def has_passed(self, label: Label, before: State) -> bool:
+        """True for a planned step that the code has taken by itself already."""
+        return False
+
     def take(
-        self, start: State, steps: Iterable[ProposedStep], *, seed: int = 0, waits: bool = False
+        self,
+        start: State,
+        steps: Iterable[ProposedStep],
+        *,
+        seed: int = 0,
+        waits: bool = False,
+        before_close: Callable[[RunStop | None], None] = lambda _: None,
     ) -> list[RunStop]:
         """Take some `steps` from a state or, if the code declines that, from one that it accepts.
 
@@ -86,7 +96,12 @@ class CodeFollower:
             self.run = SpecRun((told,))
             chosen = partial(self._first_state, told)
             stops = self.runner.take(
-                self.judge.named(told), steps, seed=seed, waits=waits, chosen=chosen
+                self.judge.named(told),
+                steps,
+                seed=seed,
+                waits=waits,
+                chosen=chosen,
+                before_close=before_close,
             )
             if not _is_declined(stops):
                 self.has_chosen |= told != start
@@ -107,7 +122,9 @@ class CodeFollower:
 
     def along(self, run: SpecRun) -> Iterator[ProposedStep]:
         """Propose those of a run's calls that are possible where the code goes."""
-        for label, after in zip(run.labels, run.states[1:], strict=True):
+        for before, label, after in zip(run.states, run.labels, run.states[1:], strict=False):
+            if self.has_passed(label, before):
+                continue
             if (step := self.like(label, after)) and not (yield from self.taken(step)):
                 return
 
@@ -127,23 +144,29 @@ class CodeFollower:
         if len(earlier) > _AMBIGUOUS:
             yield BreakOff()
             return False
-        judge = self.judge
-        outcomes = [(x, self._outcomes(x, told)) for x in earlier]
-        ends = [judge.named(cast(State, step.target)) for _, steps in outcomes for step in steps]
         before = self.run
         self.run = SpecRun((*before.states, cast(State, told.target)), (*before.labels, told.label))
-        asked = self._last_step(is_torn=False)
-        chosen = partial(self._chosen, outcomes, is_torn=is_torn)
-        yield (tried := TriedStep(ChosenStep(asked, ends, chosen)))
-        if tried.failure is None:
-            self._note_result()
+        if (failure := (yield from self._proposed(told, is_torn=is_torn))) is None:
             return True
-        if not any(self._excuses(x, told.label, tried.failure) for x in earlier):
-            raise tried.failure
+        if not any(self._excuses(x, told.label, failure) for x in earlier):
+            raise failure
         self.has_chosen = True
         self.run = before
         yield BreakOff()
         return False
+
+    def _proposed(
+        self, told: Transition, *, is_torn: bool
+    ) -> Generator[ProposedStep, None, ReplayStopped | None]:
+        """Propose the last step of `run`, and return its failure."""
+        named = self.judge.named
+        outcomes = [(x, self._outcomes(x, told)) for x in self._fitting]
+        ends = [named(cast(State, step.target)) for _, steps in outcomes for step in steps]
+        chosen = partial(self._chosen, outcomes, is_torn=is_torn)
+        yield (tried := TriedStep(ChosenStep(self._last_step(is_torn=False), ends, chosen)))
+        if tried.failure is None:
+            self._note_result()
+        return tried.failure
 
     def _outcomes(self, history: FittingRun, told: Transition) -> list[Transition]:
         """The outcomes that the code may take, and first the one that it is told."""

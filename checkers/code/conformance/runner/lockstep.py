@@ -9,7 +9,6 @@ from quorate.harness.adapter import AnyAdapter
 from quorate.harness.lockstep.runner import Runner
 from quorate.harness.outside import note_broken
 from quorate.language.instance import Instance
-from quorate.language.observable import observable
 from quorate.language.values.labels import Label
 from quorate.traces.partial_states import Named
 
@@ -20,7 +19,7 @@ def judged_runner(
     instance: Instance, adapter: AnyAdapter, flaws: tuple[str, ...], patience: float
 ) -> Runner:
     """A runner that notes the claims which are broken where the code's state is not the spec's."""
-    judge = cache(lambda: Judge(observable(instance)))
+    judge = cache(lambda: Judge.of(instance, adapter))
 
     def note_claims(label: Label, expected: Sequence[Named], shown: Named) -> None:
         note_broken(judge().broken(expected, shown), label.action)

@@ -10,7 +10,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import chain, count, takewhile
+from itertools import chain, count, takewhile, zip_longest
 from typing import Any, Self, TypeVar, cast
 
 from quorate.harness.adapter import (
@@ -49,10 +49,10 @@ from quorate.harness.event_loop.sessions import (
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.crash_points import CrashPoints
 from quorate.harness.lockstep.runner import Runner
+from quorate.harness.lockstep.sections import projected
 from quorate.harness.outside import note_omission
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Kind
-from quorate.language.observable import observable
 from quorate.language.roles.table import Guess, Role
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
@@ -84,7 +84,7 @@ from ..result import Divergence, DivergenceGroup, campaign_trace
 from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .second_key import bring_second_key
 from .trust import TrustedSteps
-from .watching import CaseDriver, has_agreed, projected, way_table
+from .watching import CaseDriver, has_agreed, way_table
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -138,7 +138,7 @@ class TrialSubjects:
         """The subjects for some code in an instance. A subclass may have `more` fields."""
         paths = LabelFollower(instance)
         trusted = TrustedSteps(instance, adapter, paths)
-        return cls(adapter, instance, Judge(observable(instance)), paths, trusted, **more)
+        return cls(adapter, instance, Judge.of(instance, adapter), paths, trusted, **more)
 
     @property
     def answering(self) -> set[str]:
@@ -265,6 +265,9 @@ class CaseRunner(ABC):
         judge = self._choices
         first = case.states[0]
         self._has_left_way = False
+        if judge.background:
+            yield from self._way_with_background(case, driver)
+            return
         if self._has_several_starts:
             starts = judge.fitting_starts(first, projected(driver.session))
             self._has_left_way = bool(starts) and first not in starts
@@ -276,6 +279,18 @@ class CaseRunner(ABC):
             if judge.can_choose(before, step.label):
                 shown = projected(driver.session)
                 self._has_left_way = judge.is_other_outcome(before, step.label, after, shown)
+
+    def _way_with_background(
+        self, case: OverlapCase, driver: CaseDriver
+    ) -> Iterator[OverlappingStep]:
+        """The code may be ahead of the way, but only where background work comes next."""
+        steps = self._paths.steps(case.states, case.labels)
+        for state, step in zip_longest(case.states, steps):
+            if step is None or step.label.action not in self._choices.background:
+                self._has_left_way = not self._choices.shows(state, projected(driver.session))
+            if step is None or self._has_left_way:
+                return
+            yield step
 
     def run_case(
         self, case: OverlapCase, work: Callable[[CaseDriver], Awaitable[T]], *, looks: bool = True

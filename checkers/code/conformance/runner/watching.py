@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-from asyncio import CancelledError
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
-from contextlib import nullcontext
 from functools import reduce
-from typing import Any, cast
+from typing import Any
 
 from quorate.harness.event_loop.loop import SimulatedLoop
-from quorate.harness.event_loop.scheduler import HostDied, scheduled_by
-from quorate.harness.event_loop.sessions import SessionDriver, differs, quick_copy
-from quorate.harness.event_loop.threaded import threads
-from quorate.harness.lockstep.line_tracing import projection_now
+from quorate.harness.event_loop.sessions import SessionDriver, differs
 from quorate.harness.system.keys import current_key
 from quorate.support.system import shared_memory
 from quorate.traces.partial_states import Named
@@ -100,17 +95,3 @@ class CaseDriver(SessionDriver):
             return None
         finally:
             self.has_taken_time |= self.loop.scheduler.now > began
-
-
-def projected(session: Any) -> Named:
-    """The state in the middle of a turn of the loop; empty if the session has none to show.
-
-    It is read with the run's clock, even within a call of a file, which has the real one.
-    """
-    scheduled = threads.local.threads
-    peeking = scheduled.peeking() if scheduled.service or scheduled.jobs else nullcontext()
-    try:
-        with peeking, scheduled_by(scheduled.scheduler):
-            return cast(Named, quick_copy(dict(projection_now(session))))
-    except (Exception, HostDied, CancelledError):  # noqa: BLE001 - it may read a dead task
-        return {}

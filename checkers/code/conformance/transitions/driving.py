@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import takewhile
+from itertools import takewhile, zip_longest
 
 import numpy as np
 
@@ -277,13 +277,19 @@ class CodeWalkDriver:
             label = spec.others[number]
             is_allowed = partial(self._is_allowed, state, label)
             last = ForbiddenStep(label, spec.state(state), is_allowed, self.done.refused)
-            steps: list[AllowedStep | ForbiddenStep] = [*map(self._step, way), last]
+            steps: list[AllowedStep | ForbiddenStep] = [*self._way(way), last]
             left = iter(steps)
             for phase, stopped in self.runner.take(spec.at(walk.start), left, fork_of=session):
                 if phase is RunPhase.STEP and (untaken := len(list(left))):
                     step = step_text(steps[-1 - untaken].label)
                     stopped.reason = f"on the way here again, at {step}: {stopped.reason}"
                 self.note(phase, stopped)
+
+    def _way(self, moves: Sequence[int]) -> Iterator[AllowedStep]:
+        steps = list(map(self._step, moves))
+        for step, following in zip_longest(steps, steps[1:]):
+            is_passed = bool(following) and following.label.action in self.runner.setup.background
+            yield step._replace(is_passed=is_passed)
 
     def _forbidden(self, walk: PlannedWalk, state: int) -> Iterator[int]:
         """Yield the indices of the steps to try in a state."""
@@ -299,7 +305,8 @@ class CodeWalkDriver:
         def is_among(states: Iterable[Named]) -> bool:
             return any(not state_differences(state, shown) for state in states)
 
-        if is_among(self.spec.like(state, label)):
+        background = self.spec.after_steps_of(self.runner.setup.background, state)
+        if is_among(self.spec.like(state, label)) or is_among(background):
             return True
         if is_among(self.spec.beyond_bounds(state, label)):
             self.done.excused[step_text(label)] += 1

@@ -13,7 +13,7 @@ from typing import cast
 
 from quorate.harness.lockstep.steps import BreakOff, ProposedStep
 from quorate.language.values.core import State
-from quorate.language.values.labels import Transition, call_of
+from quorate.language.values.labels import Label, Transition, call_of
 from quorate.traces.spec_run import SpecRun
 
 from ..graph import SpecGraph
@@ -85,8 +85,11 @@ class ExploringDriver(CodeWalkDriver):
         if not self._arrive():
             yield BreakOff()
             return
-        for wanted in self._wanted(walk):
-            spec = self.spec
+        spec = self.spec
+        for at, wanted in enumerate(self._wanted(walk)):
+            before = spec.values(spec.moves.state.item(spec.moves.source.item(wanted)))
+            if at < len(walk.moves) and follower.has_passed(spec.label(wanted), before):
+                continue
             step = follower.like(spec.label(wanted), spec.target_of(wanted))
             if step is None or (move := self._move_of(step)) is None:
                 continue
@@ -98,11 +101,12 @@ class ExploringDriver(CodeWalkDriver):
                 None,
             )
             has_ended = not (yield from follower.taken(step, is_torn=not self.done.covered[move]))
-            if has_ended or not self._arrive():
+            has_ended = has_ended or not self._arrive(len(earlier.moves), step.label)
+            if not has_ended and self._walk.moves[len(earlier.moves) :] != (move,):
+                self._asked.update(self._alike(move))  # The adapter does not steer this call.
+            if has_ended or self._walk == earlier:  # No way could tell of an idle round.
                 yield BreakOff()
                 return
-            if self._walk.moves[-1] != move:  # The adapter does not steer this call.
-                self._asked.update(self._alike(move))
 
     def _wanted(self, walk: PlannedWalk) -> Iterator[int]:
         yield from walk.moves
@@ -116,11 +120,15 @@ class ExploringDriver(CodeWalkDriver):
             yield chance.choice(left)
 
     def _alike(self, move: int) -> Iterator[int]:
-        """The moves that differ from one only in what they choose."""
+        """The moves for which the code gets the same call as for one."""
         spec = self.spec
-        call = call_of(spec.label(move))
-        others = spec.moves_from(spec.moves.source.item(move))
-        return (other for other in others if call_of(spec.label(other)) == call)
+        asked = spec.label(move)
+        is_background = asked.action in self.follower.judge.background
+        for other in spec.moves_from(spec.moves.source.item(move)):
+            label = spec.label(other)
+            is_alike = is_background and self.runner.session.are_alike(asked, label)
+            if is_alike or call_of(label) == call_of(asked):
+                yield other
 
     @property
     def _position(self) -> int:
@@ -144,15 +152,21 @@ class ExploringDriver(CodeWalkDriver):
             self._run = run.until(len(self._walk.moves))
         return self._walk
 
-    def _arrive(self) -> bool:
-        """Note the state that the code has come to. False if the graph does not have it."""
+    def _arrive(self, known: int = 0, asked: Label | None = None) -> bool:
+        """Note the moves after so many `known` ones. False if the graph does not have them."""
         if (walk := self._taken_walk()) is None:
             return False
         length = len(walk.moves)
         way = Way(not self.follower.is_sure, length, walk.start, tuple(walk.moves))
         self.done.reach.note(self._position, way)
-        if length:
-            self._asked.add(walk.moves[-1])
-            self._note_agreed(walk, length, self.runner.session, is_sure=not way.is_unsure)
+        self.done.covered[list(walk.moves[known:])] = True
+        if taken := tuple(walk.moves[known:]):
+            background = self.follower.judge.background
+            if background and not way.is_unsure:
+                self.done.reach.note_round(taken)
+            first = self.spec.label(taken[0])
+            if asked and (first.action in background) == (asked.action in background):
+                self._asked.add(taken[0])
+                self._note_agreed(walk, known + 1, self.runner.session, is_sure=not way.is_unsure)
         self._note_timers(walk, length, self.runner.session)
         return True

@@ -29,7 +29,11 @@ def choices_of(tester: TransitionTester) -> CodeChoices:
     sources = moves.state[moves.source[covered]].tolist()
     targets = moves.state[moves.target[covered]].tolist()
     labels = map(spec.label, covered.tolist())
-    return CodeChoices(ways, spec.values, zip(sources, labels, targets, strict=True))
+    reach = tester.done.reach
+    starts = (moves.state.item(way.start) for way in reach.ways.values() if not way.is_unsure)
+    rounds = (spec.run_of(moves.source.item(first), own) for first, own in reach.rounds.items())
+    taken = zip(sources, labels, targets, strict=True)
+    return CodeChoices(ways, spec.values, taken, starts, rounds)
 
 
 def unreached(testers: Sequence[TransitionTester]) -> Iterator[Omission]:
@@ -40,8 +44,9 @@ def unreached(testers: Sequence[TransitionTester]) -> Iterator[Omission]:
     states = starts = 0
     for tester in choosing:
         ways = tester.done.reach.ways
-        states += len({tester.moves.state.item(position) for position in ways})
-        starts += sum(not way.length for way in ways.values())
+        passed = tester.moves.target[tester.done.covered].tolist()
+        states += len({tester.moves.state.item(position) for position in (*ways, *passed)})
+        starts += len({way.start for way in ways.values()})
     every = sum(tester.graph.states for tester in choosing)
     subject = f"{states:,} of {counted(every, 'state')}"
     if starts < (initial := sum(len(tester.moves.initial) for tester in choosing)):

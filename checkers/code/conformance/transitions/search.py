@@ -12,7 +12,7 @@ from random import Random
 import numpy as np
 
 from quorate.checkers.specs.explorer.bfs.search import SearchLimits
-from quorate.harness.adapter import Adapter, Control
+from quorate.harness.adapter import Adapter, Control, background_actions
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.lockstep.coverage import ComparedVariableCounts
 from quorate.harness.lockstep.runner import Runner, RunPhase
@@ -45,7 +45,8 @@ from ..inputs import ConformanceOptions, ExploredInstance
 from ..moves import Mask, edge_coverage, pairs
 from ..planning import ShortestPathTree, least_steps, plan_walks
 from ..result import Conformance
-from ..runner.following import CodeFollower, new_results
+from ..runner.background import follower_of
+from ..runner.following import new_results
 from ..runner.lockstep import judged_runner
 from ..runner.workers import together
 from .driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
@@ -98,6 +99,7 @@ class TransitionTester:
         larger = self.explored.roomy or self.options.larger
         self.spec = SpecGraph(self.graph, moves, beyond=beyond, assumptions=assumed, larger=larger)
         self.done = replace(WalkResults.empty(moves.number), compared=self.compared)
+        self.has_chosen |= bool(background_actions(self.adapter))
         self.parameters = stored(self.graph.instance.parameters)
 
     @property
@@ -222,9 +224,11 @@ class TransitionTester:
         """The plan may skip an initial state that has no successor or is one of several."""
         if given:
             return sum(len(walk.moves) for walk in given), iter(given)
-        if self.has_chosen:
-            return self._planned()
         starts = self.moves.initial
+        if self.has_chosen and self.done.reach.ways:
+            return self._planned()
+        if self.has_chosen:
+            return len(starts), (PlannedWalk(start, ()) for start in starts.tolist())
         wanted, walks = self._planned()
         alone = len(starts) == 1 and self.moves.first[starts[0]] < self.moves.first[starts[0] + 1]
         if alone and self._is_wanted:
@@ -349,7 +353,7 @@ class TransitionTester:
         return done, ended
 
     def _explorer(self, runner: Runner, done: WalkResults) -> ExploringDriver:
-        follower = CodeFollower(runner, self.choice_judge)
+        follower = follower_of(runner, self.choice_judge)
         return ExploringDriver(self.spec, runner, done, follower=follower, known=self.done.reach)
 
     def _unless_chosen(self, done: WalkResults, known: int, runner: Runner) -> None:
@@ -382,7 +386,7 @@ class TransitionTester:
             if done.failures[known:] and not self.has_chosen:
                 self._unless_chosen(done, known, runner)
             for run in () if self.has_chosen else list(new_results(runner, results)):
-                follower = CodeFollower(runner, self.choice_judge)
+                follower = follower_of(runner, self.choice_judge)
                 done.has_chosen |= follower.may_explain(run) and follower.makes_own_choice(run)
             if self.options.fail_fast and done.outcomes - {Outcome.INCONCLUSIVE}:
                 self._has_failed[0] = True

@@ -98,7 +98,7 @@ class TimedRun:
             if at >= len(trace.labels):
                 break
             at += 1
-            yield (tried := TriedStep(AllowedStep.of(trace, at)))
+            yield (tried := TriedStep(AllowedStep.of(trace, at, self.runner.setup.background)))
             if tried.failure is not None and self._is_choice(at, tried.failure):
                 break
             if (failure := tried.failure) is not None:  # Time has changed what `project` hides.
@@ -111,6 +111,8 @@ class TimedRun:
     def _is_choice(self, at: int, failure: ReplayStopped) -> bool:
         if self.choices is None or failure.outcome is not Outcome.STATE_MISMATCH:
             return False
+        if self.choices.background:  # The transitions have judged how far it may go on.
+            return True
         before, after = self.trace.states[at - 1 : at + 1]
         shown = self.runner.session.project()
         return self.choices.is_other_outcome(before, self.trace.labels[at - 1], after, shown)
@@ -279,7 +281,9 @@ def replayed(
         if isinstance(adapter, LayeredAdapter):
             _take_each_action(runner, SpecSteps(observable(instance)), trace)
         judge = TimeJudge(instance, adapter)
-        run = TimedRun(runner, judge, trace, is_patient=True)
+        run = TimedRun(
+            runner, judge, trace, is_patient=True, choices=ChoiceJudge(instance, adapter)
+        )
         run.take()
     settled = OmissionKind.PENDING_WORK, OmissionKind.NOTHING_REPLAYED
     omissions = tuple(x for x in at_once.omissions if x.kind not in settled)

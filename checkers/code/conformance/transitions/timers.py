@@ -19,9 +19,10 @@ from quorate.traces.trace import Outcome, Trace
 from ...judge.timers import SEARCHED, TimeJudge
 from ..campaign_work import lack_of_time
 from ..moves import Mask
+from ..plan.states import spread
 from ..planning import ShortestPathTree
 from ..result import DivergenceGroup, divergence_of
-from ..runner.following import CodeFollower
+from ..runner.background import follower_of
 from ..runner.lockstep import judged_runner
 from .driving import PlannedWalk
 from .findings import trace_of
@@ -51,7 +52,7 @@ class TimerTester:
         self._patience = 2 * PATIENT_FIRINGS
         self._runs: list[TimedRun] = []
         self._starts = tester.moves.initial
-        self._follower = CodeFollower(self._runner, tester.choice_judge)
+        self._follower = follower_of(self._runner, tester.choice_judge)
         if tester.has_chosen:
             self._starts = np.unique([way.start for way in tester.done.reach.ways.values()])
         self._due_to_leaps: set[tuple[str, str]] = set()
@@ -156,6 +157,9 @@ class TimerTester:
         """Yield short walks for each action, random ones, and one for each timer that is left."""
         tester = self._tester
         moves = tester.moves
+        if tester.choice_judge.background:
+            yield from self._ways(amount)
+            return
         tree = ShortestPathTree.of(moves, tester.done.covered, self._starts)
         usable = tester.done.covered & tree.reached()[moves.source]
         actions = tester.graph.action[moves.edge]
@@ -166,9 +170,9 @@ class TimerTester:
             wanted += (enables & (actions == other) for other in range(len(names)))
         groups = [found for mask in wanted if len(found := np.flatnonzero(mask & usable))]
         each = max(amount // max(len(groups), 1), 1)
-        spread = (group[np.linspace(0, len(group) - 1, each, dtype=int)] for group in groups)
+        spaced = (group[np.linspace(0, len(group) - 1, each, dtype=int)] for group in groups)
         yield PlannedWalk(int(self._starts[0]), ())
-        for move in sorted({move for chosen in spread for move in chosen.tolist()}):
+        for move in sorted({move for chosen in spaced for move in chosen.tolist()}):
             path = [*tree.path(int(moves.source[move])), move]
             if tester.has_chosen and (seen := tester.done.sightings.of_moves.get(move)):
                 path = list(seen.moves[: seen.length])
@@ -177,6 +181,19 @@ class TimerTester:
         for timer, walk in sorted(tester.done.timers.items()):
             if all(timer not in run.timers for run in self._runs):
                 yield walk
+
+    def _ways(self, amount: int) -> Iterator[PlannedWalk]:
+        """Yield ways to states in which the code rests, for each set of actions that they allow."""
+        spec = self._tester.spec
+        ways = (way for way in sorted(self._tester.done.reach.ways.values()) if not way.is_unsure)
+        ends = ((spec.state_after(way.start, way.moves, way.length), way) for way in ways)
+        kinds = [
+            (frozenset(label.action for label in spec.labels(state)), way)
+            for state, way in ends
+            if state < spec.graph.expanded
+        ]
+        for way in spread(kinds, Random(0))[: max(2 * amount, len(dict(kinds)))]:
+            yield PlannedWalk(way.start, way.moves)
 
     def _random_walks(self, usable: Mask, amount: int) -> Iterator[PlannedWalk]:
         """Yield walks that may go round cycles, since code has a history that the spec lacks."""

@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
-from quorate.checkers.code.conformance.runner.watching import projected
 from quorate.checkers.code.interleaving.running import run
 from quorate.harness.event_loop.schedule import Schedule
 from quorate.harness.event_loop.scheduler import DelayChooser
+from quorate.harness.lockstep.sections import projected
 
 
 class Store:

@@ -1,0 +1,256 @@
+"""Revises the result of a replay that the code has left by a choice or by background work."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property, lru_cache
+from itertools import pairwise
+
+from quorate.harness.adapter import AnyAdapter, background_actions
+from quorate.harness.flaw_findings import FlawEvidence, FlawFinding
+from quorate.harness.judgement import has_mistake
+from quorate.harness.replay import PARTED, ReplayResult, omitting, step_place
+from quorate.language.instance import Instance
+from quorate.language.retries import AutoCapacityEvaluator
+from quorate.language.values.core import State
+from quorate.language.values.labels import Trapped
+from quorate.support.omissions import OmissionKind
+from quorate.traces.formatting import step_text
+from quorate.traces.spec_run import SpecRun
+from quorate.traces.trace import Outcome, Trace, stored
+
+from .runs import SearchTooLong, ViolationSearch
+from .walks import CodeWalker, Walk
+
+_RUNS = 200  # that the code is given in search of a violation
+_SEARCHED = "always", "step", "deadlock"
+"""The kinds of claim for which other runs are looked for."""
+_IN_GAPS = replace(
+    OmissionKind.OUT_OF_SCOPE.of("crashes and other steps within the code's background work"),
+    own_remedy="run `quorate conform`",
+)
+_OTHER_RUNS = OmissionKind.SAMPLE.of("other runs to this violation among the code's own choices")
+
+
+@dataclass
+class ReplayFollower:
+    """A `trace` of a `design`, and the `correct` one. `switches` are passed to the adapter."""
+
+    trace: Trace
+    design: Instance
+    correct: Instance
+    adapter: AnyAdapter
+    switches: tuple[str, ...]
+
+    @cached_property
+    def _walker(self) -> CodeWalker:
+        return CodeWalker(self.design, self.adapter, stored(self.correct.parameters), self.switches)
+
+    @cached_property
+    def _correct_walker(self) -> CodeWalker:
+        return replace(self._walker, design=self.correct)
+
+    @cached_property
+    def _planned(self) -> SpecRun:
+        return SpecRun(self.trace.states, self.trace.labels)
+
+    def revised(
+        self, plain: ReplayResult, replayed: Callable[[Trace], ReplayResult]
+    ) -> ReplayResult:
+        """The result in place of a `plain` one. `replayed` gives that for another trace."""
+        about = self.trace.meta
+        has_background = bool(background_actions(self.adapter))
+        if about.processes or plain.outcome is Outcome.ADAPTER_ERROR:
+            return plain
+        may_be_choice = plain.outcome in PARTED and not has_mistake(plain)
+        if not (has_background or (may_be_choice and self._walker.judge.has_choice(self._planned))):
+            return plain
+        first = self._walker.walk(self._planned, then=about.forbidden)
+        if not (has_background or first.has_chosen):
+            return plain
+        if not (about.property or about.trap):
+            return self._of_calls(plain, first)
+        try:
+            for run, walk in self._attempts(first):
+                if has_background and (found := self._with_background(plain, run, walk)):
+                    return found
+                if not (has_background or walk.has_chosen):
+                    other = replace(self.trace, states=run.states, labels=run.labels)
+                    return self._beside(plain, replayed(other), run)
+        except SearchTooLong:
+            return self._undecided(plain)
+        return self._avoided(
+            plain, f"none of its own choices leads to where {about.property} fails"
+        )
+
+    def after_repair(self, plain: ReplayResult) -> ReplayResult:
+        """The same for a trace that the spec no longer has."""
+        is_excused = plain.finding is None or plain.finding.evidence is FlawEvidence.ASSUMED
+        if is_excused or not background_actions(self.adapter):
+            return plain
+        walk = self._correct_walker.walk(self._planned, insists=True)
+        if walk.stopped is None:
+            return self._avoided(plain, "it does what the spec does now")
+        evidence = FlawEvidence.FLAWED if walk.is_forbidden else FlawEvidence.NEITHER
+        return replace(self._stopped(plain, walk), finding=FlawFinding(evidence, self._how(walk)))
+
+    def _attempts(self, first: Walk) -> Iterator[tuple[SpecRun, Walk]]:
+        """Yield runs to the violation, each with the code's walk. Raises SearchTooLong."""
+        run = self._planned
+        walk = first
+        yield run, walk
+        if self.trace.meta.property_kind not in _SEARCHED or self.trace.meta.trap:
+            raise SearchTooLong
+        within_calls = self.design is self.correct
+        search = ViolationSearch(self._walker.judge, self._violates, within_calls=within_calls)
+        for _ in range(_RUNS):
+            search.learn(run, walk)
+            if (found := search.next_run()) is None:
+                return
+            run = found
+            yield run, (walk := self._walker.walk(run))
+        raise SearchTooLong
+
+    @cached_property
+    def _violates(self) -> Callable[[State, State], bool]:
+        about = self.trace.meta
+        spec = AutoCapacityEvaluator(self.design, self.design)
+
+        @lru_cache(1 << 16)
+        def violates(before: State, after: State) -> bool:
+            if about.property_kind == "deadlock":
+                return spec(lambda own: not (own.successors(after) or own.cut(after)))
+            states = (before, after) if about.property_kind == "step" else (after,)
+            if states == (before, before):  # No claim forbids stuttering.
+                return False
+            try:
+                return spec(lambda own: not own.holds(about.property, *states))
+            except Trapped:
+                return False
+
+        return violates
+
+    # -- results -----------------------------------------------------------------------------------
+
+    def _of_calls(self, plain: ReplayResult, walk: Walk) -> ReplayResult:
+        """The result for a trace that claims only that the code does what the spec does."""
+        if walk.stopped is not None:
+            return self._stopped(plain, walk)
+        if self.trace.meta.forbidden and not walk.is_forbidden:
+            reason = "its own choices do not lead to the state in which the step is forbidden"
+            return self._ended(plain, Outcome.INCONCLUSIVE, reason)
+        return self._ended(plain, Outcome.REPRODUCED, "the spec allows all that the code has done")
+
+    def _with_background(
+        self, plain: ReplayResult, run: SpecRun, walk: Walk
+    ) -> ReplayResult | None:
+        """The result by the designs that explain one run; None if they both do, without harm."""
+        states = walk.run.states
+        correct = walk
+        if self.design is not self.correct:
+            correct = self._correct_walker.walk(run, insists=True)
+            rests = (states[call.length] for call in walk.calls[1:] if call.length < len(states))
+            states = states[0], *rests, states[-1]
+        if any(x.stopped and x.stopped.outcome not in PARTED for x in (walk, correct)):
+            return self._stopped(plain, walk if walk.stopped else correct, run)
+        is_violated = self.trace.meta.property_kind in _SEARCHED and walk.stopped is None
+        is_violated = is_violated and any(self._violates(*pair) for pair in pairwise(states))
+        is_flawed = walk.stopped is None or walk.number > correct.number
+        if correct.stopped is not None:
+            evidence = FlawEvidence.FLAWED if is_flawed else FlawEvidence.NEITHER
+            finding = FlawFinding(evidence, self._how(correct, run))
+            ended = self._stopped(plain, correct, run)
+            result = self._reproduced(plain, walk.run) if is_violated else ended
+            return replace(result, finding=finding)
+        if is_violated and correct is walk:
+            return self._reproduced(plain, walk.run)
+        if is_violated:
+            hidden = "the adapter does not show what the flaw changes; report that in `project`"
+            return replace(plain, finding=FlawFinding(FlawEvidence.NOT_SHOWN, hidden))
+        if walk.stopped is not None:
+            where = step_place(walk.number, walk.calls[-1].label if walk.calls else None)
+            detail = f"it diverges from the flawed design {where}{self._of_run(run)}"
+            return self._avoided(plain, detail)
+        return None
+
+    def _beside(self, plain: ReplayResult, other: ReplayResult, run: SpecRun) -> ReplayResult:
+        """The result by the replay of another run, which the code's choices do not leave."""
+        finding = other.finding
+        if other.outcome is Outcome.REPRODUCED:
+            plain = self._reproduced(plain, run)
+        elif finding is None and other.outcome in PARTED:
+            finding = FlawFinding(FlawEvidence.NEITHER, f"{other.reason} in step {other.step}")
+        elif finding is None:
+            return self._ended(plain, other.outcome, f"{other.reason}{self._of_run(run)}")
+        if finding is not None:
+            finding = FlawFinding(finding.evidence, f"{finding.detail}{self._of_run(run)}")
+        told = replace(plain, finding=finding, allowed=other.allowed, blind=other.blind)
+        return omitting(told, [x for x in other.omissions if x not in told.omissions])
+
+    def _undecided(self, plain: ReplayResult) -> ReplayResult:
+        """Code that was seen to do right where the flaw acts stays cleared."""
+        if background_actions(self.adapter) and self.design is not self.correct:
+            plain = self._avoided(plain, "the correct design explains all that it has done")
+        if plain.finding is not None and plain.finding.evidence is FlawEvidence.CORRECT:
+            return omitting(plain, [_OTHER_RUNS])
+        detail = "it leaves the trace by a choice of its own, and no other run was found to test it"
+        ended = self._ended(plain, Outcome.INCONCLUSIVE, detail)
+        return replace(ended, finding=FlawFinding(FlawEvidence.NOT_SHOWN, detail))
+
+    def _avoided(self, plain: ReplayResult, detail: str) -> ReplayResult:
+        finding = FlawFinding(FlawEvidence.CORRECT, detail)
+        if not background_actions(self.adapter):
+            return replace(plain, finding=finding, allowed=False, blind="")
+        ended = self._ended(plain, Outcome.NOT_REPRODUCED, detail)
+        return omitting(replace(ended, finding=finding), [_IN_GAPS])
+
+    def _reproduced(self, plain: ReplayResult, run: SpecRun) -> ReplayResult:
+        reason = f"it comes to where {self.trace.meta.property} fails{self._of_run(run)}"
+        ended = self._ended(plain, Outcome.REPRODUCED, reason)
+        return replace(ended, notes=(*ended.notes, reason))
+
+    def _ended(self, plain: ReplayResult, outcome: Outcome, reason: str) -> ReplayResult:
+        last = len(self.trace.labels)
+        label = self.trace.labels[-1] if last else None
+        return replace(
+            plain,
+            outcome=outcome,
+            reason=reason,
+            step=last,
+            steps=last,
+            label=label,
+            differences=(),
+            reason_parts=None,
+            stopped_in=None,
+            finding=None,
+            allowed=False,
+            blind="",
+        )
+
+    def _stopped(self, plain: ReplayResult, walk: Walk, run: SpecRun | None = None) -> ReplayResult:
+        """The failure of a walk along the trace, or along another `run`."""
+        stopped = walk.stopped
+        assert stopped is not None
+        ended = self._ended(plain, stopped.outcome, f"{stopped.reason}{self._of_run(run)}")
+        if self._of_run(run):
+            return ended
+        labels = None, *self.trace.labels, self.trace.meta.forbidden
+        return replace(
+            ended,
+            step=walk.number,
+            steps=max(walk.number - 1, 0),
+            label=labels[walk.number],
+            differences=stopped.differences,
+            reason_parts=stopped.reason_parts,
+            stopped_in=walk.shown,
+        )
+
+    def _how(self, correct: Walk, run: SpecRun | None = None) -> str:
+        where = step_place(correct.number, correct.calls[-1].label if correct.calls else None)
+        return f"it does what the correct design does not {where}{self._of_run(run)}"
+
+    def _of_run(self, run: SpecRun | None) -> str:
+        if run is None or run == self._planned:
+            return ""
+        return f", in a run of its own choice: {', '.join(map(step_text, run.labels))}"
