@@ -65,6 +65,7 @@ from ..catalog.settings import CheckSettings, instance_options, integer_ranges, 
 from ..folders import DEFAULT_TRACE_DIR
 from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code
 from .causes import DivergenceCause, cause_of
+from .clock import with_fair_clock
 from .code_claims import claims_at_end, known_broken
 from .coroutines import past_finally
 from .instances import CORRECT, build, implementation, runnable, under_python
@@ -395,10 +396,12 @@ def run(
     clock = Deadline()
     with asked.meter or progress_meter(quiet=quiet) as progress:
         folder = trace_dir or DEFAULT_TRACE_DIR
-        chosen, found = past_finally(
-            model, settings, lambda variant: _campaign(variant, settings, asked, progress, folder)
+        in_variant = partial(_campaign, settings=settings, asked=asked, progress=progress)
+        (chosen, found), result = with_fair_clock(
+            partial(past_finally, model, settings, partial(in_variant, folder=folder)),
+            lambda campaign: campaign[1].conformance,
+            partial(_fails_again, model, asked.against),
         )
-    result = found.conformance
     instance = found.instance
     about = next(small for small in chosen if small.explored is found.about)
     command = _command(model, settings, asked, about, result)
@@ -438,6 +441,22 @@ def run(
         seconds=clock.elapsed,
     )
     return report, problem
+
+
+def _fails_again(
+    model: Model,
+    against: str,
+    campaign: tuple[list[ChosenInstance], CampaignResult],
+    group: DivergenceGroup,
+) -> bool:
+    from .replay import LoadedTrace, is_blaming, run_on_this_clock
+
+    chosen, found = campaign
+    trace = group.trace if group.guard is None else group.guard.attempt
+    instance = found.instance
+    if stored(instance.parameters) != trace.meta.parameters:
+        instance = _family(model, chosen).make(trace.meta.parameters)
+    return is_blaming(run_on_this_clock(LoadedTrace(Path(), model, instance, trace), against))
 
 
 def _rounded_up(seconds: float) -> int:

@@ -14,9 +14,10 @@ from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter, Control, background_actions
 from quorate.harness.clearing import ClearingAudit, is_clearing, with_audit_of
+from quorate.harness.clock import time_behind, watching_clock
 from quorate.harness.evidence.record import StepRecord, recording
 from quorate.harness.flaws import STUCK, FlawTester, lacks
-from quorate.harness.judgement import ReplayVerdict, judge_replay, of_correct
+from quorate.harness.judgement import ReplayVerdict, has_mistake, judge_replay, of_correct
 from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
 from quorate.harness.replay import (
     IMPLEMENTATION,
@@ -49,11 +50,14 @@ from ..catalog.registry import find, from_manifest, manifest_of
 from ..observer import (
     running_user_code,
 )
+from .clock import advice_on, still_clock
 from .coroutines import model_of_trace
 from .instances import CORRECT, implementation, runnable, under_python, with_flaws
 from .lifts import RefiningImplementation, lift_of
 from .saving import saved_of
 from .second_opinion import doubts_along
+
+_STATES = 1000  # in which it is tested whether the spec lets a timer's time pass
 
 
 @dataclass(frozen=True)
@@ -152,8 +156,43 @@ def _own(model: str, path: Path, anywhere: bool) -> Model:
 def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     """Replay on the spec and, where one is named, on an implementation. Raises UsageError.
 
-    The result has a `finding` on the trace's flaws if they are switched off in the code.
+    The result has a `finding` on the trace's flaws if they are switched off in the code. A failure
+    that depends on the time of fired timers counts only if the spec's other steps need that time.
     """
+    with watching_clock(frozenset()) as moves:
+        result = run_on_this_clock(loaded, against)
+    if against is None or not (moves.seconds and is_blaming(result)):
+        return result
+    passed = time_behind(lambda: is_blaming(run_on_this_clock(loaded, against)), frozenset())
+    if passed is None:
+        return result
+    with watching_clock(passed.timers):
+        if _fails_in_transitions(loaded, against):
+            return replace(result, notes=(*result.notes, advice_on(passed)))
+        return omitting(run_on_this_clock(loaded, against), [still_clock(passed)])
+
+
+def is_blaming(result: ReplayResult) -> bool:
+    """True if code has the mistake of a trace, or has left it wrongly."""
+    if result.finding is not None:
+        return result.finding.only_differs or has_mistake(result)
+    return result.outcome in PARTED
+
+
+def _fails_in_transitions(loaded: LoadedTrace, against: str) -> bool:
+    from quorate.checkers.code.conformance import conform
+
+    if lift_of(loaded.model, against):
+        return True
+    adapter, flaws = implementation(loaded.model, against, loaded.trace.meta.flaws)
+    with running_user_code():
+        design = correct_design(loaded, against) or loaded.design(frozenset(flaws))
+        found = conform(design, adapter, flaws=flaws, max_states=_STATES, stages=["transitions"])
+    return bool(found.groups)
+
+
+def run_on_this_clock(loaded: LoadedTrace, against: str | None) -> ReplayResult:
+    """The same, with the timers that are still at present."""
     if against is not None and (lift := lift_of(loaded.model, against)):
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
     result = with_capacity(loaded.instance, lambda: _run(loaded, against))
@@ -175,7 +214,7 @@ def _lifted(loaded: LoadedTrace, lift: RefiningImplementation, suffix: str) -> R
     if isinstance(found, str):
         return ReplayResult(Outcome.INCONCLUSIVE, IMPLEMENTATION, 0, None, found, ended.expected, 0)
     concrete = LoadedTrace(loaded.path, lift.target, lifting.chain.concrete, found.run)
-    result = lifting.judged(run(concrete, lift.implementation + suffix))
+    result = lifting.judged(run_on_this_clock(concrete, lift.implementation + suffix))
     return replace(result, expected=ended.expected, lifted=found)
 
 
@@ -243,9 +282,9 @@ def _replayed(
     with running_user_code():
         right = correct or loaded.design(frozenset(flaws))
         follower = ReplayFollower(loaded.trace, loaded.instance, right, adapter, flaws)
-        return (
-            follower.after_repair(result) if result.repair else follower.revised(result, replayed)
-        )
+        if result.repair:
+            return follower.after_repair(result)
+        return follower.revised(result, replayed)
 
 
 def _as_written(

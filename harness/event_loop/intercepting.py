@@ -44,6 +44,7 @@ from . import escapes, hosts
 from .drivers.patching import changing_drivers
 from .escapes import escaping
 from .files import file_functions
+from .frames import calling_frames
 from .program_loops import make_loop, run_loop
 from .scheduler import NEVER, Scheduler, here, unscheduled
 from .servers.sockets import is_remote_server, unresolved
@@ -396,11 +397,21 @@ def _wall(scheduler: Scheduler) -> float:
     return scheduler.wall + (scheduler.time() - scheduler.began)
 
 
+def _monotonic(scheduler: Scheduler) -> float:
+    """A queue or a condition waits again unless the clock says that its time-out has come."""
+    thread = threads.local.thread
+    if thread is not None and thread.woken_early:
+        modules = (frame.f_globals.get("__name__", "") for frame in calling_frames(sys._getframe()))
+        if next((x for x in modules if not x.startswith("quorate.")), "") in ("queue", "threading"):
+            return scheduler.time() + thread.woken_early
+    return scheduler.time()
+
+
 def _clocks() -> dict[Any, Callable[..., Any]]:
     return {
         time.time: _wall,
         time.time_ns: lambda scheduler: round(_wall(scheduler) * 1e6) * 1000,
-        **dict.fromkeys((time.monotonic, time.perf_counter), Scheduler.time),
+        **dict.fromkeys((time.monotonic, time.perf_counter), _monotonic),
         **dict.fromkeys((time.monotonic_ns, time.perf_counter_ns), lambda s: int(s.time() * 1e9)),
         time.gmtime: lambda s, when=None: _gmtime(_wall(s) if when is None else when),
         time.localtime: lambda s, when=None: _localtime(_wall(s) if when is None else when),

@@ -19,10 +19,11 @@ from functools import partial
 from types import CodeType
 from typing import Any
 
+from ..clock import current_moves
 from ..event_loop.frames import calling_frames, program_frames
 from ..event_loop.moments import is_sleep
 from ..event_loop.scheduler import NEVER, TaskGroup
-from ..event_loop.threaded.threads import current_group, local
+from ..event_loop.threaded.threads import ScheduledThread, current_group, local
 from ..user_errors import is_own
 from .firings import FIRINGS, Firing, LoopFiring, ThreadFiring
 from .waits import waits_for
@@ -51,6 +52,10 @@ class HostTimer:
     """Makes the object that follows it once it fires."""
     waiter: object = None
     """The task whose wait it ends, even if that task waits in a thread."""
+    purpose: str = ""
+    """The program's function that it calls, or else the one that has set it."""
+    thread: ScheduledThread | None = None
+    """The thread whose wait it ends."""
 
     @property
     def name(self) -> str:
@@ -85,6 +90,7 @@ class HeldTimers:
         self._free: list[HostTimer] = []
         self._held: dict[int, HostTimer] = {}
         self._firings: list[Firing] = []
+        self._moved: dict[str, float] = {}  # the seconds by which each timer has moved the clock
 
     def add(self, handle: Any) -> None:
         """See `TimerHolder`."""
@@ -94,12 +100,15 @@ class HeldTimers:
         delay = handle.when() - now
         if delay >= NEVER:
             return
-        functions = {frame.f_code for frame in program_frames(sys._getframe())}
-        functions.update(_callees(handle._callback))
+        functions = [frame.f_code for frame in program_frames(sys._getframe())]
+        callees = _callees(handle._callback)
         if local.thread is not None:  # A `threading.Timer` waits in no function of the program.
-            functions.update(_callees(getattr(local.thread.real, "function", None)))
+            callees += _callees(getattr(local.thread.real, "function", None))
+        own = [code for code in (*callees, *functions) if is_own(code.co_filename)]
+        functions += callees
         is_long = delay > self._max_latency
         timer = HostTimer(handle, handle.when(), host, frozenset(functions), is_long, now)
+        timer.purpose = own[0].co_qualname if own else host.name
         self._free.append(timer)
         if not is_long:
             self._rounds[timer.functions] += 1
@@ -107,6 +116,7 @@ class HeldTimers:
         timer.is_limit = _is_time_limit(handle)
         if local.thread is not None:
             timer.waiter = local.thread.task
+            timer.thread = local.thread
         elif timer.is_limit or is_sleep(handle):
             timer.waiter = asyncio.current_task(self._loop)
         timer.is_fresh = not self.callers or (timer.is_limit and self._is_overlap)
@@ -201,13 +211,18 @@ class HeldTimers:
     def fire(
         self, timer: HostTimer, *, may_do_nothing: bool = False, is_named: bool = True
     ) -> None:
-        """Move the clock to a timer, and let it fire. Work that is under way keeps its pace."""
-        scheduler = self._loop.scheduler
-        skipped = max(timer.due - scheduler.now, 0)
-        scheduler.now += skipped
-        unseen = self._loop.sleep.timers if self._loop.sleep else ()
-        for handle in (*self._loop._scheduled, *unseen):
-            handle._when += skipped
+        """Let a timer fire. Unless it is still, the clock moves there: see `harness.clock`."""
+        skipped = max(timer.due - self._loop.scheduler.now, 0)
+        moves = current_moves()
+        if moves is not None and timer.purpose in moves.still:
+            timer.due -= skipped
+            if timer.thread is not None:
+                timer.thread.woken_early += skipped
+        else:
+            self._move_clock(skipped)
+            self._moved[timer.purpose] = self._moved.get(timer.purpose, 0) + skipped
+            if moves is not None:
+                moves.note(self._moved)
         timer.is_fired = True
         if (firings := FIRINGS.get()) is not None:
             firing = timer.firing(may_do_nothing=may_do_nothing)
@@ -216,6 +231,13 @@ class HeldTimers:
             self._firings.append(firing)
         self._let_go(timer)
         heapq.heapify(self._loop._scheduled)
+
+    def _move_clock(self, seconds: float) -> None:
+        """Work that is under way keeps its pace."""
+        self._loop.scheduler.now += seconds
+        unseen = self._loop.sleep.timers if self._loop.sleep else ()
+        for handle in (*self._loop._scheduled, *unseen):
+            handle._when += seconds
 
     def release(self) -> None:
         """See `TimerHolder`."""

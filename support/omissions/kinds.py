@@ -125,6 +125,7 @@ class OmissionKind(BaseKind):
     UNDECLARED_HOSTS = auto()
     UNDRIVEN_ACTION = auto()
     UNCHOSEN_OUTCOME = auto()
+    STILL_CLOCK = auto()
     OVERRIDDEN_CODE = auto()
     UNDECIDED_STEP = auto()
     UNREFUSED_ACTION = auto()

@@ -23,6 +23,8 @@ from quorate.traces.trace import Outcome, Trace, stored
 from .runs import SearchTooLong, ViolationSearch
 from .walks import CodeWalker, Walk
 
+_Replay = Callable[[Trace], ReplayResult]
+
 _RUNS = 200  # that the code is given in search of a violation
 _SEARCHED = "always", "step", "deadlock"
 """The kinds of claim for which other runs are looked for."""
@@ -55,9 +57,7 @@ class ReplayFollower:
     def _planned(self) -> SpecRun:
         return SpecRun(self.trace.states, self.trace.labels)
 
-    def revised(
-        self, plain: ReplayResult, replayed: Callable[[Trace], ReplayResult]
-    ) -> ReplayResult:
+    def revised(self, plain: ReplayResult, replayed: _Replay) -> ReplayResult:
         """The result in place of a `plain` one. `replayed` gives that for another trace."""
         about = self.trace.meta
         has_background = bool(background_actions(self.adapter))
@@ -75,9 +75,8 @@ class ReplayFollower:
             for run, walk in self._attempts(first):
                 if has_background and (found := self._with_background(plain, run, walk)):
                     return found
-                if not (has_background or walk.has_chosen):
-                    other = replace(self.trace, states=run.states, labels=run.labels)
-                    return self._beside(plain, replayed(other), run)
+                if not has_background and (found := self._of_choices(plain, run, walk, replayed)):
+                    return found
         except SearchTooLong:
             return self._undecided(plain)
         return self._avoided(
@@ -174,6 +173,18 @@ class ReplayFollower:
             return self._avoided(plain, detail)
         return None
 
+    def _of_choices(
+        self, plain: ReplayResult, run: SpecRun, walk: Walk, replayed: _Replay
+    ) -> ReplayResult | None:
+        """The result by one run; None if the code has left it in a way that some design allows."""
+        if not walk.has_chosen:
+            other = replace(self.trace, states=run.states, labels=run.labels)
+            return self._beside(plain, replayed(other), run)
+        if walk.stopped is None or (correct := self._correct_walker.walk(run)).stopped is None:
+            return None
+        finding = FlawFinding(FlawEvidence.NEITHER, self._how(correct, run))
+        return replace(self._stopped(plain, correct, run), finding=finding)
+
     def _beside(self, plain: ReplayResult, other: ReplayResult, run: SpecRun) -> ReplayResult:
         """The result by the replay of another run, which the code's choices do not leave."""
         finding = other.finding
@@ -248,7 +259,7 @@ class ReplayFollower:
 
     def _how(self, correct: Walk, run: SpecRun | None = None) -> str:
         where = step_place(correct.number, correct.calls[-1].label if correct.calls else None)
-        return f"it does what the correct design does not {where}{self._of_run(run)}"
+        return f"it leaves the correct design {where}{self._of_run(run)}"
 
     def _of_run(self, run: SpecRun | None) -> str:
         if run is None or run == self._planned:

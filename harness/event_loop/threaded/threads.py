@@ -333,6 +333,8 @@ class ScheduledThread(Contender):
         """The task for which it calls a session."""
         self.errand: Callable[[], None] | None = None
         """Is called in this thread by the next `resume`, in place of going on. It cannot wait."""
+        self.woken_early = 0.0
+        """The seconds by which its time-outs have come early, since the clock was to stay."""
         self._exits = 0
         self._is_unwound = False
         self._is_away = False
@@ -555,7 +557,9 @@ def wait(scheduler: Scheduler, until: Callable[[], object], timeout: float | Non
             if thread.errand is not None:
                 raise BlockingIOError
             thread.watch(until, deadline)
+            early = thread.woken_early
             thread.stop()
+            deadline -= thread.woken_early - early
             if timeout is not None and scheduler.loop.held_timers is not None and until():
                 scheduler.loop.held_timers.note_met(until)
             continue

@@ -467,13 +467,14 @@ class _Search:
         return result
 
     def _starts(
-        self, runs: Sequence[SpecRun], paths: Sequence[Sequence[int]], reused: int
+        self, runs: Sequence[SpecRun], paths: Sequence[Sequence[int | None]], reused: int
     ) -> tuple[list[SpecRun], list[Sequence[int | None]]]:
         """The first runs, and the shortest beginning of any run that ends in each new path."""
         places = (
             (at, number, (label.action, path))
             for number, (run, own) in enumerate(zip(runs, paths, strict=False))
             for at, (label, path) in enumerate(zip(run.labels, own, strict=False))
+            if path is not None
         )
         new = {kind: (at, number) for at, number, kind in sorted(places, reverse=True)}
         kept = list(runs[:reused])

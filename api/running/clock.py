@@ -1,0 +1,78 @@
+"""Keeps code from being blamed for time that a fired timer has let pass, and the spec has not."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from typing import TypeVar
+
+from quorate.checkers.code.conformance import Conformance, DivergenceGroup
+from quorate.harness.clock import PassedTime, time_behind, watching_clock
+from quorate.support.omissions import Omission, OmissionKind
+
+C = TypeVar("C")
+
+_ADVICE = (
+    "{}, and the run passes without that. If the spec's step is not meant to take so long, "
+    "give the code a shorter period, or longer deadlines"
+)
+
+
+def with_fair_clock(
+    campaign: Callable[[], C],
+    result_of: Callable[[C], Conformance],
+    fails: Callable[[C, DivergenceGroup], bool],
+) -> tuple[C, Conformance]:
+    """Run a campaign, and again with still timers for as long as it fails only by their time.
+
+    If other steps then fail, the spec does let time pass there, and the failure before stands.
+    `fails` repeats a finding.
+    """
+    still = frozenset[str]()
+    excused: list[PassedTime] = []
+    with watching_clock(still) as moves:
+        found = campaign()
+    while moves.seconds and (passed := _time_behind(found, result_of(found), fails, still)):
+        with watching_clock(still | passed.timers) as moves:
+            again = campaign()
+        with watching_clock(still):
+            needs_time = any(not fails(again, group) for group in result_of(again).groups[:1])
+        if needs_time:
+            return found, _with_advice(_with_limits(result_of(found), excused), passed)
+        found = again
+        still |= passed.timers
+        excused.append(passed)
+    return found, _with_limits(result_of(found), excused)
+
+
+def _time_behind(
+    found: C,
+    result: Conformance,
+    fails: Callable[[C, DivergenceGroup], bool],
+    still: frozenset[str],
+) -> PassedTime | None:
+    groups = result.groups[:1] or result.doubted
+    return next(filter(None, (time_behind(partial(fails, found, x), still) for x in groups)), None)
+
+
+def still_clock(passed: PassedTime) -> Omission:
+    """The limit of runs that were taken again with still timers."""
+    return OmissionKind.STILL_CLOCK.of(str(passed))
+
+
+def advice_on(passed: PassedTime) -> str:
+    """The words for a failure that stands."""
+    return _ADVICE.format(passed)
+
+
+def _with_limits(result: Conformance, excused: list[PassedTime]) -> Conformance:
+    return replace(result, left_out=(*result.left_out, *map(still_clock, excused)))
+
+
+def _with_advice(result: Conformance, passed: PassedTime) -> Conformance:
+    def advised(group: DivergenceGroup) -> DivergenceGroup:
+        reason = f"{group.first.reason}; {advice_on(passed)}"
+        return replace(group, first=replace(group.first, reason=reason, reason_parts=None))
+
+    return replace(result, groups=(*map(advised, result.groups[:1]), *result.groups[1:]))
