@@ -45,10 +45,14 @@ class ClockMoves:
 
 
 class PassedTime(NamedTuple):
-    """Some `timers` have moved the clock by so many `seconds`, without which a run passes."""
+    """Some `timers` have moved the clock by so many `seconds` in a run that fails.
+
+    Without that time, the run passes or, if it `is_needed`, fails in another way.
+    """
 
     timers: frozenset[str]
     seconds: float
+    is_needed: bool = False
 
     def __str__(self) -> str:
         timers = " and of ".join(sorted(self.timers))
@@ -76,14 +80,16 @@ def current_moves() -> ClockMoves | None:
     return _moves
 
 
-def time_behind(fails: Callable[[], bool], still: frozenset[str]) -> PassedTime | None:
-    """The time on which a failure depends: that of one timer or, failing that, of all."""
+def time_behind(failure: Callable[[], object], still: frozenset[str]) -> PassedTime | None:
+    """The time on which a `failure` depends: that of one timer or, failing that, of all."""
     with watching_clock(still) as moves:
-        has_failed = fails()
-    seconds = moves.seconds if has_failed else {}
+        first = other = failure()
+    seconds = moves.seconds if first else {}
     each = [frozenset([name]) for name in sorted(seconds, key=seconds.__getitem__, reverse=True)]
     for timers in dict.fromkeys([*each, frozenset(seconds)] if seconds else []):
         with watching_clock(still | timers):
-            if not fails():
+            if not (other := failure()):
                 return PassedTime(timers, sum(map(seconds.__getitem__, timers)))
-    return None
+    if other == first:
+        return None
+    return PassedTime(frozenset(seconds), sum(seconds.values()), is_needed=True)

@@ -7,18 +7,23 @@ own, and goes on for as long as they fit what the code has shown.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from quorate.language.declare.processes import move_of
+from quorate.language.instance import Instance
+from quorate.language.retries import with_capacity
 from quorate.language.semantics import ObservableSemantics, Semantics
 from quorate.language.values.core import State
-from quorate.language.values.labels import Label, Trap
+from quorate.language.values.labels import Label, Transition, Trap
+from quorate.traces.claims.verification import verify_claim
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Trace
+
+T = TypeVar("T")
 
 _MOST_STATES = 1_000  # that are searched for a step in which two designs differ
 _MOST_MOVES = 10  # that a process goes on for, in `with_process_run_on`
@@ -59,6 +64,23 @@ class Comparison:
     hidden: str = ""
     refused: tuple[tuple[int, Trace], ...] = ()
     is_cut: bool = False
+
+
+def evaluated(design: Instance, work: Callable[[Semantics], T]) -> T:
+    """Do some work with the evaluator of a design, and again if a collection needs more room."""
+    return with_capacity(design, lambda: work(design.evaluator()))
+
+
+def taken_in(design: Instance, state: State, label: Label) -> Sequence[Transition]:
+    """The steps of a design that have the action and the parameters of a label."""
+    return evaluated(design, lambda semantics: semantics.taken(state, label))
+
+
+def claim_is_true(trace: Trace, design: Instance) -> bool | None:
+    """True if a trace shows in a design what it claims to show; None if that is undecided."""
+    return evaluated(
+        design, lambda own: verify_claim(trace, own, design.ir, design.universe).answer
+    )
 
 
 def compare(trace: Trace, seen: Sequence[Named], other: Semantics) -> Comparison:

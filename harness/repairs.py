@@ -1,7 +1,7 @@
 """Tests code for the mistake of a counterexample that the spec no longer has.
 
 The design that had the mistake is gone, but the trace is a run of it. So the trace stands for the
-flawed design, the spec for the correct one, and `flaws.py` decides between them.
+flawed design, the spec for the correct one, and `flaws/` decides between them.
 """
 
 from __future__ import annotations
@@ -24,10 +24,10 @@ from quorate.traces.trace import Outcome, Trace, TraceMeta
 
 from .adapter import AnyAdapter
 from .assumptions import Assumptions
-from .designs import compare, extended, is_cut, state_like
+from .designs import claim_is_true, compare, evaluated, extended, is_cut, state_like
 from .false_guards import GuardTrials, compound_arguments
 from .flaw_findings import FlawEvidence, FlawFinding
-from .flaws import FlawTester, claim_is_true, evaluated
+from .flaws import FlawTester
 from .replay import ANYWHERE, IMPLEMENTATION, PARTED, CodeReplay, ReplayResult, omitting
 
 _NO_MISTAKES = "", "sometimes", "sometimes_step", ANYWHERE

@@ -83,7 +83,7 @@ class ReplayResult:
     the doubts that hidden state and unfinished work leave; `notes` has them in words too.
     `reason_parts` are those of `reason`, if the code has stopped the replay. `seen` has the code's
     states for as long as they agreed, twice around a loop, and `stopped_in` is its state after the
-    step on which it has not. `finding` says if the code has the trace's flaws (see `flaws.py`).
+    step on which it has not. `finding` says if the code has the trace's flaws (see `flaws/`).
     With `is_judged_by_code`, the claim was checked on the code's own state. `statements` are the
     requests to servers of steps that have overlapped or met a fault. If the spec no longer has the
     counterexample that has run on the code, `repair` says where it differs.

@@ -14,15 +14,15 @@ from quorate.support.omissions import Omission, OmissionKind
 C = TypeVar("C")
 
 _ADVICE = (
-    "{}, and the run passes without that. If the spec's step is not meant to take so long, "
-    "give the code a shorter period, or longer deadlines"
+    "{}. If that has used up a deadline which the spec does not let pass, give the code a shorter "
+    "period or a longer deadline"
 )
 
 
 def with_fair_clock(
     campaign: Callable[[], C],
     result_of: Callable[[C], Conformance],
-    fails: Callable[[C, DivergenceGroup], bool],
+    fails: Callable[[C, DivergenceGroup], object],
 ) -> tuple[C, Conformance]:
     """Run a campaign, and again with still timers for as long as it fails only by their time.
 
@@ -34,6 +34,8 @@ def with_fair_clock(
     with watching_clock(still) as moves:
         found = campaign()
     while moves.seconds and (passed := _time_behind(found, result_of(found), fails, still)):
+        if passed.is_needed:
+            return found, _with_advice(_with_limits(result_of(found), excused), passed)
         with watching_clock(still | passed.timers) as moves:
             again = campaign()
         with watching_clock(still):
@@ -49,7 +51,7 @@ def with_fair_clock(
 def _time_behind(
     found: C,
     result: Conformance,
-    fails: Callable[[C, DivergenceGroup], bool],
+    fails: Callable[[C, DivergenceGroup], object],
     still: frozenset[str],
 ) -> PassedTime | None:
     groups = result.groups[:1] or result.doubted

@@ -448,15 +448,15 @@ def _fails_again(
     against: str,
     campaign: tuple[list[ChosenInstance], CampaignResult],
     group: DivergenceGroup,
-) -> bool:
-    from .replay import LoadedTrace, is_blaming, run_on_this_clock
+) -> object:
+    from .replay import LoadedTrace, run_on_this_clock, symptom_of
 
     chosen, found = campaign
     trace = group.trace if group.guard is None else group.guard.attempt
     instance = found.instance
     if stored(instance.parameters) != trace.meta.parameters:
         instance = _family(model, chosen).make(trace.meta.parameters)
-    return is_blaming(run_on_this_clock(LoadedTrace(Path(), model, instance, trace), against))
+    return symptom_of(run_on_this_clock(LoadedTrace(Path(), model, instance, trace), against))
 
 
 def _rounded_up(seconds: float) -> int:

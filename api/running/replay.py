@@ -161,22 +161,24 @@ def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     """
     with watching_clock(frozenset()) as moves:
         result = run_on_this_clock(loaded, against)
-    if against is None or not (moves.seconds and is_blaming(result)):
+    if against is None or not (moves.seconds and symptom_of(result)):
         return result
-    passed = time_behind(lambda: is_blaming(run_on_this_clock(loaded, against)), frozenset())
+    passed = time_behind(lambda: symptom_of(run_on_this_clock(loaded, against)), frozenset())
     if passed is None:
         return result
     with watching_clock(passed.timers):
-        if _fails_in_transitions(loaded, against):
+        if passed.is_needed or _fails_in_transitions(loaded, against):
             return replace(result, notes=(*result.notes, advice_on(passed)))
         return omitting(run_on_this_clock(loaded, against), [still_clock(passed)])
 
 
-def is_blaming(result: ReplayResult) -> bool:
-    """True if code has the mistake of a trace, or has left it wrongly."""
+def symptom_of(result: ReplayResult) -> object:
+    """The way in which code has shown a trace's mistake, or left it wrongly; None if it has not."""
+    is_wrong = result.outcome in PARTED
     if result.finding is not None:
-        return result.finding.only_differs or has_mistake(result)
-    return result.outcome in PARTED
+        is_wrong = result.finding.only_differs or has_mistake(result)
+    fields = [difference.field for difference in result.differences]
+    return (result.outcome, result.step, fields) if is_wrong else None
 
 
 def _fails_in_transitions(loaded: LoadedTrace, against: str) -> bool:

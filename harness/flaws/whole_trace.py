@@ -25,20 +25,20 @@ from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome, Trace
 
-from .adapter import AnyAdapter
-from .assumptions import Assumptions
-from .designs import is_cut, state_like
-from .evidence.summary import StepEvidence
-from .flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
-from .lockstep.derived import ShownStep
-from .lockstep.line_tracing import Mismatch, mismatches
-from .lockstep.result_record import wrong_result_doubt
-from .lockstep.results import SpecResults, result_differences
-from .lockstep.runner import Runner, RunStop
-from .lockstep.setup import SessionSetup
-from .lockstep.steps import UNAIMED, AllowedStep, BreakOff, ProposedStep, TriedStep, UncomparedStep
-from .lockstep.stops import ReplayStopped
-from .lockstep.torn_steps import discard_doubts, only_discards
+from ..adapter import AnyAdapter
+from ..assumptions import Assumptions
+from ..designs import is_cut, state_like
+from ..evidence.summary import StepEvidence
+from ..flaw_findings import FlawEvidence, FlawFinding, LaterDivergence
+from ..lockstep.derived import ShownStep
+from ..lockstep.line_tracing import Mismatch, mismatches
+from ..lockstep.result_record import wrong_result_doubt
+from ..lockstep.results import SpecResults, result_differences
+from ..lockstep.runner import Runner, RunStop
+from ..lockstep.setup import SessionSetup
+from ..lockstep.steps import UNAIMED, AllowedStep, BreakOff, ProposedStep, TriedStep, UncomparedStep
+from ..lockstep.stops import ReplayStopped
+from ..lockstep.torn_steps import discard_doubts, only_discards
 
 _MAY_BE_FLAWED = "it shows a value of the flawed design, which may have another cause"
 _MOST_OPTIONS = 50  # of a `choose`, that the code may refuse before it takes one
@@ -53,10 +53,12 @@ class WholeTraceResult:
 
     In the steps `told_by_result`, the code has returned the correct design's result where the
     flawed design has another, and its results count. `unrelated` are the steps at which it began to
-    differ in ways that cannot hide the mistake.
+    differ in ways that cannot hide the mistake. It has done just what the correct design does up
+    to the step `agreed`.
     """
 
     finding: FlawFinding | None = None
+    agreed: int = -1
     told_by_result: list[int] = field(default_factory=list)
     unrelated: list[int] = field(default_factory=list)
     doubts: list[Omission] = field(default_factory=list)
@@ -68,7 +70,8 @@ class WholeTraceTest:
     """A `trace` of the `flawed` design, and the `correct` one that the code is to follow.
 
     Steps that the correct design refuses are left out, unless the code `must_refuse` them: that
-    gets the step's number and the correct design's state.
+    gets the step's number and the correct design's state. The `deciding` step is never left
+    out. The code has `passed` so many states in the replay of the trace itself.
     """
 
     trace: Trace
@@ -77,6 +80,8 @@ class WholeTraceTest:
     adapter: AnyAdapter
     switches: tuple[str, ...]
     must_refuse: Callable[[int, State], bool]
+    deciding: int | None = None
+    passed: int = 0
 
     def run(self) -> WholeTraceResult:
         """Take the code through the trace, in a new session."""
@@ -132,15 +137,26 @@ class _Walk:
     def _steps(self, starts: Sequence[State]) -> Iterator[ProposedStep]:
         try:
             self._start(starts)
+            self._note_agreed()
             for step, label in enumerate(self._trace.labels, start=1):
                 self._step = step
                 if options := self._options(label):
                     yield from self._take(options)
                 else:
                     yield from self._offer(label)
+                self._note_agreed()
         except _End as end:
             self._found.finding = end.finding
         yield BreakOff()
+
+    def _note_agreed(self) -> None:
+        if self._found.agreed == self._step - 1 and not self._wrong:
+            self._found.agreed = self._step
+
+    def _past_the_spec(self) -> _End:
+        """End a walk in which the code has rightly refused a step, and the spec cannot go on."""
+        self._note_agreed()
+        return _End()
 
     def _named(self, state: State) -> Named:
         return dict(zip(self._trace.variables, state, strict=True))
@@ -189,6 +205,10 @@ class _Walk:
         shown = self._runner.look()
         label, target = min([option, *options], key=lambda other: self._distance(other[1], shown))
         self._judge_state(target, shown)
+        if effects and self._test.passed == len(self._trace):
+            # The adapter may compare more than it shows, as when `effects` reads the next state.
+            detail = f"it follows the flawed design, and leaves the correct one{self._place}"
+            raise _End(FlawFinding(FlawEvidence.FLAWED, detail))
         if effects:  # Nothing says which design they belong to.
             raise self._not_cleared(effects, shown)
         self._judge_result(label, target, shown)
@@ -197,33 +217,39 @@ class _Walk:
 
     def _offer(self, label: Label) -> Iterator[ProposedStep]:
         """Pass a step that the correct design refuses. If the flaw allows it, the code gets it."""
-        if self._trace.move(self._step) is not None:  # Its process cannot go on without it.
-            raise _End
-        if is_cut(self._state, label, self._semantics):
-            return
-        if not self._test.must_refuse(self._step, self._state):
-            return
+        is_of_process = self._trace.move(self._step) is not None  # It cannot go on without it.
+        if self._step != self._test.deciding:
+            if is_of_process:
+                raise _End
+            if is_cut(self._state, label, self._semantics):
+                return
+            if not self._test.must_refuse(self._step, self._state):
+                return
         here = self._named(self._state)
         yield (tried := TriedStep(UncomparedStep(label, here, here, is_forbidden=True)))
         stopped = tried.failure
-        if stopped and (stopped.partly or stopped.outcome is not Outcome.STEP_REFUSED):
-            raise _End  # The spec has no state for the code to be in.
+        if stopped and stopped.outcome is not Outcome.STEP_REFUSED:
+            raise _End
+        if stopped and stopped.partly:
+            raise self._past_the_spec()
         self._found.step_evidence[self._step] = self._runner.session.evidence
         shown = self._runner.look()
         roles = Assumptions.of(self._test.adapter).roles_in(self._test.correct)
         if only_discards(label, here, shown, self._claimed, roles):
             self._found.doubts += discard_doubts(label, here, shown, roles)
-            raise _End  # The spec has no state without that message.
+            raise self._past_the_spec()  # It has no state without that message.
         others = self._semantics.successors(self._state) if label.kind in UNAIMED else ()
         ends = [x.target for x in others if x.label.kind is label.kind]
         states = [self._state, *(end for end in ends if not isinstance(end, Trap))]
         target = min(states, key=lambda state: self._distance(state, shown))
         self._judge_state(target, shown)
         if target != self._state:  # Another action has taken that timer or message.
-            raise _End
+            raise self._past_the_spec()
         if effects := self._runner.session.effects():
             told = f"the spec does not allow that step; it did: {', '.join(effects)}"
             raise self._not_cleared(told, shown)
+        if is_of_process:
+            raise self._past_the_spec()
         self._history.append(ShownStep(None, shown))
 
     def _broken_off(self, stopped: ReplayStopped) -> FlawFinding:

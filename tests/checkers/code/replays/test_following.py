@@ -1,0 +1,136 @@
+"""A flaw lets a cancelled job be picked. The code picks the oldest job, which a set hides."""
+
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.checkers.code.conformance.transitions import test_background as outbox
+from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.cli.specs import write
+
+__all__ = ["intercepted_once", "own_imports", "quorate"]
+
+SPEC = """
+from quorate.language import *
+
+class Jobs(Spec):
+    picks_any: bool = flaw("a cancelled job may be picked")
+    waiting: set[int] = set()
+    cancelled: set[int] = set()
+    started: set[int] = set()
+
+    def candidates(self) -> set[int]:
+        return self.waiting if self.picks_any else self.waiting - self.cancelled
+
+    @request
+    def add(self, job: Annotated[int, between(0, 1)]) -> None:
+        require(not self.started and job not in self.waiting)
+        self.waiting.add(job)
+
+    @request
+    def cancel(self) -> None:
+        require(len(self.waiting) == 2 and not self.started)
+        self.cancelled.add(1)
+
+    @request
+    def pick(self) -> None:
+        require(not self.started and self.candidates())
+        self.started.add(choose(self.candidates()))
+
+    @invariant
+    def only_wanted_jobs_start(self) -> bool:
+        return not self.started & self.cancelled
+""".replace("from quorate", "from typing import Annotated\nfrom quorate")
+CODE = """
+class Board:
+    def __init__(self):
+        self.waiting, self.cancelled, self.started = [], set(), set()
+
+    def add(self, job):
+        self.waiting.append(job)
+
+    def cancel(self):
+        self.cancelled.add(1)
+
+    def pick(self):
+        wanted = [job for job in self.waiting if job not in self.cancelled]
+        self.started.add({pick})
+"""
+ADAPTER = """
+from board import Board
+from quorate.harness.system import System, host
+
+class Adapter(System):
+    @host
+    def board(self):
+        return Board()
+
+    def add(self, job):
+        self.board.add(job)
+
+    def cancel(self):
+        self.board.cancel()
+
+    def pick(self):
+        self.board.pick()
+
+    def project(self):
+        return {x: set(getattr(self.board, x)) for x in ("waiting", "cancelled", "started")}
+"""
+FIXED = "replay", "quorate-traces", "--against", "adapter.py:Adapter", "--fixed", "--json", "-"
+
+
+def finding(ran):
+    return ran.status, ran.json["traces"][0]["evidence"]
+
+
+@pytest.mark.parametrize(
+    ("pick", "expected"),
+    [
+        ("self.waiting[0]", (1, "flawed")),
+        ("self.waiting[-1]", (1, "flawed")),
+        ("wanted[0]", (0, "correct")),
+        ("wanted[-1]", (0, "correct")),
+        ("min(self.waiting)", (0, "correct")),
+    ],
+)
+def test_the_code_is_cleared_only_if_no_history_leads_it_to_the_violation(quorate, pick, expected):
+    write(Path(), "board.py", CODE.format(pick=pick))
+    write(Path(), "adapter.py", ADAPTER)
+    assert quorate("check", write(Path(), "jobs.py", SPEC), "--flaw", "picks_any").status == 1
+    ran = quorate(*FIXED)
+    assert finding(ran) == expected, ran
+
+
+@pytest.mark.parametrize(("pick", "status"), [("self.waiting[0]", 1), ("min(self.waiting)", 0)])
+def test_a_mistake_of_the_design_itself_is_followed_too(quorate, pick, status):
+    write(Path(), "board.py", CODE.format(pick=pick))
+    write(Path(), "adapter.py", ADAPTER)
+    wrong = SPEC.replace("if self.picks_any", "if True")
+    assert quorate("check", write(Path(), "jobs.py", wrong)).status == 1
+    ran = quorate(*FIXED)
+    assert ran.status == status, ran
+
+
+MARKS_EARLY = outbox.SPEC.replace(
+    "and order in self.published)", "and (self.marks_early or order in self.published))"
+).replace("    pending:", '    marks_early: bool = flaw("it does not wait")\n    pending:')
+
+
+@pytest.mark.parametrize(
+    ("send", "expected"),
+    [
+        (outbox.ONE_BY_ONE, (0, "correct")),
+        (outbox.ALL_AT_ONCE, (0, "correct")),
+        ('        self.rows.update(dict.fromkeys(batch, "sent"))\n', (1, "flawed")),
+        ("        self.rows.clear()\n", (1, "neither")),
+    ],
+)
+def test_background_work_is_held_against_both_designs(quorate, send, expected):
+    write(Path(), "shop.py", outbox.CODE.replace(outbox.ONE_BY_ONE, send))
+    write(Path(), "adapter.py", outbox.ADAPTER)
+    spec = write(Path(), "outbox.py", MARKS_EARLY)
+    assert quorate("check", spec, "--flaw", "marks_early").status == 1
+    ran = quorate(*FIXED)
+    assert finding(ran) == expected, ran
