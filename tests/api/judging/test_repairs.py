@@ -74,9 +74,10 @@ class Adapter:
     def start(self, parameters, flaws): return Adapter()
     def apply(self, label, before, after):
         if label.action == "write":
-            self.written = self.local = True
+            self.local = self.local or not self.written
+            self.written = True
         elif label.action == "ship":
-            self.shipped = True
+            self.shipped = self.shipped or self.local
         else:
             self.local = {trim}
     def project(self): return {{name: getattr(self, name) for name in {shown!r}}}
