@@ -15,7 +15,7 @@ from typing import NamedTuple
 from quorate.support.plurals import counted
 from quorate.support.system import shared_memory
 
-_ROOM = 1 << 12  # bytes for the names and the seconds of one session's timers
+_CAPACITY = 1 << 12  # bytes for the names and the seconds of one session's timers
 
 
 class ClockMoves:
@@ -26,8 +26,23 @@ class ClockMoves:
 
     def __init__(self, still: frozenset[str]) -> None:
         self.still = still
-        self._memory = shared_memory(_ROOM)
+        self._memory = shared_memory(_CAPACITY)
+        self._flags = shared_memory(2)
         self._furthest = 0.0
+
+    @property
+    def has_moved(self) -> bool:
+        """True if a timer has moved the clock in any session."""
+        return bool(self._flags[0])
+
+    @property
+    def is_allowed(self) -> bool:
+        """True if the spec was seen to let that time pass."""
+        return bool(self._flags[1])
+
+    def allow(self) -> None:
+        """Hear that a failed step has ended where the spec lets it, and went wrong on its way."""
+        self._flags[1] = 1
 
     @property
     def seconds(self) -> dict[str, float]:
@@ -41,7 +56,8 @@ class ClockMoves:
         """Hear how far the timers of a session have moved the clock so far."""
         if (total := sum(seconds.values())) > self._furthest:
             self._furthest = total
-            self._memory[:] = json.dumps(seconds).encode()[:_ROOM].ljust(_ROOM, b"\0")
+            self._flags[0] = 1
+            self._memory[:] = json.dumps(seconds).encode()[:_CAPACITY].ljust(_CAPACITY, b"\0")
 
 
 class PassedTime(NamedTuple):
@@ -84,7 +100,7 @@ def time_behind(failure: Callable[[], object], still: frozenset[str]) -> PassedT
     """The time on which a `failure` depends: that of one timer or, failing that, of all."""
     with watching_clock(still) as moves:
         first = other = failure()
-    seconds = moves.seconds if first else {}
+    seconds = moves.seconds if first and not moves.is_allowed else {}
     each = [frozenset([name]) for name in sorted(seconds, key=seconds.__getitem__, reverse=True)]
     for timers in dict.fromkeys([*each, frozenset(seconds)] if seconds else []):
         with watching_clock(still | timers):

@@ -65,9 +65,9 @@ from ..catalog.settings import CheckSettings, instance_options, integer_ranges, 
 from ..folders import DEFAULT_TRACE_DIR
 from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code
 from .causes import DivergenceCause, cause_of
-from .clock import with_fair_clock
 from .code_claims import claims_at_end, known_broken
 from .coroutines import past_finally
+from .follow_ups.clock import with_fair_clock
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
 from .saving import file_name, save

@@ -50,8 +50,8 @@ from ..catalog.registry import find, from_manifest, manifest_of
 from ..observer import (
     running_user_code,
 )
-from .clock import advice_on, still_clock
 from .coroutines import model_of_trace
+from .follow_ups.clock import advice_on, still_clock
 from .instances import CORRECT, implementation, runnable, under_python, with_flaws
 from .lifts import RefiningImplementation, lift_of
 from .saving import saved_of
@@ -161,7 +161,7 @@ def run(loaded: LoadedTrace, against: str | None) -> ReplayResult:
     """
     with watching_clock(frozenset()) as moves:
         result = run_on_this_clock(loaded, against)
-    if against is None or not (moves.seconds and symptom_of(result)):
+    if against is None or not (moves.has_moved and symptom_of(result)):
         return result
     passed = time_behind(lambda: symptom_of(run_on_this_clock(loaded, against)), frozenset())
     if passed is None:
@@ -194,7 +194,7 @@ def _fails_in_transitions(loaded: LoadedTrace, against: str) -> bool:
 
 
 def run_on_this_clock(loaded: LoadedTrace, against: str | None) -> ReplayResult:
-    """The same, with the timers that are still at present."""
+    """Replay once, and let the caller's `watching_clock` say which timers move the clock."""
     if against is not None and (lift := lift_of(loaded.model, against)):
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
     result = with_capacity(loaded.instance, lambda: _run(loaded, against))

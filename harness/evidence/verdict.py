@@ -50,9 +50,12 @@ class RecordReader:
 
     def _action(self, name: str) -> ActionEvidence:
         table = self._table
+        # The code may do background work within any step.
+        within = self._kinds if name in background_actions(self._record.adapter) else [name]
+        has_run = any(table.has(Fact.RAN, action) for action in within)
         return ActionEvidence(
             action=name,
-            ran=CodeRan.YES if table.has(Fact.RAN, name) else self._record.without_lines(name),
+            ran=CodeRan.YES if has_run else self._record.without_lines(name),
             steps=table.total(Fact.STEPS, name),
             crashes=table.total(Fact.CRASHES, name),
             overlaps=table.total(Fact.OVERLAPS, name),
@@ -64,10 +67,7 @@ class RecordReader:
         )
 
     def _needs_code(self, name: str) -> bool:
-        """False for a step of the network, and for that half of a reboot which starts nothing.
-
-        Nor does a step of the background need any, since the code may take it within others.
-        """
+        """False for a step of the network, and for that half of a reboot which starts nothing."""
         kind = self._kinds[name]
         crashes = [action for action, other in self._kinds.items() if other is Kind.CRASH]
         if kind is Kind.CRASH:
@@ -75,7 +75,7 @@ class RecordReader:
             return self._table.has(Fact.IN_PLACE, name) and restarts < len(crashes)
         if kind is Kind.RESTART:
             return not (crashes and all(self._table.has(Fact.BUILT, one) for one in crashes))
-        return kind not in OF_NETWORK and name not in background_actions(self._record.adapter)
+        return kind not in OF_NETWORK
 
     def _unseen(self, actions: tuple[ActionEvidence, ...]) -> str:
         if self._record.is_apart:

@@ -222,7 +222,7 @@ class SessionRun:
         """Take a step with several outcomes. Return the one that the code took, and its state."""
         if self._scheduled is not None:
             self._scheduled.driver.outcomes = step.ends
-            self._scheduled.records_sections = bool(self._setup.background)
+        self._record_sections()
         self.take(*step.asked[:3])
         taken, wrong_result = step.chosen(self.project(), self.result)
         shown = self._compare(taken.after, self.effects)
@@ -230,9 +230,13 @@ class SessionRun:
         self.compared.note_step(*taken[:3], shown)
         return taken, shown
 
+    def _record_sections(self) -> None:
+        if self._scheduled is not None:
+            self._scheduled.records_sections = bool(self._setup.background)
+
     @property
     def sections(self) -> Sequence[SectionEnd]:
-        """The states within the last `chosen_step` of code with background work."""
+        """The states within the last chosen or forbidden step of code with background work."""
         return () if self._scheduled is None else self._scheduled.sections
 
     def is_steered(self, label: Label) -> bool:
@@ -257,6 +261,8 @@ class SessionRun:
         if label.action == ALL_ENDED and before == after:  # No code stands for it.
             self.evidence = StepEvidence()
             return
+        if forbidden:
+            self._record_sections()
         record = current_record()
         if record is None:
             self._take(label, before, after, None)

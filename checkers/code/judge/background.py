@@ -18,7 +18,7 @@ from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import IGNORE, Named
 
 from .choices import ChoiceJudge, FittingRun
-from .nearest import distance_between, nearest_first
+from .nearest import MOST_NODES, distance_between, nearest_first
 
 
 class AskedStep(NamedTuple):
@@ -39,11 +39,16 @@ class _Progress(NamedTuple):
 class Unexplained(Exception):
     """No run fits the state after a `section`. `last` fits the state before it.
 
-    If the asked step `is_due`, `last` lacks it. The `nearest` run has it.
+    If the asked step `is_due`, `last` lacks it. The `nearest` run has it. A search that
+    `is_cut` may have missed a run that fits.
     """
 
-    def __init__(self, section: SectionEnd, last: _Progress, nearest: _Progress) -> None:
+    def __init__(
+        self, section: SectionEnd, last: _Progress, found: Sequence[tuple[_Progress, int]]
+    ) -> None:
         super().__init__()
+        nearest = _nearest(found)
+        self.is_cut = len(found) >= MOST_NODES
         self.section = section
         self.last = last.history
         self.is_due = last.is_due
@@ -71,6 +76,13 @@ class BackgroundJudge:
                 return self._through(plain, ends[-1:])
             raise
 
+    def explains(self, earlier: Sequence[FittingRun], shown: Named) -> bool:
+        """True if some run fits the state at the end of the step, whatever came on the way."""
+        try:
+            return bool(self.fitting(earlier, [SectionEnd(shown)]))
+        except Unexplained:
+            return False
+
     def leads_to_all(self, first: FittingRun, others: Iterable[FittingRun]) -> bool:
         """True if the code, wherever it is, has only gone on from one run by hidden steps."""
         left = {other.last for other in others} - {first.last}
@@ -90,11 +102,11 @@ class BackgroundJudge:
             elif any(x.is_due for x in progress):
                 progress = [*progress, *fitting]
             else:
-                raise Unexplained(section, progress[0], _nearest(found))
+                raise Unexplained(section, progress[0], found)
         found = list(self._near(progress, ends[-1].shown, is_last=True))
         fitting = [x for x, distance in found if not (distance or x.wrong_result)]
         if not fitting:
-            raise Unexplained(ends[-1], progress[0], _nearest(found))
+            raise Unexplained(ends[-1], progress[0], found)
         return sorted((x.history for x in fitting), key=lambda history: len(history.run.labels))
 
     def _near(

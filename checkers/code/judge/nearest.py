@@ -17,7 +17,7 @@ from quorate.traces.partial_states import Named
 
 N = TypeVar("N")
 
-_MOST = 3000  # nodes after which nothing is taken to fit
+MOST_NODES = 3000  # after which a search gives up
 _FURTHER = 100  # nodes after the first that fits. Others may differ from it in hidden variables.
 
 
@@ -43,7 +43,7 @@ def nearest_first(
                 heapq.heappush(heap, (far, depth, next(order), far <= limit, node))
 
     add(starts, 0, math.inf)
-    left = _MOST
+    left = MOST_NODES
     has_fit = False
     while heap and left:
         far, depth, _, is_nearing, node = heapq.heappop(heap)

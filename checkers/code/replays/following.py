@@ -6,15 +6,17 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 from itertools import pairwise
+from typing import cast
 
 from quorate.harness.adapter import AnyAdapter, background_actions
 from quorate.harness.flaw_findings import FlawEvidence, FlawFinding
+from quorate.harness.flaws.readings import STUCK
 from quorate.harness.judgement import has_mistake
 from quorate.harness.replay import PARTED, ReplayResult, omitting, step_place
 from quorate.language.instance import Instance
 from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.values.core import State
-from quorate.language.values.labels import Trapped
+from quorate.language.values.labels import Label, Transition, Trapped
 from quorate.support.omissions import OmissionKind
 from quorate.traces.formatting import step_text
 from quorate.traces.spec_run import SpecRun
@@ -27,12 +29,13 @@ _Replay = Callable[[Trace], ReplayResult]
 
 _RUNS = 200  # that the code is given in search of a violation
 _SEARCHED = "always", "step", "deadlock"
-"""The kinds of claim for which other runs are looked for."""
+"""The kinds of claim whose other violations are looked for. A lasso needs its own loop."""
 _IN_GAPS = replace(
     OmissionKind.OUT_OF_SCOPE.of("crashes and other steps within the code's background work"),
     own_remedy="run `quorate conform`",
 )
 _OTHER_RUNS = OmissionKind.SAMPLE.of("other runs to this violation among the code's own choices")
+_LAST_STEP = OmissionKind.SAMPLE.of("the trace's last step, for which the code was not asked")
 
 
 @dataclass
@@ -66,7 +69,7 @@ class ReplayFollower:
         may_be_choice = plain.outcome in PARTED and not has_mistake(plain)
         if not (has_background or (may_be_choice and self._walker.judge.has_choice(self._planned))):
             return plain
-        first = self._walker.walk(self._planned, then=about.forbidden)
+        first = self._walker.walk(self._planned, then=about.forbidden or self._then(self._planned))
         if not (has_background or first.has_chosen):
             return plain
         if not (about.property or about.trap):
@@ -78,6 +81,8 @@ class ReplayFollower:
                 if not has_background and (found := self._of_choices(plain, run, walk, replayed)):
                     return found
         except SearchTooLong:
+            return self._undecided(plain)
+        if about.property_kind not in _SEARCHED:
             return self._undecided(plain)
         return self._avoided(
             plain, f"none of its own choices leads to where {about.property} fails"
@@ -99,17 +104,44 @@ class ReplayFollower:
         run = self._planned
         walk = first
         yield run, walk
-        if self.trace.meta.property_kind not in _SEARCHED or self.trace.meta.trap:
+        trace = self.trace
+        is_searched = trace.meta.property_kind in _SEARCHED
+        if trace.meta.trap or not (is_searched or trace.loop is not None):
             raise SearchTooLong
-        within_calls = self.design is self.correct
-        search = ViolationSearch(self._walker.judge, self._violates, within_calls=within_calls)
+        entry = len(trace.labels) if trace.loop is None else trace.loop
+        search = ViolationSearch(
+            self._walker.judge,
+            self._violates if is_searched else lambda _, after: after == trace.states[entry],
+            within_calls=self.design is self.correct,
+        )
         for _ in range(_RUNS):
             search.learn(run, walk)
-            if (found := search.next_run()) is None:
+            if (way := search.next_run()) is None:
+                return
+            found = SpecRun(
+                (*way.states, *trace.states[entry + 1 :]), (*way.labels, *trace.labels[entry:])
+            )
+            if found == run and not is_searched:  # The code leaves the loop itself.
                 return
             run = found
-            yield run, (walk := self._walker.walk(run))
+            yield run, (walk := self._walker.walk(run, then=self._then(run)))
         raise SearchTooLong
+
+    def _way_out(self, run: SpecRun) -> Transition | None:
+        """A step that only the flaw forbids, in the dead end of a run with background work."""
+        judge = self._correct_walker.judge
+        trace = self.trace
+        is_dead_end = trace.meta.property_kind in STUCK and (trace.loop is None or trace.stops)
+        if not (judge.background and is_dead_end):
+            return None
+        last = run.states[-1]
+        every = (x for one in self.correct.ir.actions for x in judge.steps(last, one.name)[0])
+        steps = (x for x in every if not self._walker.judge.like(last, x.label))
+        return next((step for step in steps if step.target != last), None)
+
+    def _then(self, run: SpecRun) -> Label | None:
+        way_out = self._way_out(run)
+        return way_out.label if way_out else None
 
     @cached_property
     def _violates(self) -> Callable[[State, State], bool]:
@@ -139,7 +171,8 @@ class ReplayFollower:
         if self.trace.meta.forbidden and not walk.is_forbidden:
             reason = "its own choices do not lead to the state in which the step is forbidden"
             return self._ended(plain, Outcome.INCONCLUSIVE, reason)
-        return self._ended(plain, Outcome.REPRODUCED, "the spec allows all that the code has done")
+        ended = self._ended(plain, Outcome.REPRODUCED, "the spec allows all that the code has done")
+        return omitting(ended, [_LAST_STEP] if walk.number < len(self.trace.labels) else [])
 
     def _with_background(
         self, plain: ReplayResult, run: SpecRun, walk: Walk
@@ -147,8 +180,9 @@ class ReplayFollower:
         """The result by the designs that explain one run; None if they both do, without harm."""
         states = walk.run.states
         correct = walk
+        way_out = self._way_out(run)
         if self.design is not self.correct:
-            correct = self._correct_walker.walk(run, insists=True)
+            correct = self._correct_walker.walk(_with_step(run, way_out), insists=True)
             rests = (states[call.length] for call in walk.calls[1:] if call.length < len(states))
             states = states[0], *rests, states[-1]
         if any(x.stopped and x.stopped.outcome not in PARTED for x in (walk, correct)):
@@ -162,7 +196,12 @@ class ReplayFollower:
             ended = self._stopped(plain, correct, run)
             result = self._reproduced(plain, walk.run) if is_violated else ended
             return replace(result, finding=finding)
-        if is_violated and correct is walk:
+        if way_out and walk.is_forbidden and walk.stopped is None:
+            detail = f"it does not go on with {step_text(way_out.label)}{self._of_run(run)}"
+            finding = FlawFinding(FlawEvidence.FLAWED, detail)
+            return replace(self._reproduced(plain, run), finding=finding)
+        rests = self.trace.stops and walk.stopped is None and states[-1] == run.states[-1]
+        if (is_violated or rests) and correct is walk:
             return self._reproduced(plain, walk.run)
         if is_violated:
             hidden = "the adapter does not show what the flaw changes; report that in `project`"
@@ -178,11 +217,17 @@ class ReplayFollower:
     ) -> ReplayResult | None:
         """The result by one run; None if the code has left it in a way that some design allows."""
         if not walk.has_chosen:
-            other = replace(self.trace, states=run.states, labels=run.labels)
+            trace = self.trace
+            loop = None if trace.loop is None else trace.loop + len(run.labels) - len(trace.labels)
+            other = replace(trace, states=run.states, labels=run.labels, loop=loop)
             return self._beside(plain, replayed(other), run)
-        if walk.stopped is None or (correct := self._correct_walker.walk(run)).stopped is None:
+        if walk.stopped is None and self.design is self.correct:
             return None
-        finding = FlawFinding(FlawEvidence.NEITHER, self._how(correct, run))
+        run = run if walk.stopped else walk.run
+        if (correct := self._correct_walker.walk(run)).stopped is None:
+            return None
+        evidence = FlawEvidence.NEITHER if walk.stopped else FlawEvidence.FLAWED
+        finding = FlawFinding(evidence, self._how(correct, run))
         return replace(self._stopped(plain, correct, run), finding=finding)
 
     def _beside(self, plain: ReplayResult, other: ReplayResult, run: SpecRun) -> ReplayResult:
@@ -201,13 +246,19 @@ class ReplayFollower:
 
     def _undecided(self, plain: ReplayResult) -> ReplayResult:
         """Code that was seen to do right where the flaw acts stays cleared."""
-        if background_actions(self.adapter) and self.design is not self.correct:
+        if background_actions(self.adapter) and not self._is_correct_run():
             plain = self._avoided(plain, "the correct design explains all that it has done")
         if plain.finding is not None and plain.finding.evidence is FlawEvidence.CORRECT:
             return omitting(plain, [_OTHER_RUNS])
         detail = "it leaves the trace by a choice of its own, and no other run was found to test it"
         ended = self._ended(plain, Outcome.INCONCLUSIVE, detail)
         return replace(ended, finding=FlawFinding(FlawEvidence.NOT_SHOWN, detail))
+
+    def _is_correct_run(self) -> bool:
+        like = self._correct_walker.judge.like
+        states, labels = self._planned
+        steps = zip(states, labels, states[1:], strict=False)
+        return all(Transition(label, after) in like(state, label) for state, label, after in steps)
 
     def _avoided(self, plain: ReplayResult, detail: str) -> ReplayResult:
         finding = FlawFinding(FlawEvidence.CORRECT, detail)
@@ -246,7 +297,7 @@ class ReplayFollower:
         ended = self._ended(plain, stopped.outcome, f"{stopped.reason}{self._of_run(run)}")
         if self._of_run(run):
             return ended
-        labels = None, *self.trace.labels, self.trace.meta.forbidden
+        labels = None, *self.trace.labels, self.trace.meta.forbidden or self._then(self._planned)
         return replace(
             ended,
             step=walk.number,
@@ -265,3 +316,9 @@ class ReplayFollower:
         if run is None or run == self._planned:
             return ""
         return f", in a run of its own choice: {', '.join(map(step_text, run.labels))}"
+
+
+def _with_step(run: SpecRun, step: Transition | None) -> SpecRun:
+    if step is None:
+        return run
+    return SpecRun((*run.states, cast(State, step.target)), (*run.labels, step.label))

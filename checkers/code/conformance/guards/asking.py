@@ -15,7 +15,7 @@ from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.support.errors import UsageError
 from quorate.support.processes import announce_finding
 from quorate.support.shrinking import shrink
-from quorate.traces.differences import visible_variables
+from quorate.traces.differences import state_differences, visible_variables
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
@@ -206,6 +206,9 @@ class GuardDriver:
             reaction = Reaction.REFUSED if stopped.partly else Reaction.FAILED
             return edge, self._judge_of(edge, shown).broken_off(reaction, shown, stopped.reason)
         self._record.visible = visible_variables(graph.named(ends[1]), shown)
+        if not stopped and (undone := self._undone_effect(edge, shown)):
+            seen = self._judge_of(edge, undone).judge(undone, has_refused=False)
+            return edge, replace(seen, can_go_on=False)
         fitting = [edge] if stopped else graph.fitting(edge, shown, self._runner.session.result)
         edge = fitting[0]
         self._is_unsure = bool(graph.choices and fitting[1:])
@@ -213,6 +216,17 @@ class GuardDriver:
         if stopped and stopped.outcome is Outcome.RAISED and not seen.has_moved:
             return edge, replace(seen, can_go_on=False)
         return edge, seen
+
+    def _undone_effect(self, edge: Edge, shown: Named) -> Named | None:
+        """The state in which a forbidden step had its effect, before background work hid that."""
+        graph = self._graph
+        if not edge.dropped or edge.target is None or not graph.with_background(edge, shown):
+            return None
+        before = graph.named(edge.source)
+        after = {name: x for name, x in graph.named(edge.target).items() if x != before[name]}
+        passed = (section.shown for section in self._runner.session.sections)
+        effects = (state for state in passed if after and not state_differences(after, state))
+        return next((state for state in effects if not graph.with_background(edge, state)), None)
 
     def _note_fate(self, edge: Edge, stopped: ReplayStopped, *, has_answered: bool) -> None:
         refused = [step for step in self.asked if step.reaction is Reaction.REFUSED]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Generator, Sequence
 from functools import cached_property, partial
 
+from quorate.harness.clock import current_moves
 from quorate.harness.history import History, Observation
 from quorate.harness.lockstep.runner import Runner
 from quorate.harness.lockstep.steps import (
@@ -26,6 +27,11 @@ from ...judge import Judge
 from ...judge.background import AskedStep, BackgroundJudge, Unexplained
 from ...judge.choices import ChoiceJudge, FittingRun
 from .following import CodeFollower
+
+_TOO_MANY_RUNS = (
+    "the background actions have too many runs to search them all for the code's state; "
+    "show more of their variables in `project`"
+)
 
 
 def follower_of(runner: Runner, judge: ChoiceJudge) -> CodeFollower:
@@ -87,9 +93,14 @@ class BackgroundFollower(CodeFollower):
         asked = None if is_background else AskedStep(partial(self._outcomes, told=told), result)
         ends = [*self.runner.session.sections, SectionEnd(shown)]
         wrong_result: tuple[FieldDiff, ...] = ()
+        background = BackgroundJudge(judge, asked)
         try:
-            fitting = BackgroundJudge(judge, asked).fitting(earlier, ends)
+            fitting = background.fitting(earlier, ends)
         except Unexplained as unexplained:
+            if unexplained.is_cut:
+                raise ReplayStopped(Outcome.INCONCLUSIVE, _TOO_MANY_RUNS) from None
+            if (moves := current_moves()) and background.explains(earlier, shown):
+                moves.allow()
             self._is_past_bound = self._has_passed_bound(unexplained, told.label, result)
             if len(unexplained.nearest.run.labels) > known:
                 self.run = unexplained.nearest.run

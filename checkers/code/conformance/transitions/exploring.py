@@ -104,7 +104,8 @@ class ExploringDriver(CodeWalkDriver):
             has_ended = has_ended or not self._arrive(len(earlier.moves), step.label)
             if not has_ended and self._walk.moves[len(earlier.moves) :] != (move,):
                 self._asked.update(self._alike(move))  # The adapter does not steer this call.
-            if has_ended or self._walk == earlier:  # No way could tell of an idle round.
+            # A round that changes nothing leaves no move, so a later walk could not repeat it.
+            if has_ended or self._walk == earlier:
                 yield BreakOff()
                 return
 

@@ -6,7 +6,7 @@ import sys
 from dataclasses import dataclass, replace
 
 from quorate.harness import outside
-from quorate.harness.adapter import is_threaded
+from quorate.harness.adapter import KeyedAdapter, is_threaded
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.evidence.timing import automatic_actions
 from quorate.harness.lockstep.timeouts import StopReason
@@ -22,6 +22,7 @@ from .search import TransitionTester
 from .timer_findings import TimerFindings
 
 _ALL = "raise `steps` in QUORATE_COUNTS, or name the instance with --instance"
+_SECOND_KEY = "crashes and overlaps with a second key, since the code makes choices"
 _LONG_WAITS = "runs in which tasks wait long"
 
 
@@ -160,6 +161,8 @@ class TransitionSearch(Search):
             reasons.insert(0, "the instance has no step that could be tried")
         omissions = [doubt for tester in self.testers for doubt in tester.spec.unasked_guards()]
         omissions += *self._omissions, *unreached(self.testers)
+        if self.work.plan.code_chooses and isinstance(self.work.adapter, KeyedAdapter):
+            omissions.append(OmissionKind.OUT_OF_SCOPE.of(_SECOND_KEY))
         for tester in (tester for tester in self.testers if tester.done.unguarded):
             omissions += tester.spec.roles.bounds.doubts_if_raised(tester.done.unguarded)
         for tester in self.testers:

@@ -31,9 +31,10 @@ from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind, sentences
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import step_text
-from quorate.traces.partial_states import Named
+from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Outcome, Trace
 
+from ...judge.background import AskedStep, BackgroundJudge
 from ...judge.choices import ChoiceJudge
 from ...judge.steps import SpecSteps
 from ...judge.timers import SEARCHED, TimeJudge
@@ -109,13 +110,17 @@ class TimedRun:
         yield BreakOff()
 
     def _is_choice(self, at: int, failure: ReplayStopped) -> bool:
-        if self.choices is None or failure.outcome is not Outcome.STATE_MISMATCH:
+        choices = self.choices
+        if choices is None or failure.outcome is not Outcome.STATE_MISMATCH:
             return False
-        if self.choices.background:  # The transitions have judged how far it may go on.
-            return True
+        label = self.trace.labels[at - 1]
         before, after = self.trace.states[at - 1 : at + 1]
         shown = self.runner.session.project()
-        return self.choices.is_other_outcome(before, self.trace.labels[at - 1], after, shown)
+        if choices.is_other_outcome(before, label, after, shown):
+            return True
+        asked = AskedStep(lambda history: choices.like(history.last, label), IGNORE)
+        judge = BackgroundJudge(choices, None if label.action in choices.background else asked)
+        return bool(choices.background) and judge.explains([choices.begun(before)], shown)
 
     def _pause(self, position: int) -> None:
         trace = self.trace

@@ -113,6 +113,46 @@ def test_a_mistake_of_the_design_itself_is_followed_too(quorate, pick, status):
     assert ran.status == status, ran
 
 
+@pytest.mark.parametrize(("pick", "status"), [("self.waiting[0]", 1), ("wanted[0]", 0)])
+def test_other_ways_into_the_loop_of_a_lasso_are_tried(quorate, pick, status):
+    write(Path(), "board.py", CODE.format(pick=pick))
+    write(Path(), "adapter.py", ADAPTER)
+    spec = write(Path(), "jobs.py", SPEC.replace("@invariant", "@eventually_always"))
+    assert quorate("check", spec, "--flaw", "picks_any").status == 1
+    ran = quorate(*FIXED)
+    assert ran.status == status, ran
+
+
+GUARD = "        require(order in self.pending)\n"
+DRAINED = """
+    def has_work(self) -> bool:
+        return bool(self.pending)
+
+    @leads_to(when=has_work)
+    def drained(self) -> bool:
+        return not self.pending
+"""
+WAITS = (
+    DRAINED.join([outbox.SPEC, ""])
+    .replace(
+        GUARD, f"{GUARD}        require(not self.waits or len(self.pending | self.sent) > 1)\n"
+    )
+    .replace("    pending:", '    waits: bool = flaw("it waits for a full batch")\n    pending:')
+)
+
+
+@pytest.mark.parametrize(
+    ("batch", "expected"),
+    [("batch", (0, "correct")), ("batch if len(self.rows) > 1 else ()", (1, "flawed"))],
+)
+def test_background_work_that_is_stuck_is_not_cleared(quorate, batch, expected):
+    write(Path(), "shop.py", outbox.CODE.replace("in batch:", f"in {batch}:"))
+    write(Path(), "adapter.py", outbox.ADAPTER)
+    assert quorate("check", write(Path(), "outbox.py", WAITS), "--flaw", "waits").status == 1
+    ran = quorate(*FIXED)
+    assert finding(ran) == expected, ran
+
+
 MARKS_EARLY = outbox.SPEC.replace(
     "and order in self.published)", "and (self.marks_early or order in self.published))"
 ).replace("    pending:", '    marks_early: bool = flaw("it does not wait")\n    pending:')

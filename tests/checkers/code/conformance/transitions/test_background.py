@@ -124,6 +124,7 @@ SLEEP = "            await asyncio.sleep(5)\n"
 WAKE = "            await self.placed.wait()\n            self.placed.clear()\n"
 AT_START = "        self.task ="
 WOKEN = (SLEEP, WAKE), (AT_START, f"        self.placed.set()\n{AT_START}")
+SENT = []
 HARMLESS = {
     "as written": [],
     "a batch of one": [("in batch:", "in batch[:1]:")],
@@ -168,9 +169,16 @@ def test_a_harmless_change_needs_no_other_spec(conform, change):
 @pytest.mark.slow
 def test_a_batch_of_ten_is_explained(conform):
     words = "--set", "orders=10", "--stages", "larger", "--max-states", 100
-    ran = conform(HARMLESS["merged writes"], *words)
-    assert ran.status in (0, 3), ran
-    assert not ran.json["groups"]
+    waits = "        if len(batch) < 10:\n            return\n"
+    sends = f"{waits}{ALL_AT_ONCE}        SENT.append(batch)\n"
+    changes = (
+        (ONE_BY_ONE, sends),
+        ("import asyncio", f"import asyncio\nfrom {__name__} import SENT"),
+    )
+    SENT.clear()
+    ran = conform(changes, *words, spec=SPEC.replace("    relay_", "    # relay_"))
+    assert SENT
+    assert (ran.json["groups"], "undecided_step" in str(ran.json["doubts"])) == ([], False)
 
 
 @pytest.mark.parametrize("trigger", [(), WOKEN])
@@ -226,7 +234,29 @@ def test_a_loop_must_rest_if_the_spec_leaves_it_no_work(conform):
 
 def test_a_request_keeps_its_guard_beside_the_loop(conform, quorate):
     ran = conform([("if order in self.rows", "if False"), *WOKEN], "--stages", "guards")
-    assert ran.status in (0, 3), ran
+    assert [doubt["kind"] for doubt in ran.json["doubts"]] == ["forbidden_change"], ran
+    assert conform(WOKEN, "--stages", "guards").json["doubts"] == []
+
+
+def test_work_within_a_request_is_not_played(conform):
+    ran = conform(WOKEN, "--stages", "transitions")
+    assert ran.json["evidence"]["played"] == []
+
+
+@pytest.mark.slow
+def test_a_request_must_still_work_after_time_has_passed(conform):
+    stale = "self.stale = False; asyncio.get_running_loop().call_later(20, self.age)"
+    age = "    def age(self):\n        self.stale = True\n\n"
+    loses = [
+        (AT_START, f"        {stale}\n{AT_START}"),
+        (
+            "    async def relay",
+            f"{age}    async def relay",
+        ),
+        ("        if order in", "        if self.stale:\n            return\n        if order in"),
+    ]
+    assert conform(loses[:2], "--stages", "transitions").status == 0
+    assert conform(loses, "--stages", "transitions").status in (1, 3)
 
 
 @pytest.mark.parametrize(

@@ -26,26 +26,33 @@ def with_fair_clock(
 ) -> tuple[C, Conformance]:
     """Run a campaign, and again with still timers for as long as it fails only by their time.
 
-    If other steps then fail, the spec does let time pass there, and the failure before stands.
-    `fails` repeats a finding.
+    If other steps then fail, or are no longer taken, the spec does let time pass there, and the
+    failure before stands. `fails` repeats a finding.
     """
     still = frozenset[str]()
     excused: list[PassedTime] = []
     with watching_clock(still) as moves:
         found = campaign()
-    while moves.seconds and (passed := _time_behind(found, result_of(found), fails, still)):
+    while moves.has_moved and (passed := _time_behind(found, result_of(found), fails, still)):
         if passed.is_needed:
             return found, _with_advice(_with_limits(result_of(found), excused), passed)
         with watching_clock(still | passed.timers) as moves:
             again = campaign()
         with watching_clock(still):
             needs_time = any(not fails(again, group) for group in result_of(again).groups[:1])
-        if needs_time:
+        if needs_time or _takes_fewer(result_of(again), result_of(found)):
             return found, _with_advice(_with_limits(result_of(found), excused), passed)
         found = again
         still |= passed.timers
         excused.append(passed)
     return found, _with_limits(result_of(found), excused)
+
+
+def _takes_fewer(still: Conformance, moving: Conformance) -> bool:
+    """True if the code takes some of the spec's transitions only while the clock moves."""
+    taken = still.transitions
+    is_whole = not still.groups and taken.covered >= taken.wanted
+    return is_whole and taken.driven < moving.transitions.driven
 
 
 def _time_behind(

@@ -1,6 +1,7 @@
 """A sweeper polls every 12 s, and a hold lasts 30 s. Only the step `lapse` is meant to end it."""
 
 from pathlib import Path
+from textwrap import indent
 
 import pytest
 
@@ -150,3 +151,93 @@ def test_a_timer_that_needs_its_time_keeps_it_and_is_named(conform, quorate):
 
     write(Path(), "seat.py", CODE)
     assert quorate("replay", "quorate-traces", *AGAINST).status == 0
+
+
+RELEASES = """
+from quorate.language import *
+class Hold(Spec):
+    held: bool = False
+    stock: int = 1
+    gave_up: bool = False
+    @request
+    def take(self) -> None:
+        require(not self.held and self.stock == 1)
+        self.held = True
+        self.stock = 0
+    @request
+    def give_up(self) -> None:
+        require(self.held)
+        self.gave_up = True
+    @action
+    def release(self) -> None:
+        require(self.held)
+        self.held = self.gave_up = False
+        self.stock = 1
+    @crash
+    def reboot(self) -> None:
+        pass
+    @invariant
+    def nothing_lost(self) -> bool:
+        return self.held or self.stock == 1
+"""
+SWEEPS = """
+import asyncio, time
+class Seat:
+    def __init__(self, disk):
+        self.disk = disk
+        self.task = asyncio.create_task(self.sweep())
+    async def sweep(self):
+        disk = self.disk
+        while True:
+            await asyncio.sleep(40)
+            if disk["gave_up"]:
+                disk.update(until=None, stock=1, gave_up=False)
+            elif disk["until"] is not None and disk["until"] <= time.time():
+                disk["until"] = None
+                await asyncio.sleep(0.001)
+                disk["stock"] = 1
+    def take(self):
+        if self.disk["stock"]:
+            self.disk.update(until=time.time() + 30, stock=0)
+    def give_up(self):
+        if self.disk["until"] is not None:
+            self.disk["gave_up"] = True
+"""
+SWEEPER = """
+from seat import Seat
+from quorate.harness.system import System, background, host
+class Adapter(System):
+    concurrent = True
+    def setup(self):
+        self.disk = dict(until=None, stock=1, gave_up=False)
+    @host
+    def seat(self):
+        return Seat(self.disk)
+    def take(self):
+        self.seat.take()
+    def give_up(self):
+        self.seat.give_up()
+    @background("release")
+    def sweep(self):
+        self.fire(self.seat.sweep)
+    def project(self):
+        d = self.disk
+        return dict(held=d["until"] is not None, stock=d["stock"], gave_up=d["gave_up"])
+"""
+TWO_WRITES = """                disk["until"] = None
+                await asyncio.sleep(0.001)
+                disk["stock"] = 1
+"""
+UNDER_LOCK = "                async with self.lock:\n" + indent(TWO_WRITES, "    ")
+ONE_WRITE = "                disk.update(until=None, stock=1)\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("expiry", "status"), [(TWO_WRITES, 1), (UNDER_LOCK, 1), (ONE_WRITE, 0)])
+def test_an_expiry_that_the_spec_allows_is_not_excused(quorate, expiry, status):
+    code = SWEEPS.replace("self.disk = disk", "self.disk = disk; self.lock = asyncio.Lock()")
+    write(Path(), "seat.py", code.replace(TWO_WRITES, expiry))
+    write(Path(), "adapter.py", SWEEPER)
+    words = "--stages", "transitions,crashes", "--workers", 1
+    ran = quorate("conform", write(Path(), "hold.py", RELEASES), *AGAINST, *words)
+    assert ran.status == status, ran
