@@ -458,8 +458,17 @@ class LayeredSession(ABC):
     def are_alike(self, first: Label, second: Label) -> bool:
         """True if two steps call the same method of the user's, with the same arguments."""
 
+    @abstractmethod
+    def has_open_calls(self) -> bool:
+        """True if the code has made a call that only a step of the adapter can answer."""
+
     def lose_messages(self, key: int, before: Named, after: Named) -> None:  # noqa: B027
         """Drop the messages that a fault takes from another key than the selected one."""
+
+
+def waits_for_answer(session: object) -> bool:
+    """True if the code of a session is known to have an open call."""
+    return isinstance(session, LayeredSession) and session.has_open_calls()
 
 
 class AsyncSession(Protocol):

@@ -40,6 +40,7 @@ from ..adapter import (
     Session,
     TakesInitialState,
     model_mismatch,
+    waits_for_answer,
 )
 from ..coroutines import never_ran, with_loop
 from ..coroutines.background import BackgroundTasks, listed
@@ -238,6 +239,11 @@ class SessionRun:
     def sections(self) -> Sequence[SectionEnd]:
         """The states within the last chosen or forbidden step of code with background work."""
         return () if self._scheduled is None else self._scheduled.sections
+
+    @property
+    def is_waiting(self) -> bool:
+        """True if the code is known to wait for a step that answers its call."""
+        return waits_for_answer(self._own)
 
     def is_steered(self, label: Label) -> bool:
         """True if the adapter is known to pass the choices of a step on to the code."""

@@ -87,7 +87,7 @@ class SystemSession(LayeredSession):
         self._initial = initial
         glue.parameters = quick_copy(self._values.parameters) | self._replaced
         glue.initial = {name: self._values.plain(value) for name, value in initial.items()}
-        glue.calls = Calls(loop, self._timers)
+        glue.calls = self._calls = Calls(loop, self._timers)
         for name, network in self._plan.networks.items():
             self._networks[name] = network.opened(name, initial[name], self._values)
         vars(glue).update(self._networks)
@@ -167,6 +167,10 @@ class SystemSession(LayeredSession):
         """See `LayeredSession`."""
         method = self._plan.step(label).method
         return method is not None and CHOICES in method.arguments.values()
+
+    def has_open_calls(self) -> bool:
+        """See `LayeredSession`."""
+        return any(call.is_open for call in self._calls._made)
 
     def are_alike(self, first: Label, second: Label) -> bool:
         """See `LayeredSession`. Any argument may select the message that a method gets."""

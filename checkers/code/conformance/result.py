@@ -262,6 +262,8 @@ class Conformance:
     """The settings with which the user has narrowed the campaign."""
     progress: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """Each liveness property, with the fair actions by which it was tested; none if it was not."""
+    recovery_actions: tuple[str, ...] = ()
+    """The background actions that the code can only take after a crash inside a step."""
     is_program: bool = False
     """True if the code is a program that speaks JSON lines."""
     saved_failures: int = 0
@@ -360,6 +362,8 @@ class Conformance:
         taken = self.larger.actions if self.larger else {}
         actions = self.transitions.actions
         undriven = [n for n, (driven, _) in actions.items() if not (driven or taken.get(n))]
+        if self.faults.crashes:
+            undriven = [name for name in undriven if name not in self.recovery_actions]
         if not any(omission.variant in _EXPLAINING for omission in self.left_out):
             yield from undecided
         if undecided:  # They are why the code has not taken the actions that are enabled.

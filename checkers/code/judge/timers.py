@@ -27,7 +27,11 @@ from .steps import SpecSteps
 
 _BY_ITSELF = Kind.TIMEOUT, Kind.INTERNAL
 SEARCHED = 500  # states in which an explanation is looked for
+LEAPS_FOR_PROGRESS = 26  # They double from a second to a year.
 _KEPT = 1 << 14  # answers
+
+OwedStep = tuple[Label, Named]
+"""A fair step, with the state after it."""
 
 
 class _Candidate(NamedTuple):
@@ -143,12 +147,13 @@ class TimeJudge:
         owed = (candidate.owed for candidate in self._candidates)
         return not self._ignored and bool(frozenset.intersection(*owed))
 
-    def owed(self, shown: Named, *, has_timers: bool) -> tuple[Label, Named] | None:
-        """A step that the code surely still owes, with the state after it.
+    def owed(self, shown: Named, *, has_timers: bool, is_waiting: bool) -> OwedStep | None:
+        """A step that the code surely still owes.
 
         A step that cannot be seen is not owed. Nor is one that a single timer may take and undo.
+        Code that `is_waiting` for an answer owes nothing while another fair step may bring that.
         """
-        if not self.may_owe:
+        if not self.may_owe or (is_waiting and self._awaits_fair_step()):
             return None
 
         def looks_alike(state: State) -> bool:
@@ -163,12 +168,25 @@ class TimeJudge:
             self._note_untested([obligation], enabled[obligation][0])
         return next((step for obligation, step in enabled.items() if obligation in owed), None)
 
+    def _awaits_fair_step(self) -> bool:
+        return any(
+            self._met(candidate.state, step.label, step.target)
+            for candidate in self._candidates
+            for step in self.spec.successors(candidate.state)
+            if step.label.action not in self._automatic and not isinstance(step.target, Trap)
+        )
+
+    @property
+    def due(self) -> list[Label]:
+        """The fair steps that the code would owe from now on."""
+        return [label for label, _ in self._enabled(self._candidates[0].state).values()]
+
     def _note_untested(self, obligations: list[FairnessObligation], label: Label) -> None:
         self.untested.update((x.fairness.name, label.action) for x in obligations)
 
-    def _fair_steps(self, state: State) -> dict[FairnessObligation, tuple[Label, Named]]:
+    def _fair_steps(self, state: State) -> dict[FairnessObligation, OwedStep]:
         """The obligations that automatic actions enable within the bounds, each with a step."""
-        found: dict[FairnessObligation, tuple[Label, Named]] = {}
+        found: dict[FairnessObligation, OwedStep] = {}
         for label, target, dropped in self._bounded_steps(state):
             if label.action in self._automatic and not (dropped or isinstance(target, Trap)):
                 for obligation in self._met(state, label, target):

@@ -50,6 +50,7 @@ from ..runner.scheduled import (
 )
 from ..runner.watching import CaseDriver
 from .declared import DeclaredHosts
+from .progress import stalled_step
 
 _WALK = 6  # steps after a crash between two commits
 _MARGIN = 1e-4  # virtual seconds
@@ -457,6 +458,8 @@ class CrashInStep(FaultTrial):
         self._order = judgement.order
         if not await self._answers_queries() or self._is_after:
             return
+        if self.driver.background and not await self._makes_progress():
+            return
         if not is_undone and self._is_between_commits:
             await self._walk_on()
         elif self._can_follow(label) and self._may_retry():
@@ -475,6 +478,30 @@ class CrashInStep(FaultTrial):
                 return False
             self._history, self._order, self._text = before
         return True
+
+    async def _makes_progress(self) -> bool:
+        """Let the code run if it owes a fair step. False if the run cannot go on after that."""
+        judge = self.subjects.time_judge
+        way = self._paths.history(self.case)
+        path = *way.path, *((step.label, step.after) for step in self._lane(*self._order))
+        shown = self._history.shown
+        if not (judge.begin(History(way.initial, path)) and judge.follow(shown)):
+            return True
+        if not (due := [label for label in judge.due if label.action in self.driver.background]):
+            return True
+        self._text += ", then its background work runs"
+        if not (judgement := await self._agrees_on(due[0])) or not judgement.is_exact:
+            return False
+        self._order = judgement.order
+        if state_differences(shown, self._history.shown):
+            return True
+        judge.expect_progress()
+        if owed := await stalled_step(self.driver, judge, shown):
+            label, after = owed
+            text = f"and never takes {step_text(label)}, which is fair and stays enabled"
+            self._diverge(text, state_differences(after, shown), shown=shown)
+        self.driver.monitor.is_real = False  # No step of the spec stands for that time.
+        return False
 
     def _can_follow(self, label: Label) -> bool:
         """True if the spec allows a step after those so far, with the outcomes that they had."""

@@ -102,7 +102,8 @@ class GuardRecord:
         if step.reaction is Reaction.FAILED:
             self.note_failure(run, step.seen.because)
         elif step.reaction is Reaction.REFUSED:
-            if evidence.decided_by is Refuser.ADAPTER:
+            is_asked = edge.label.action not in self.graph.background
+            if is_asked and evidence.decided_by is Refuser.ADAPTER:
                 self._played |= dict.fromkeys(edge.dropped, evidence.is_declared)
                 if not evidence.is_declared:
                     self._note_unasked(run)

@@ -9,7 +9,7 @@ import pickle
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cached_property, partial
 from itertools import chain, count, takewhile, zip_longest
 from typing import Any, Self, TypeVar, cast
 
@@ -77,6 +77,7 @@ from ...interleaving.strategies import SEEDS
 from ...judge import Judge, Judgement
 from ...judge.choices import ChoiceJudge
 from ...judge.monitor import SessionMonitor
+from ...judge.timers import TimeJudge
 from ...stages import shrinking
 from ..campaign_plan import IN_MEMORY, CampaignPlan
 from ..overruns import shielded
@@ -139,6 +140,11 @@ class TrialSubjects:
         paths = LabelFollower(instance)
         trusted = TrustedSteps(instance, adapter, paths)
         return cls(adapter, instance, Judge.of(instance, adapter), paths, trusted, **more)
+
+    @cached_property
+    def time_judge(self) -> TimeJudge:
+        """The judge of the fair steps that the code owes."""
+        return TimeJudge(self.instance, self.adapter)
 
     @property
     def answering(self) -> set[str]:

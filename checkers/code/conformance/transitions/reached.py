@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import numpy as np
 
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 
@@ -55,8 +56,27 @@ def unreached(testers: Sequence[TransitionTester]) -> Iterator[Omission]:
     if any(way.is_unsure for tester in choosing for way in tester.done.reach.ways.values()):
         yield Variant.HIDDEN_CHOICE.of()
     taken, changing, able = (set().union(*x) for x in zip(*map(_actions, testers), strict=True))
-    for name in sorted((taken & able) - changing):
+    faults = {x.name for x in testers[0].instance.ir.actions if x.kind in BY_ENVIRONMENT}
+    for name in sorted((taken & able) - changing - faults):
         yield replace(OmissionKind.UNDRIVEN_ACTION.of(name), own_remedy=_IDLE)
+
+
+def recovery_actions(testers: Sequence[TransitionTester]) -> tuple[str, ...]:
+    """The background actions that only a fault in the middle of the code's work enables."""
+    usual = set[str]()
+    after_faults = set[str]()
+    for tester in (tester for tester in testers if tester.choice_judge.background):
+        spec = tester.spec
+        passed = {*tester.done.reach.ways, *tester.moves.target[tester.done.covered].tolist()}
+        moves = [move for position in passed for move in spec.moves_from(position)]
+        usual.update(spec.label(move).action for move in moves)
+        faults = [move for move in moves if spec.label(move).kind in BY_ENVIRONMENT]
+        later = (
+            move for end in tester.moves.target[faults].tolist() for move in spec.moves_from(end)
+        )
+        enabled = {spec.label(move).action for move in later}
+        after_faults |= enabled.intersection(tester.choice_judge.background)
+    return tuple(sorted(after_faults - usual))
 
 
 def _actions(tester: TransitionTester) -> tuple[set[str], ...]:

@@ -17,7 +17,7 @@ from ...stages import CampaignStage
 from ..campaign_work import Finding, Search, StartStates, lack_of_time
 from ..result import Conformance
 from ..totals import total
-from .reached import choices_of, unreached
+from .reached import choices_of, recovery_actions, unreached
 from .search import TransitionTester
 from .timer_findings import TimerFindings
 
@@ -156,6 +156,7 @@ class TransitionSearch(Search):
         """The coverage and the failures, to which the other stages add theirs."""
         specs = [tester.instance.ir for tester in self.testers]
         result = total([tester.result() for tester in self.testers], specs)
+        result = replace(result, recovery_actions=recovery_actions(self.testers))
         reasons = list(result.reasons)
         if not result.transitions.edges:
             reasons.insert(0, "the instance has no step that could be tried")

@@ -37,7 +37,7 @@ from quorate.traces.trace import Outcome, Trace
 from ...judge.background import AskedStep, BackgroundJudge
 from ...judge.choices import ChoiceJudge
 from ...judge.steps import SpecSteps
-from ...judge.timers import SEARCHED, TimeJudge
+from ...judge.timers import LEAPS_FOR_PROGRESS, SEARCHED, TimeJudge
 
 _ROUNDS = 12
 _STEADY = 4  # firings of each round before the clock may leap
@@ -45,7 +45,6 @@ _MOST = 100  # further firings of a round, or of a step that is under way
 PATIENT_FIRINGS = 10_000  # of a patient run before the clock may leap
 _ROUNDS_FOR_PROGRESS = 20
 _PATIENT_ROUNDS_FOR_PROGRESS = 10_000
-_LEAPS_FOR_PROGRESS = 26  # They double from a second to a year.
 
 
 @dataclass
@@ -177,14 +176,15 @@ class TimedRun:
         judge = self.judge
         judge.expect_progress()
         rounds = _PATIENT_ROUNDS_FOR_PROGRESS if self.is_patient else _ROUNDS_FOR_PROGRESS
-        for number in range(rounds + _LEAPS_FOR_PROGRESS):
+        for number in range(rounds + LEAPS_FOR_PROGRESS):
             if not (judge.may_owe and self._has_timers):
                 break
             if number >= rounds:  # The code may poll until a distant time has come.
                 self._fire(leap_to=self._last.now + 2 ** (number - rounds))
             self._round()
         has_timers = bool(self._last.deadlines)
-        if (owed := judge.owed(self._shown, has_timers=has_timers)) is None:
+        is_waiting = self.runner.session.is_waiting
+        if (owed := judge.owed(self._shown, has_timers=has_timers, is_waiting=is_waiting)) is None:
             return
         label, after = owed
         self.lacks_progress = True

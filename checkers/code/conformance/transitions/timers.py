@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from operator import itemgetter
 from random import Random
 
 import numpy as np
 
 from quorate.harness import outside
+from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support.limits import Deadline
@@ -183,17 +185,23 @@ class TimerTester:
                 yield walk
 
     def _ways(self, amount: int) -> Iterator[PlannedWalk]:
-        """Yield ways to states in which the code rests, for each set of actions that they allow."""
+        """Yield ways to states in which the code rests, for each set of actions that they allow.
+
+        Code may forget its work in a fault that changes no state, so some ways end with one.
+        """
         spec = self._tester.spec
-        ways = (way for way in sorted(self._tester.done.reach.ways.values()) if not way.is_unsure)
-        ends = ((spec.state_after(way.start, way.moves, way.length), way) for way in ways)
-        kinds = [
-            (frozenset(label.action for label in spec.labels(state)), way)
-            for state, way in ends
-            if state < spec.graph.expanded
-        ]
-        for way in spread(kinds, Random(0))[: max(2 * amount, len(dict(kinds)))]:
-            yield PlannedWalk(way.start, way.moves)
+        done = self._tester.done
+        kinds = []
+        for position, way in sorted(done.reach.ways.items(), key=itemgetter(1)):
+            taken = (move for move in spec.moves_from(position) if done.covered[move])
+            faults = [[move] for move in taken if spec.label(move).kind in BY_ENVIRONMENT]
+            for last in () if way.is_unsure else ([], *faults):
+                moves = *way.moves, *last
+                if (state := spec.state_after(way.start, moves, len(moves))) < spec.graph.expanded:
+                    allowed = frozenset(label.action for label in spec.labels(state))
+                    kind = allowed, *(spec.label(move).action for move in last)
+                    kinds.append((kind, PlannedWalk(way.start, moves)))
+        yield from spread(kinds, Random(0))[: max(2 * amount, len(dict(kinds)))]
 
     def _random_walks(self, usable: Mask, amount: int) -> Iterator[PlannedWalk]:
         """Yield walks that may go round cycles, since code has a history that the spec lacks."""

@@ -147,10 +147,9 @@ def test_every_initial_state_is_begun_in(cover: CoverageGoal) -> None:
     assert found.agreement is ConformanceVerdict.CONFORMS
     assert set(lift.begun) == {0, 1, 2}
     assert (found.transitions.states, found.transitions.driven >= 3) == (4, True)
-    wrong = conform(instantiate(Found), Building(), cover=cover)
-    assert wrong.agreement is ConformanceVerdict.DIVERGED
-    assert {one.label for one in wrong.divergences} == {None}
-    assert len(wrong.divergences) == 2
+    own = conform(instantiate(Found), Building(), cover=cover)
+    assert own.agreement is ConformanceVerdict.CONFORMS
+    assert "begins in 1 of the 3 initial ones" in str(own.left_out)
 
 
 def refuse(building: Building, action: str) -> None:
