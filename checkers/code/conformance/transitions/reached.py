@@ -71,10 +71,8 @@ def recovery_actions(testers: Sequence[TransitionTester]) -> tuple[str, ...]:
         moves = [move for position in passed for move in spec.moves_from(position)]
         usual.update(spec.label(move).action for move in moves)
         faults = [move for move in moves if spec.label(move).kind in BY_ENVIRONMENT]
-        later = (
-            move for end in tester.moves.target[faults].tolist() for move in spec.moves_from(end)
-        )
-        enabled = {spec.label(move).action for move in later}
+        ends = tester.moves.target[faults].tolist()
+        enabled = {spec.label(move).action for end in ends for move in spec.moves_from(end)}
         after_faults |= enabled.intersection(tester.choice_judge.background)
     return tuple(sorted(after_faults - usual))
 
