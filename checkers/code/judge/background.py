@@ -70,10 +70,11 @@ class BackgroundJudge:
         progress = [_Progress(history, is_due=self._asked is not None) for history in earlier]
         try:
             return self._through(progress, ends)
-        except Unexplained:  # Half of the step may have looked like another of its outcomes.
-            outcomes = (x for start in progress for x in self._taken(start) if not x.wrong_result)
-            if plain := [x for x in outcomes if self._judge.shows(x.history.last, ends[-1].shown)]:
-                return self._through(plain, ends[-1:])
+        except Unexplained:  # Half of the step may have looked like all of it, or like more.
+            outcomes = [x for start in progress for x in self._taken(start) if not x.wrong_result]
+            for at, (shown, _) in reversed(list(enumerate(ends))):
+                if plain := [x for x in outcomes if self._judge.shows(x.history.last, shown)]:
+                    return self._through(plain, ends[at:])
             raise
 
     def explains(self, earlier: Sequence[FittingRun], shown: Named) -> bool:

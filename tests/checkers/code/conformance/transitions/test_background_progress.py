@@ -1,0 +1,175 @@
+"""Fair background work is demanded after crashes, but not of a loop that waits for an answer."""
+
+import pytest
+
+from quorate.tests.checkers.code.conformance.transitions.test_background import (
+    ADAPTER,
+    SLEEP,
+    SPEC,
+    WAKE,
+    WOKEN,
+    conform,
+    intercepted_once,
+    own_imports,
+    quorate,
+    replayed,
+)
+
+__all__ = ["conform", "intercepted_once", "own_imports", "quorate"]
+
+pytestmark = pytest.mark.slow
+
+PLACES = '        self.rows[order] = "pending"\n'
+
+
+def kinds(ran):
+    return [doubt["kind"] for doubt in ran.json["doubts"]]
+
+
+def test_work_must_go_on_after_a_crash_that_changes_no_state(conform):
+    is_dirty = (SLEEP, f"{WAKE}{SLEEP}")
+    assert conform([is_dirty, WOKEN[1]], "--stages", "transitions").status == 0
+    ran = conform([is_dirty], "--stages", "transitions")
+    assert ran.status == 1, ran
+    assert "is fair" in ran.json["groups"][0]["reason"]
+
+
+BODY = "        self.broker.bodies.add(order)\n"
+WAITS = "        await asyncio.sleep(0.001)\n"
+JOINS = 'if status == "pending"', 'if status == "pending" and x in self.broker.bodies'
+WITH_BODIES = ADAPTER.replace(
+    "self.published = set()", "self.published, self.bodies = set(), set()"
+)
+
+
+@pytest.mark.parametrize(
+    ("writes", "status"), [(BODY + WAITS + PLACES, 0), (PLACES + WAITS + BODY, 1)]
+)
+def test_half_a_step_must_not_stall_the_loop(conform, quorate, writes, status):
+    ran = conform([(PLACES, writes), JOINS], "--stages", "crashes", adapter=WITH_BODIES)
+    assert ran.status == status, ran
+    if status:
+        assert "never takes publish" in ran.json["groups"][0]["reason"]
+        assert replayed(quorate).status == 1
+
+
+WITH_CALLS = SPEC.replace("    sent:", "    asked: set[Node] = set()\n    sent:").replace(
+    """    @action
+    def publish(self, order: Node) -> None:
+        require(order in self.pending)
+""",
+    """    @action
+    def ask(self, order: Node) -> None:
+        require(order in self.pending - self.asked)
+        self.asked.add(order)
+
+    relay_asks = weak_fairness(ask)
+
+    @action
+    def publish(self, order: Node) -> None:
+        require(order in self.asked)
+        self.asked.remove(order)
+""",
+)
+ANSWERS = (
+    ADAPTER.replace("self.rows, self.broker)", "self.rows, self.calls.stub(self.broker))")
+    .replace(
+        '    @background("publish",',
+        """    async def publish(self, order):
+        await self.calls.first(self.broker, "publish", lambda asked: asked == order).answer()
+
+    @background("ask",""",
+    )
+    .replace("state | {", 'state | {"asked": {x.args[0] for x in self.calls.open(self.broker)}, ')
+)
+
+
+@pytest.mark.parametrize(("fairness", "status"), [("relay_publishes", 0), ("# ", 1)])
+def test_a_loop_may_wait_for_an_answer_that_is_fair(conform, fairness, status):
+    spec = WITH_CALLS.replace("relay_publishes", fairness).replace("pass\n", "self.asked = set()\n")
+    ran = conform([], "--stages", "transitions", spec=spec, adapter=ANSWERS)
+    assert ran.status == status, ran
+
+
+def test_the_guards_of_a_loop_without_a_trigger_are_its_own(conform):
+    adapter = ADAPTER.replace("self.fire(self.shop.relay)", "pass")
+    ran = conform(WOKEN, "--stages", "transitions,guards", adapter=adapter)
+    assert (ran.status, kinds(ran)) == (0, []), ran
+
+
+RECOVERS = """
+from quorate.language import *
+
+class Outbox(Spec):
+    file: bool = False
+    is_writing: bool = False
+    row: bool = False
+
+    @request
+    def place(self) -> None:
+        require(not self.file)
+        self.file = self.is_writing = True
+
+    @action
+    def commit(self) -> None:
+        require(self.is_writing)
+        self.is_writing = False
+        self.row = True
+
+    @action
+    def tidy(self) -> None:
+        require(self.file and not (self.row or self.is_writing))
+        self.file = False
+
+    @crash
+    def reboot(self) -> None:
+        self.is_writing = False
+
+    @invariant
+    def row_has_file(self) -> bool:
+        return self.file or not self.row
+"""
+STORE = """
+class Store:
+    def __init__(self, disk):
+        self.disk = disk
+        self.is_writing = False
+        disk["file"] = disk["row"]
+
+    async def place(self):
+        if not self.disk["file"]:
+            self.disk["file"] = self.is_writing = True
+            await asyncio.sleep(0.001)
+            self.disk["row"], self.is_writing = True, False
+"""
+OF_STORE = """
+from shop import Store
+from quorate.harness.system import System, background, host
+
+class Adapter(System):
+    def setup(self):
+        self.disk = dict(file=False, row=False)
+
+    @host
+    def store(self):
+        return Store(self.disk)
+
+    async def place(self):
+        await self.store.place()
+
+    @background("commit", "tidy")
+    def work(self):
+        pass
+
+    def project(self):
+        return self.disk | {"is_writing": self.store.is_writing}
+"""
+
+
+@pytest.mark.parametrize(
+    ("stages", "doubts"), [("transitions,crashes", []), ("transitions", ["undriven_action"])]
+)
+def test_work_of_a_recovery_is_left_to_the_crashes(conform, stages, doubts):
+    code = "class Shop:", f"{STORE}\nclass Shop:"
+    ran = conform([code], "--stages", stages, spec=RECOVERS, adapter=OF_STORE)
+    assert kinds(ran) == doubts, ran
