@@ -427,6 +427,10 @@ class LayeredAdapter(ABC):
         """The actions that are the work of the code's background loops."""
 
     @abstractmethod
+    def _omitted_arguments(self, ir: SpecIR) -> Mapping[str, Collection[str]]:
+        """The parameters of each action that the user's method for it does not take."""
+
+    @abstractmethod
     def fit_to(self, spec: AttachedSpec) -> None:
         """Called before the first run. Raises UsageError if the adapter does not fit the spec."""
 
@@ -435,10 +439,19 @@ class LayeredAdapter(ABC):
         """A block around many runs, after which nothing is left of those that were broken off."""
 
 
+BACKGROUND_ROUNDS = 12
+"""The most rounds that a loop gets in one step, since it may wait for a batch or a backoff."""
+
+
 def background_actions(adapter: object) -> tuple[str, ...]:
     """The actions that the code takes whenever it likes. To ask for one only lets the code run."""
     listed = getattr(adapter, "_in_background", tuple)  # A wrapper may hand it on.
     return listed()
+
+
+def omitted_arguments(adapter: object, ir: SpecIR) -> Mapping[str, Collection[str]]:
+    """The parameters of each action that surely do not reach the code."""
+    return adapter._omitted_arguments(ir) if isinstance(adapter, LayeredAdapter) else {}
 
 
 class LayeredSession(ABC):

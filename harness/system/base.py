@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 from weakref import WeakKeyDictionary
 
 from quorate.language.base.attributes import replaced
+from quorate.language.ir.nodes import SpecIR
 from quorate.support.annotations import annotations_of, signature_of
 from quorate.support.errors import UsageError
 from quorate.support.programs import scratch_folder
@@ -27,7 +28,7 @@ from .calls import Calls
 from .hosts import HostDeclaration, HostMethod, called, host_behind
 from .methods import background_methods, declared
 from .network import Network
-from .plan import SystemPlan
+from .plan import SystemPlan, omitted_by_methods
 from .session import SystemSession
 
 __tracebackhide__ = True  # for pytest
@@ -135,6 +136,9 @@ class System(LayeredAdapter):
 
     def _in_background(self) -> tuple[str, ...]:
         return tuple(background_methods(type(self)))
+
+    def _omitted_arguments(self, ir: SpecIR) -> Mapping[str, Collection[str]]:
+        return omitted_by_methods(type(self), ir, _RESERVED)
 
     def fit_to(self, spec: AttachedSpec) -> None:
         """See `LayeredAdapter`."""

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from quorate.language.base.kinds import Kind
 from quorate.language.declare.processes import ALL_ENDED
+from quorate.language.ir.nodes import SpecIR
 from quorate.language.spellings.table import folded
 from quorate.language.values.labels import Label
 from quorate.support.annotations import signature_of
@@ -199,3 +200,20 @@ class SystemPlan:
                     f"{', '.join(offered) or 'self'}"
                 )
         return Method(name, arguments)
+
+
+def omitted_by_methods(cls: type, ir: SpecIR, reserved: Collection[str]) -> dict[str, set[str]]:
+    """The parameters that the methods of a class do not take, and that select nothing else.
+
+    Those of a fault or a delivery may select a host or a message.
+    """
+    methods = own_methods(cls, reserved)
+    kinds = {action.name: action.kind for action in ir.actions}
+    omitted = {}
+    for action in (x for x in ir.actions if x.kind not in (*BY_ENVIRONMENT, Kind.DELIVER)):
+        if name := method_name(methods, kinds, action.name):
+            taken = set(map(folded, signature_of(methods[name]).parameters))
+            left = {x.name for x in action.parameters if folded(x.name) not in taken}
+            if left and taken.isdisjoint((PAYLOAD, CHOICES)):
+                omitted[action.name] = left
+    return omitted

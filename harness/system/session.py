@@ -22,7 +22,7 @@ from quorate.support.system import memory_folder
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import Setting
 
-from ..adapter import AttachedSpec, LayeredSession, StepRefused
+from ..adapter import BACKGROUND_ROUNDS, AttachedSpec, LayeredSession, StepRefused
 from ..assumptions import played_actions
 from ..event_loop.hosts import task_of
 from ..event_loop.resources import COSTLY
@@ -43,7 +43,6 @@ from .timers import HeldTimers
 __tracebackhide__ = True  # for pytest
 
 _ATTEMPTS = 5  # of a step in an overlap, since each of the others may go first
-_ROUNDS = 12  # of a background loop in one step, since it may wait for a batch or a backoff
 
 
 class SystemSession(LayeredSession):
@@ -214,7 +213,7 @@ class SystemSession(LayeredSession):
     async def _let_run(self, label: Label, before: Named, after: Named) -> None:
         """Give a background loop rounds until the state changes. It may be waiting for a call."""
         lives = [life for life in self._driver.loop.hosts.lives.values() if not life.dead]
-        for _ in range(_ROUNDS):
+        for _ in range(BACKGROUND_ROUNDS):
             is_last = before == after
             try:
                 await self._attempt(label, before, after)

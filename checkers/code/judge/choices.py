@@ -24,6 +24,7 @@ from quorate.traces.differences import FieldDiff, state_differences, visible_var
 from quorate.traces.partial_states import Named
 from quorate.traces.spec_run import SpecRun
 
+from .arguments import OpenArguments
 from .steps import SpecSteps
 
 _KEPT = 1 << 14  # states whose steps are kept in memory
@@ -62,6 +63,7 @@ class ChoiceJudge:
             x.name for x in instance.ir.actions if x.name in background_actions(adapter)
         )
         self.instance = instance
+        self.arguments = OpenArguments.of(instance, adapter)
         self._evaluator = AutoCapacityEvaluator(instance, instance)
         self._results = SpecResults.of(instance.reference(), adapter)
         self.like = lru_cache(_KEPT)(self._like)
@@ -106,6 +108,9 @@ class ChoiceJudge:
 
     def _like(self, state: State, label: Label) -> list[Transition]:
         """The steps with the action and the arguments of a label, whatever they choose."""
+        if label.action in self.arguments.omitted:
+            steps, _ = self.steps(state, label.action)
+            return [step for step in steps if self.arguments.are_alike(step.label, label)]
         steps = self._evaluator(methodcaller("taken", state, label))
         return [step for step in steps if not isinstance(step.target, Trap)]
 

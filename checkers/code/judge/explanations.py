@@ -153,6 +153,8 @@ class OrderSearch:
             return
         if call.is_interrupted and call.label.kind in (Kind.RESTART, Kind.CRASH):
             yield self._of_interrupted_restart(before, call)
+            if self._spec.background:  # Its work may have begun, and the next crash cut it off.
+                yield from self._as_answered(self._lossy(before, call), call)
         elif call.is_interrupted:
             yield from self._of_interrupted(before, call)
         else:

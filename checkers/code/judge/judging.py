@@ -27,6 +27,7 @@ from quorate.traces.differences import (
 )
 from quorate.traces.partial_states import IGNORE, Named
 
+from .arguments import NONE_OPEN, OpenArguments
 from .calls import CallSpan
 from .claims import broken_claims, truths
 from .explanations import Explanation, OrderSearch
@@ -88,8 +89,11 @@ class Judge:
         background: Collection[str] = (),
         *,
         past_bounds: bool = False,
+        arguments: OpenArguments = NONE_OPEN,
     ) -> None:
-        self._spec = SpecSteps(semantics, forced, background, past_bounds=past_bounds)
+        self._spec = SpecSteps(
+            semantics, forced, background, past_bounds=past_bounds, arguments=arguments
+        )
         _ = semantics.roles  # They may be read from files, which a run would intercept.
         self._harmless: dict[State, list[State]] = {}
         self._follower = cache(partial(ProcessFollower, self._spec))
@@ -98,9 +102,10 @@ class Judge:
     def of(cls, instance: Instance, adapter: object) -> Judge:
         """The judge of an adapter's code. Its background work knows no bounds."""
         background = background_actions(adapter)
+        arguments = OpenArguments.of(instance, adapter)
         if background and (semantics := unguarded(instance, InstanceBounds(instance).limits)):
-            return cls(semantics, background=background, past_bounds=True)
-        return cls(observable(instance), background=background)
+            return cls(semantics, background=background, past_bounds=True, arguments=arguments)
+        return cls(observable(instance), background=background, arguments=arguments)
 
     def returns(self, action: str) -> bool:
         """True if an action has a result."""

@@ -15,6 +15,8 @@ from quorate.language.values.labels import Label, Transition, Trap, Trapped
 from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
 
+from .arguments import NONE_OPEN, OpenArguments
+
 _KEPT = 1 << 16  # results of each kind
 _NEARBY = 200  # states in which the results of an action are looked for
 
@@ -23,7 +25,7 @@ class SpecSteps:
     """Remembers the answers of a semantics, which must be unguarded if some steps are `forced`.
 
     The code takes the `background` actions by itself. With `past_bounds`, the semantics is
-    unguarded too, and drops the guards that are mere bounds.
+    unguarded too, and drops the guards that are mere bounds. The code chooses the open `arguments`.
     """
 
     def __init__(
@@ -33,7 +35,9 @@ class SpecSteps:
         background: Collection[str] = (),
         *,
         past_bounds: bool = False,
+        arguments: OpenArguments = NONE_OPEN,
     ) -> None:
+        self._arguments = arguments
         self.semantics = semantics
         self.background = [name for name in semantics.actions if name in background]
         self._forced = forced
@@ -61,6 +65,10 @@ class SpecSteps:
         return sorted(outcomes, key=lambda outcome: outcome.label.choices != label.choices)
 
     def _take(self, state: State, label: Label) -> Sequence[StepOutcome]:
+        if label.action in self._arguments.omitted:
+            labels = dict.fromkeys((label, *(step.label for step in self.successors(state))))
+            alike = (other for other in labels if self._arguments.are_alike(other, label))
+            return [step for other in alike for step in self.semantics.outcomes(state, other)]
         if (allowed := self.semantics.outcomes(state, label)) or label.kind not in self._forced:
             return allowed
         unguarded = cast(UnguardedSemantics, self.semantics)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 from itertools import pairwise
@@ -11,7 +11,6 @@ from typing import cast
 from quorate.harness.adapter import AnyAdapter, background_actions
 from quorate.harness.flaw_findings import FlawEvidence, FlawFinding
 from quorate.harness.flaws.readings import STUCK
-from quorate.harness.judgement import has_mistake
 from quorate.harness.replay import PARTED, ReplayResult, omitting, step_place
 from quorate.language.instance import Instance
 from quorate.language.retries import AutoCapacityEvaluator
@@ -66,23 +65,28 @@ class ReplayFollower:
         has_background = bool(background_actions(self.adapter))
         if about.processes or plain.outcome is Outcome.ADAPTER_ERROR:
             return plain
-        may_be_choice = plain.outcome in PARTED and not has_mistake(plain)
-        if not (has_background or (may_be_choice and self._walker.judge.has_choice(self._planned))):
+        may_be_choice = plain.outcome in PARTED and self._walker.judge.has_choice(self._planned)
+        if not (has_background or may_be_choice):
             return plain
         first = self._walker.walk(self._planned, then=about.forbidden or self._then(self._planned))
-        if not (has_background or first.has_chosen):
+        if not (has_background or self._has_chosen(self._planned, first)):
             return plain
         if not (about.property or about.trap):
             return self._of_calls(plain, first)
+        walks = []
         try:
             for run, walk in self._attempts(first):
+                walks.append(walk)
                 if has_background and (found := self._with_background(plain, run, walk)):
                     return found
                 if not has_background and (found := self._of_choices(plain, run, walk, replayed)):
                     return found
+            is_searched = about.property_kind in _SEARCHED
         except SearchTooLong:
-            return self._undecided(plain)
-        if about.property_kind not in _SEARCHED:
+            is_searched = False
+        if self._is_idle(walks):
+            return self._not_shown(plain, "its background work has never done anything")
+        if not is_searched:
             return self._undecided(plain)
         return self._avoided(
             plain, f"none of its own choices leads to where {about.property} fails"
@@ -98,6 +102,23 @@ class ReplayFollower:
             return self._avoided(plain, "it does what the spec does now")
         evidence = FlawEvidence.FLAWED if walk.is_forbidden else FlawEvidence.NEITHER
         return replace(self._stopped(plain, walk), finding=FlawFinding(evidence, self._how(walk)))
+
+    def _has_chosen(self, run: SpecRun, walk: Walk) -> bool:
+        """True if the code has left a run by another outcome, in either design."""
+        if walk.has_chosen or walk.stopped is None or self.design is self.correct:
+            return walk.has_chosen
+        correct = self._correct_walker.walk(run.until(walk.number))
+        labels = zip(correct.run.labels, run.labels, strict=False)
+        return correct.has_chosen and not correct.stopped and any(x != y for x, y in labels)
+
+    def _is_idle(self, walks: Sequence[Walk]) -> bool:
+        """True if the trace needs background work, and the code has done none when it could."""
+        judge = self._correct_walker.judge
+        taken = {label.action for walk in walks for label in walk.run.labels}
+        needed = {label.action for label in self.trace.labels}.intersection(judge.background)
+        ends = (walk.run.states[-1] for walk in walks)
+        has_work = (step.target != end for end in ends for step in judge.background_steps(end))
+        return bool(needed) and taken.isdisjoint(judge.background) and any(has_work)
 
     def _attempts(self, first: Walk) -> Iterator[tuple[SpecRun, Walk]]:
         """Yield runs to the violation, each with the code's walk. Raises SearchTooLong."""
@@ -216,7 +237,7 @@ class ReplayFollower:
         self, plain: ReplayResult, run: SpecRun, walk: Walk, replayed: _Replay
     ) -> ReplayResult | None:
         """The result by one run; None if the code has left it in a way that some design allows."""
-        if not walk.has_chosen:
+        if not self._has_chosen(run, walk):
             trace = self.trace
             loop = None if trace.loop is None else trace.loop + len(run.labels) - len(trace.labels)
             other = replace(trace, states=run.states, labels=run.labels, loop=loop)
@@ -251,6 +272,9 @@ class ReplayFollower:
         if plain.finding is not None and plain.finding.evidence is FlawEvidence.CORRECT:
             return omitting(plain, [_OTHER_RUNS])
         detail = "it leaves the trace by a choice of its own, and no other run was found to test it"
+        return self._not_shown(plain, detail)
+
+    def _not_shown(self, plain: ReplayResult, detail: str) -> ReplayResult:
         ended = self._ended(plain, Outcome.INCONCLUSIVE, detail)
         return replace(ended, finding=FlawFinding(FlawEvidence.NOT_SHOWN, detail))
 

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from quorate.harness.adapter import AnyAdapter
+from quorate.harness.adapter import BACKGROUND_ROUNDS, AnyAdapter
 from quorate.harness.assumptions import Assumptions
 from quorate.harness.false_guards import GuardTrials
 from quorate.harness.lockstep.runner import Runner, RunStop
@@ -108,16 +108,25 @@ class CodeWalker:
             walk.number = number
             walk.is_forbidden = step is None
             walk.calls.append(TakenCall(label, len(follower.run.labels)))
-            if not (yield from follower.taken(step or Transition(label, here))):
+            if not (yield from follower.taken(step) if step else self._forced(follower, label)):
                 return
         if then is not None and follower.run.states[-1] == planned.states[-1]:
             walk.number = len(planned.labels) + 1
             walk.is_forbidden = True
             if then.action in self.judge.background:
-                yield from follower.taken(Transition(then, follower.run.states[-1]))
+                yield from self._forced(follower, then)
             else:
                 last = self.judge.named(follower.run.states[-1])
                 yield ForbiddenStep(then, last, lambda _: False, Counter())
+
+    def _forced(self, follower: CodeFollower, label: Label) -> Generator[ProposedStep, None, bool]:
+        """Ask for a forbidden step. A loop gets as many rounds as for an allowed one."""
+        here = follower.run.states[-1]
+        for _ in range(BACKGROUND_ROUNDS if label.action in self.judge.background else 1):
+            goes_on = yield from follower.taken(Transition(label, here))
+            if not goes_on or follower.run.states[-1] != here:
+                break
+        return goes_on
 
     def _may_ask(self, state: State, label: Label) -> bool:
         """False for a forbidden step that no code is expected to refuse."""

@@ -97,7 +97,7 @@ class GuardDriver:
             self._conclude(self.asked)
 
     def _has_left_design(self, run: Sequence[Edge]) -> bool:
-        """True if the last step of a run is its first forbidden one, and has changed the state.
+        """True if the last step of a run is its first forbidden one, and the code has taken it.
 
         A step may be forbidden only for an argument that the code never gets, such as a quorum.
         The code has then been asked for an allowed step.
@@ -105,7 +105,8 @@ class GuardDriver:
         graph = self._graph
         step = self.asked[-1]
         is_first = bool(step.dropped) and all(map(graph.is_of_design, run[:-1]))
-        if not is_first or step.reaction is not Reaction.TAKEN:
+        is_played = self._runner.session.evidence.is_declared
+        if is_played or not is_first or step.reaction is not Reaction.TAKEN:
             return False
         allowed = (x.label for x in graph.edges(step.source) if not x.dropped)
         alike = (label for label in allowed if label.action == step.label.action)

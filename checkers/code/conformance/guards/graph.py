@@ -22,6 +22,7 @@ from quorate.language.values.labels import Label, Trap, Trapped
 from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
 
+from ...judge.arguments import NONE_OPEN, OpenArguments
 from ...judge.nearest import distance_between, nearest_first
 from ...judge.reactions import ASSERTION, Reaction, StepJudgement
 from ...roles.guards import GuardRule
@@ -110,7 +111,7 @@ class UnguardedGraph:
     """The graph of one instance. A search calls `tick` for each new state, which may raise.
 
     If the code makes `choices`, the design has only the states to which those lead. The code takes
-    the `background` actions by itself.
+    the `background` actions by itself, and chooses the open `arguments`.
     """
 
     def __init__(
@@ -120,7 +121,9 @@ class UnguardedGraph:
         claims: Collection[str] | None,
         choices: CodeChoices | None = None,
         background: Collection[str] = (),
+        arguments: OpenArguments = NONE_OPEN,
     ) -> None:
+        self._arguments = arguments
         self.background = background
         self.choices = choices
         self.semantics = semantics
@@ -263,8 +266,7 @@ class UnguardedGraph:
     def alternatives(self, edge: Edge) -> list[Edge]:
         """The allowed steps that differ from an edge only in what they choose."""
         allowed = (other for other in self.edges(edge.source) if not other.dropped)
-        alike = (other for other in allowed if other.label.action == edge.label.action)
-        return [other for other in alike if other.label.parameters == edge.label.parameters]
+        return [other for other in allowed if self._arguments.are_alike(other.label, edge.label)]
 
     def fitting(self, edge: Edge, shown: Named, result: object) -> list[Edge]:
         """The outcomes of an allowed step that fit the code's state and, if possible, its result.

@@ -16,6 +16,7 @@ from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 
+from ...judge.arguments import OpenArguments
 from ...roles.explored import ExploredRoles
 from ...roles.guards import GuardRule
 from ..inputs import ConformanceOptions
@@ -55,7 +56,8 @@ class GuardTester:
             omission = OmissionKind.OTHER_GUARDS.of("the guards of a spec without source")
             return GuardCoverage(omissions=(omission,))
         background = background_actions(self.adapter)
-        graph = UnguardedGraph(semantics, rule, self.claims, self.choices, background)
+        arguments = OpenArguments.of(rule.instance, self.adapter)
+        graph = UnguardedGraph(semantics, rule, self.claims, self.choices, background, arguments)
         return GuardRecord(graph, GuardNeeds(max(self.steps // _STEPS_PER_STATE, LEAST_STATES)))
 
     def coverage(self) -> GuardCoverage:

@@ -101,10 +101,11 @@ class BackgroundFollower(CodeFollower):
                 raise ReplayStopped(Outcome.INCONCLUSIVE, _TOO_MANY_RUNS) from None
             if (moves := current_moves()) and background.explains(earlier, shown):
                 moves.allow()
-            self._is_past_bound = self._has_passed_bound(unexplained, told.label, result)
+            wrong_result = unexplained.wrong_result
+            if not wrong_result:
+                self._is_past_bound = self._has_passed_bound(unexplained, told.label, result)
             if len(unexplained.nearest.run.labels) > known:
                 self.run = unexplained.nearest.run
-            wrong_result = unexplained.wrong_result
             if not (unexplained.is_due or wrong_result):
                 raise self._failure(unexplained) from None
         else:

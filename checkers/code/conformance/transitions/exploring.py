@@ -13,7 +13,7 @@ from typing import cast
 
 from quorate.harness.lockstep.steps import BreakOff, ProposedStep
 from quorate.language.values.core import State
-from quorate.language.values.labels import Label, Transition, call_of
+from quorate.language.values.labels import Label, Transition
 from quorate.traces.spec_run import SpecRun
 
 from ..graph import SpecGraph
@@ -128,7 +128,7 @@ class ExploringDriver(CodeWalkDriver):
         for other in spec.moves_from(spec.moves.source.item(move)):
             label = spec.label(other)
             is_alike = is_background and self.runner.session.are_alike(asked, label)
-            if is_alike or call_of(label) == call_of(asked):
+            if is_alike or self.follower.judge.arguments.are_alike(label, asked):
                 yield other
 
     @property

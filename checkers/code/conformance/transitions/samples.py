@@ -9,8 +9,7 @@ from random import Random
 
 import numpy as np
 
-from quorate.language.values.labels import call_of
-
+from ...judge.arguments import OpenArguments
 from ..graph import SpecGraph
 from ..moves import Mask
 from ..plan.states import spread
@@ -43,7 +42,7 @@ def _effect(spec: SpecGraph, edge: int, since: int) -> Hashable:
     return graph.action.item(edge), *changed
 
 
-def each_outcome(spec: SpecGraph, agreed: Mask) -> list[PlannedWalk]:
+def each_outcome(spec: SpecGraph, agreed: Mask, arguments: OpenArguments) -> list[PlannedWalk]:
     """Walks that ask for each outcome of a few calls, all after the same steps.
 
     Code that chooses by itself cannot follow them all. Other walks may agree with it by luck, as
@@ -53,7 +52,8 @@ def each_outcome(spec: SpecGraph, agreed: Mask) -> list[PlannedWalk]:
     tree = ShortestPathTree.of(moves, agreed, moves.initial)
     calls: dict[Hashable, list[int]] = {}
     for move in np.flatnonzero(agreed & tree.reached()[moves.source])[:_LOOKED_AT].tolist():
-        calls.setdefault((moves.source.item(move), call_of(spec.label(move))), []).append(move)
+        call = arguments.call_of(spec.label(move))
+        calls.setdefault((moves.source.item(move), call), []).append(move)
     counts = Counter[Hashable]()
     walks = []
     for outcomes in sorted((x for x in calls.values() if x[1:]), key=len, reverse=True):

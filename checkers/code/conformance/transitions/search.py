@@ -195,7 +195,8 @@ class TransitionTester:
         if not (self.has_chosen or self.instance.processes):
             done = self.done
             counts = done.steps, done.sessions
-            self._take_further(each_outcome(self.spec, done.covered), deadline)
+            outcomes = each_outcome(self.spec, done.covered, self.choice_judge.arguments)
+            self._take_further(outcomes, deadline)
             done.steps, done.sessions = counts
 
     def resume_late(self, deadline: Deadline) -> None:

@@ -161,6 +161,7 @@ class TimerTester:
         moves = tester.moves
         if tester.choice_judge.background:
             yield from self._ways(amount)
+            yield from self._random_rounds(amount // 4)
             return
         tree = ShortestPathTree.of(moves, tester.done.covered, self._starts)
         usable = tester.done.covered & tree.reached()[moves.source]
@@ -202,6 +203,20 @@ class TimerTester:
                     kind = allowed, *(spec.label(move).action for move in last)
                     kinds.append((kind, PlannedWalk(way.start, moves)))
         yield from spread(kinds, Random(0))[: max(2 * amount, len(dict(kinds)))]
+
+    def _random_rounds(self, amount: int) -> Iterator[PlannedWalk]:
+        """Yield walks that may go round cycles, since a loop may end after its first work."""
+        spec = self._tester.spec
+        rounds = self._tester.done.reach.rounds
+        random = Random(0)
+        for number in range(amount):
+            start = int(random.choice(self._starts))
+            path: list[int] = []
+            for _ in range(3 + number):
+                position = spec.position_after(start, path, len(path))
+                if known := [rounds[move] for move in spec.moves_from(position) if move in rounds]:
+                    path += random.choice(known)
+            yield PlannedWalk(start, path)
 
     def _random_walks(self, usable: Mask, amount: int) -> Iterator[PlannedWalk]:
         """Yield walks that may go round cycles, since code has a history that the spec lacks."""
