@@ -119,8 +119,15 @@ class GuardRecord:
         edge.is_closed |= bool(step.violation)
 
     def note_change(self, run: Sequence[Edge], step: Edge) -> None:
-        """Note a run of the design whose last step is taken, unless only a bound forbids that."""
-        for guard in filterfalse(self.graph.rule.bounds.limits, guards_of([step])):
+        """Note a run of the design whose last step is taken, although the code could refuse it.
+
+        A bound is not up to the code, and neither is the order in which messages arrive.
+        """
+        rule = self.graph.rule
+        network = rule.network.variables | rule.network.receipt(step.label.action).variables
+        if any(x.reads and x.reads <= network and rule.uncertainty(x) for x in step.dropped):
+            return
+        for guard in filterfalse(rule.bounds.limits, guards_of([step])):
             known = self._changes.get(guard, (run, step))
             self._changes[guard] = min(
                 known, (run, step), key=lambda x: (len(x[1].dropped), len(x[0]))

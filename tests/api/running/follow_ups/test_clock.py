@@ -241,3 +241,16 @@ def test_an_expiry_that_the_spec_allows_is_not_excused(quorate, expiry, status):
     words = "--stages", "transitions,crashes", "--workers", 1
     ran = quorate("conform", write(Path(), "hold.py", RELEASES), *AGAINST, *words)
     assert ran.status == status, ran
+
+
+@pytest.mark.slow
+def test_polls_in_the_background_break_no_guard(quorate):
+    spec = RELEASES.replace(
+        "require(self.held)\n        self.held =", "require(self.gave_up)\n        self.held ="
+    )
+    code = SWEEPS.replace(TWO_WRITES, ONE_WRITE).replace("sleep(40)", "sleep(12)")
+    write(Path(), "seat.py", code)
+    write(Path(), "adapter.py", SWEEPER)
+    ran = quorate("conform", write(Path(), "hold.py", spec), *AGAINST, "--stages", "guards")
+    assert "lacks the guard" not in " ".join(ran.out.split()), ran
+    assert MOVED in " ".join(ran.out.split())

@@ -123,6 +123,21 @@ def test_other_ways_into_the_loop_of_a_lasso_are_tried(quorate, pick, status):
     assert ran.status == status, ran
 
 
+@pytest.mark.parametrize(("removes", "status"), [("self.waiting.remove(job)", 0), ("pass", 1)])
+def test_a_choice_that_only_the_correct_design_explains_is_no_mistake(quorate, removes, status):
+    picks = "self.started.add(choose(self.candidates()))"
+    moves = "if not self.picks_any:\n            self.waiting -= self.started"
+    spec = SPEC.replace(picks, f"{picks}\n        {moves}")
+    spec = spec.replace("self.started & self.cancelled", "self.started & self.waiting")
+    spec = spec.replace("waiting: set[int] = set()", "waiting: set[int] = {0, 1}")
+    code = CODE.format(pick="job := max(wanted)").replace("= [], ", "= [0, 1], ")
+    write(Path(), "board.py", f"{code}        {removes}\n")
+    write(Path(), "adapter.py", ADAPTER)
+    assert quorate("check", write(Path(), "jobs.py", spec), "--flaw", "picks_any").status == 1
+    ran = quorate(*FIXED)
+    assert ran.status == status, ran
+
+
 GUARD = "        require(order in self.pending)\n"
 DRAINED = """
     def has_work(self) -> bool:
@@ -165,6 +180,7 @@ MARKS_EARLY = outbox.SPEC.replace(
         (outbox.ALL_AT_ONCE, (0, "correct")),
         ('        self.rows.update(dict.fromkeys(batch, "sent"))\n', (1, "flawed")),
         ("        self.rows.clear()\n", (1, "neither")),
+        ("        pass\n", (3, "not_shown")),
     ],
 )
 def test_background_work_is_held_against_both_designs(quorate, send, expected):

@@ -238,6 +238,16 @@ def test_a_request_keeps_its_guard_beside_the_loop(conform, quorate):
     assert conform(WOKEN, "--stages", "guards").json["doubts"] == []
 
 
+def test_a_wrong_result_is_no_choice(conform):
+    spec = SPEC.replace("order: Node) -> None:", "order: Node) -> int:", 1)
+    spec = spec.replace("pending.add(order)", "pending.add(order)\n        return len(self.sent)")
+    adapter = ADAPTER.replace("await self.shop.place", "return await self.shop.place")
+    for result, status in ("list(self.rows.values()).count('sent')", 0), ("0", 1):
+        returns = "self.placed.set()", f"return {result}"
+        ran = conform([returns], "--stages", "transitions", spec=spec, adapter=adapter)
+        assert ran.status == status, ran
+
+
 def test_work_within_a_request_is_not_played(conform):
     ran = conform(WOKEN, "--stages", "transitions")
     assert ran.json["evidence"]["played"] == []

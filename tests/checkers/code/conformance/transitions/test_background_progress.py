@@ -4,6 +4,7 @@ import pytest
 
 from quorate.tests.checkers.code.conformance.transitions.test_background import (
     ADAPTER,
+    AT_START,
     SLEEP,
     SPEC,
     WAKE,
@@ -32,6 +33,18 @@ def test_work_must_go_on_after_a_crash_that_changes_no_state(conform):
     ran = conform([is_dirty], "--stages", "transitions")
     assert ran.status == 1, ran
     assert "is fair" in ran.json["groups"][0]["reason"]
+
+
+def test_a_loop_must_go_on_after_its_first_work(conform):
+    spec = SPEC.replace("        self.sent.add(order)", "        self.published.remove(order)")
+    spec = spec.replace("parameter(2)", "parameter(1)")
+    forgets = 'self.rows[order] = "sent"', "del self.rows[order]; self.broker.published.clear()"
+    ends = SLEEP, f"{SLEEP}            if self.is_done:\n                return\n"
+    start = AT_START, f"        self.is_done = False\n{AT_START}"
+    for is_done, status in (False, 0), (True, 1):
+        notes = "in batch:", f"in batch:\n            self.is_done = {is_done}"
+        ran = conform([forgets, ends, start, notes], "--stages", "transitions", spec=spec)
+        assert ran.status == status, ran
 
 
 BODY = "        self.broker.bodies.add(order)\n"
