@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import NamedTuple
 
+from quorate.harness.designs import state_like
 from quorate.harness.evidence.timing import automatic_actions, leaves_time_to_code, timed_actions
 from quorate.harness.history import History
 from quorate.language.base.kinds import Kind, TrapKind
@@ -86,6 +87,13 @@ class TimeJudge:
         self._candidates = list(map(_Candidate, self.spec.starts(history)))
         self._ignored = frozenset()
         return bool(self._candidates)
+
+    def begin_in(self, state: State) -> bool:
+        """Go to a state of the instance. False if it does not fit the spec's types."""
+        own = state_like(self.spec.semantics, state)
+        self._candidates = [] if own is None else [_Candidate(own)]
+        self._ignored = frozenset()
+        return own is not None
 
     def is_at(self, state: Named) -> bool:
         """True if the code can be in no other state than this one."""

@@ -49,7 +49,9 @@ class ReplayFollower:
 
     @cached_property
     def _walker(self) -> CodeWalker:
-        return CodeWalker(self.design, self.adapter, stored(self.correct.parameters), self.switches)
+        parameters = stored(self.correct.parameters)
+        is_divergence = not (self.trace.meta.property or self.trace.meta.trap)
+        return CodeWalker(self.design, self.adapter, parameters, self.switches, is_divergence)
 
     @cached_property
     def _correct_walker(self) -> CodeWalker:

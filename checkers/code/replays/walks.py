@@ -59,6 +59,7 @@ class CodeWalker:
     adapter: AnyAdapter
     parameters: Mapping[str, Setting]
     switches: tuple[str, ...]
+    demands_progress: bool = False
 
     def __post_init__(self) -> None:
         """Prepare the sessions."""
@@ -76,6 +77,7 @@ class CodeWalker:
         walk = Walk(SpecRun((start,)))
         with Runner.threaded(self._setup, self.parameters, self.switches) as runner:
             follower = follower_of(runner, self.judge)
+            follower.demands_progress = self.demands_progress
 
             def conclude(stop: RunStop | None) -> None:
                 with suppress(ReplayStopped):

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Protocol
 
-from quorate.harness.adapter import NondeterministicStep, StepRefused
+from quorate.harness.adapter import NondeterministicStep, StepRefused, waits_for_answer
 from quorate.harness.event_loop.frames import innermost_line
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, ScheduleDecision
@@ -38,6 +38,7 @@ from ..probes.power_loss import InferredHost
 from ..probes.probes import StepProbe
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.contention import facts_of
+from ..runner.progress import never_taken, stays_on_loop
 from ..runner.scheduled import (
     ClosestOrder,
     LoneStep,
@@ -50,7 +51,6 @@ from ..runner.scheduled import (
 )
 from ..runner.watching import CaseDriver
 from .declared import DeclaredHosts
-from .progress import stalled_step
 
 _WALK = 6  # steps after a crash between two commits
 _MARGIN = 1e-4  # virtual seconds
@@ -496,10 +496,12 @@ class CrashInStep(FaultTrial):
         if state_differences(shown, self._history.shown):
             return True
         judge.expect_progress()
-        if owed := await stalled_step(self.driver, judge, shown):
-            label, after = owed
-            text = f"and never takes {step_text(label)}, which is fair and stays enabled"
-            self._diverge(text, state_differences(after, shown), shown=shown)
+        owed = judge.owed(shown, has_timers=True, is_waiting=waits_for_answer(self.driver.session))
+        if owed is None:
+            return True
+        if await stays_on_loop(self.driver, shown):
+            found = state_differences(owed[1], shown)
+            self._diverge(f"and {never_taken(owed)}", found, shown=shown)
         self.driver.monitor.is_real = False  # No step of the spec stands for that time.
         return False
 

@@ -188,7 +188,9 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
     @cached_property
     def _follower(self) -> CodeFollower:
         judge = ChoiceJudge(self._instance, self.runner.setup.adapter)
-        return follower_of(self.runner, judge)
+        follower = follower_of(self.runner, judge)
+        follower.demands_progress = True
+        return follower
 
     @property
     def run(self) -> SpecRun:

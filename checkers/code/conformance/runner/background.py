@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Sequence
+from copy import deepcopy
 from functools import cached_property, partial
 
 from quorate.harness.clock import current_moves
@@ -26,7 +27,9 @@ from quorate.traces.trace import Outcome
 from ...judge import Judge
 from ...judge.background import AskedStep, BackgroundJudge, Unexplained
 from ...judge.choices import ChoiceJudge, FittingRun
+from ...judge.timers import TimeJudge
 from .following import CodeFollower
+from .progress import never_taken, stays
 
 _TOO_MANY_RUNS = (
     "the background actions have too many runs to search them all for the code's state; "
@@ -45,7 +48,7 @@ class BackgroundFollower(CodeFollower):
     def __init__(self, runner: Runner, judge: ChoiceJudge) -> None:
         super().__init__(runner, judge)
         self._passed: Sequence[State] = ()
-        self._is_past_bound = False
+        self._is_excused = False
 
     @property
     def is_sure(self) -> bool:
@@ -77,10 +80,35 @@ class BackgroundFollower(CodeFollower):
     def _proposed(
         self, told: Transition, *, is_torn: bool
     ) -> Generator[ProposedStep, None, ReplayStopped | None]:
-        self._is_past_bound = False
+        self._is_excused = False
+        planned = self.run
         asked = self._last_step(is_torn=False)
         yield (tried := TriedStep(ChosenStep(asked, (), partial(self._explained, told))))
-        return tried.failure
+        is_idle = (
+            told.label.action in self.judge.background and self.run.labels == planned.labels[:-1]
+        )
+        if tried.failure or not (is_idle and self.demands_progress):
+            return tried.failure
+        if failure := self._lack_of_progress():
+            self.run = planned
+        return failure
+
+    def _lack_of_progress(self) -> ReplayStopped | None:
+        """The failure of code that owes a fair step. It is excused if time changes the state."""
+        session = self.runner.session
+        if session.is_waiting or not (self.is_sure and self._timed.begin_in(self.run.states[-1])):
+            return None
+        shown = deepcopy(dict(session.project()))
+        self._timed.expect_progress()
+        if (owed := self._timed.owed(shown, has_timers=True, is_waiting=False)) is None:
+            return None
+        self._is_excused = not stays(session, shown)
+        reason = f"its background work {never_taken(owed)}"
+        return ReplayStopped(Outcome.STATE_MISMATCH, reason, state_differences(owed[1], shown))
+
+    @cached_property
+    def _timed(self) -> TimeJudge:
+        return TimeJudge(self.judge.instance, self.runner.setup.adapter)
 
     def _explained(
         self, told: Transition, shown: Named, result: object
@@ -103,7 +131,7 @@ class BackgroundFollower(CodeFollower):
                 moves.allow()
             wrong_result = unexplained.wrong_result
             if not wrong_result:
-                self._is_past_bound = self._has_passed_bound(unexplained, told.label, result)
+                self._is_excused = self._has_passed_bound(unexplained, told.label, result)
             if len(unexplained.nearest.run.labels) > known:
                 self.run = unexplained.nearest.run
             if not (unexplained.is_due or wrong_result):
@@ -140,6 +168,6 @@ class BackgroundFollower(CodeFollower):
         return Judge.of(self.judge.instance, self.runner.setup.adapter)
 
     def _excuses(self, history: FittingRun, label: Label, failure: ReplayStopped) -> bool:
-        if label.action in self.judge.background or self._is_past_bound:
-            return self._is_past_bound
+        if label.action in self.judge.background or self._is_excused:
+            return self._is_excused
         return super()._excuses(history, label, failure)

@@ -40,7 +40,8 @@ class CodeFollower:
     """Follows one session at a time. `run` is a run of the spec that fits it.
 
     After a failure, `run` ends with the step that comes nearest to the code's. The code
-    `has_chosen` once it has done something that is allowed, but is not what it was told.
+    `has_chosen` once it has done something that is allowed, but is not what it was told. If the
+    follower `demands_progress`, background work that is let run must take its fair steps.
     """
 
     def __init__(self, runner: Runner, judge: ChoiceJudge) -> None:
@@ -48,6 +49,7 @@ class CodeFollower:
         self.judge = judge
         self.run = SpecRun(())
         self.has_chosen = False
+        self.demands_progress = False
         self._fitting: list[FittingRun] = []
         self._assumptions = Assumptions.of(runner.setup.adapter)
         self._declined: dict[State, list[RunStop]] = {}

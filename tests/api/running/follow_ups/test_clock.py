@@ -244,13 +244,18 @@ def test_an_expiry_that_the_spec_allows_is_not_excused(quorate, expiry, status):
 
 
 @pytest.mark.slow
-def test_polls_in_the_background_break_no_guard(quorate):
+def test_polls_in_the_background_break_no_guard(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "guard_steps=200")
     spec = RELEASES.replace(
         "require(self.held)\n        self.held =", "require(self.gave_up)\n        self.held ="
     )
     code = SWEEPS.replace(TWO_WRITES, ONE_WRITE).replace("sleep(40)", "sleep(12)")
     write(Path(), "seat.py", code)
-    write(Path(), "adapter.py", SWEEPER)
-    ran = quorate("conform", write(Path(), "hold.py", spec), *AGAINST, "--stages", "guards")
+    adapter = SWEEPER.replace("    def give_up", "    async def give_up")
+    adapter = adapter.replace("self.seat.give_up()", "await self.advance(31)")
+    is_over = 'time.time() >= (d["until"] or math.inf)'
+    write(Path(), "adapter.py", "import math, time" + adapter.replace('d["gave_up"]', is_over))
+    words = "--stages", "transitions,guards"
+    ran = quorate("conform", write(Path(), "hold.py", spec), *AGAINST, *words)
     assert "lacks the guard" not in " ".join(ran.out.split()), ran
     assert MOVED in " ".join(ran.out.split())

@@ -47,6 +47,16 @@ def test_a_loop_must_go_on_after_its_first_work(conform):
         assert ran.status == status, ran
 
 
+@pytest.mark.parametrize(("most", "status"), [(99, 0), (2, 1)])
+def test_work_is_demanded_in_larger_instances(conform, quorate, most, status):
+    ignores = "in self.rows.items() if", f"in list(self.rows.items())[:{most}] if"
+    ran = conform([ignores], "--stages", "larger")
+    assert ran.status == status, ran
+    if status:
+        assert "never takes publish" in ran.json["groups"][0]["reason"]
+        assert replayed(quorate).status == 1
+
+
 BODY = "        self.broker.bodies.add(order)\n"
 WAITS = "        await asyncio.sleep(0.001)\n"
 JOINS = 'if status == "pending"', 'if status == "pending" and x in self.broker.bodies'
