@@ -152,9 +152,7 @@ class OrderSearch:
             yield self._lossy(before, call) if call.is_interrupted else before
             return
         if call.is_interrupted and call.label.kind in (Kind.RESTART, Kind.CRASH):
-            yield self._of_interrupted_restart(before, call)
-            if self._spec.background:  # Its work may have begun, and the next crash cut it off.
-                yield from self._as_answered(self._lossy(before, call), call)
+            yield from self._of_interrupted_restart(before, call)
         elif call.is_interrupted:
             yield from self._of_interrupted(before, call)
         else:
@@ -294,18 +292,23 @@ class OrderSearch:
             if is_work and may_replace(step.label, struck) and not isinstance(step.target, Trap):
                 yield replace(undone.after(step.label, step.target), is_whole=False)
 
-    def _of_interrupted_restart(self, before: Explanation, call: CallSpan) -> Explanation:
-        """Only what neither the restart nor its crash changes is known. The next one follows."""
+    def _of_interrupted_restart(self, before: Explanation, call: CallSpan) -> Iterator[Explanation]:
+        """Only what neither the restart nor its crash changes is known. The next one follows.
+
+        Background work may come between the two. It is judged if the spec can restart twice.
+        """
         spec = self._spec
         path = self.history.path
-        changed = {
-            name
-            for end in spec.ends(before.state, [call.label])
-            for name in spec.changes(before.state, end) | spec.changed_in_background(end)
-        }
+        lossy = self._lossy(before, call)
+        ends = spec.ends(before.state, [call.label])
+        changed = {name for end in ends for name in spec.changes(before.state, end)}
+        if spec.background and any(spec.ends(end, [call.label]) for end in ends):
+            yield from self._as_answered(lossy, call)
+        else:
+            changed.update(*map(spec.changed_in_background, ends))
         crashes = [x for x in (*(label for label, _ in path), call.label) if x.kind is Kind.CRASH]
         earlier = (self.history.initial, *(after for _, after in path))
         for old, (label, new) in zip(earlier, path, strict=False):
             if crashes and label.action == crashes[-1].action:
                 changed |= {name for name in old if old[name] != new[name]}
-        return replace(self._lossy(before, call), free=before.free | changed)
+        yield replace(lossy, free=before.free | changed)

@@ -5,6 +5,8 @@ import pytest
 from quorate.tests.checkers.code.conformance.transitions.test_background import (
     ADAPTER,
     AT_START,
+    MARK_FIRST,
+    ONE_BY_ONE,
     SLEEP,
     SPEC,
     WAKE,
@@ -55,6 +57,13 @@ def test_work_is_demanded_in_larger_instances(conform, quorate, most, status):
     if status:
         assert "never takes publish" in ran.json["groups"][0]["reason"]
         assert replayed(quorate).status == 1
+
+
+@pytest.mark.parametrize(("send", "status"), [(ONE_BY_ONE, 0), (MARK_FIRST, 1)])
+def test_work_in_a_restart_is_judged_like_any_other(conform, send, status):
+    recovers = f"        batch = [x for x in self.rows if self.rows[x] == 'pending']\n{send}"
+    ran = conform([("        while True", f"{recovers}        while True")], "--stages", "crashes")
+    assert (ran.status, kinds(ran)) == (status, []), ran
 
 
 BODY = "        self.broker.bodies.add(order)\n"
