@@ -223,8 +223,8 @@ class ReplayFollower:
             detail = f"it does not go on with {step_text(way_out.label)}{self._of_run(run)}"
             finding = FlawFinding(FlawEvidence.FLAWED, detail)
             return replace(self._reproduced(plain, run), finding=finding)
-        rests = self.trace.stops and walk.stopped is None and states[-1] == run.states[-1]
-        if (is_violated or rests) and correct is walk:
+        stays = self.trace.stops and walk.stopped is None and states[-1] == run.states[-1]
+        if (is_violated or stays) and correct is walk:
             return self._reproduced(plain, walk.run)
         if is_violated:
             hidden = "the adapter does not show what the flaw changes; report that in `project`"
