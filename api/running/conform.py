@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 
 from quorate.checkers.code.conformance import Conformance, CoverageGoal, DivergenceGroup
 from quorate.checkers.code.conformance.campaign import CampaignResult, InstanceFamily, run_campaign
+from quorate.checkers.code.conformance.clock import with_fair_clock
 from quorate.checkers.code.conformance.inputs import ConformanceOptions
 from quorate.checkers.code.conformance.result import with_evidence
 from quorate.checkers.code.interleaving import Interleaving
@@ -67,7 +68,6 @@ from ..observer import ProgressMeter, current_observer, progress_meter, running_
 from .causes import DivergenceCause, cause_of
 from .code_claims import claims_at_end, known_broken
 from .coroutines import past_finally
-from .follow_ups.clock import with_fair_clock
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
 from .saving import file_name, save

@@ -10,6 +10,7 @@ from functools import partial
 from itertools import chain
 from pathlib import Path
 
+from quorate.checkers.code.conformance.clock import advice_on, still_clock
 from quorate.checkers.code.lifting.engine import TraceLifter
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter, Control, background_actions
@@ -51,7 +52,6 @@ from ..observer import (
     running_user_code,
 )
 from .coroutines import model_of_trace
-from .follow_ups.clock import advice_on, still_clock
 from .instances import CORRECT, implementation, runnable, under_python, with_flaws
 from .lifts import RefiningImplementation, lift_of
 from .saving import saved_of

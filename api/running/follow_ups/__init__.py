@@ -1,1 +1,1 @@
-"""Further work that only some runs need: for reductions, advice, counts or the clock."""
+"""Further work that only some checks need: for their reductions, their advice or their counts."""

@@ -7,9 +7,10 @@ from dataclasses import replace
 from functools import partial
 from typing import TypeVar
 
-from quorate.checkers.code.conformance import Conformance, DivergenceGroup
 from quorate.harness.clock import PassedTime, time_behind, watching_clock
 from quorate.support.omissions import Omission, OmissionKind
+
+from .result import Conformance, DivergenceGroup
 
 C = TypeVar("C")
 
