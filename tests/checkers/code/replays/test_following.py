@@ -104,6 +104,7 @@ def test_the_code_is_cleared_only_if_no_history_leads_it_to_the_violation(quorat
 
 
 @pytest.mark.parametrize(("pick", "status"), [("self.waiting[0]", 1), ("min(self.waiting)", 0)])
+@pytest.mark.slow
 def test_a_mistake_of_the_design_itself_is_followed_too(quorate, pick, status):
     write(Path(), "board.py", CODE.format(pick=pick))
     write(Path(), "adapter.py", ADAPTER)
@@ -114,6 +115,7 @@ def test_a_mistake_of_the_design_itself_is_followed_too(quorate, pick, status):
 
 
 @pytest.mark.parametrize(("pick", "status"), [("self.waiting[0]", 1), ("wanted[0]", 0)])
+@pytest.mark.slow
 def test_other_ways_into_the_loop_of_a_lasso_are_tried(quorate, pick, status):
     write(Path(), "board.py", CODE.format(pick=pick))
     write(Path(), "adapter.py", ADAPTER)
@@ -124,6 +126,7 @@ def test_other_ways_into_the_loop_of_a_lasso_are_tried(quorate, pick, status):
 
 
 @pytest.mark.parametrize(("removes", "status"), [("self.waiting.remove(job)", 0), ("pass", 1)])
+@pytest.mark.slow
 def test_a_choice_that_only_the_correct_design_explains_is_no_mistake(quorate, removes, status):
     picks = "self.started.add(choose(self.candidates()))"
     moves = "if not self.picks_any:\n            self.waiting -= self.started"
@@ -183,6 +186,7 @@ MARKS_EARLY = outbox.SPEC.replace(
         ("        pass\n", (3, "not_shown")),
     ],
 )
+@pytest.mark.slow
 def test_background_work_is_held_against_both_designs(quorate, send, expected):
     write(Path(), "shop.py", outbox.CODE.replace(outbox.ONE_BY_ONE, send))
     write(Path(), "adapter.py", outbox.ADAPTER)

@@ -196,17 +196,20 @@ UNDER_LOCK = UNDER_LOCK.replace("\n            await", "\n                await"
 
 
 @pytest.mark.parametrize(("stage", "status"), [("transitions", 0), ("crashes", 1)])
+@pytest.mark.slow
 def test_only_a_crash_shows_what_a_lock_hides(conform, stage, status):
     ran = conform([(ONE_BY_ONE, UNDER_LOCK)], "--stages", stage)
     assert ran.status == status, ran
 
 
+@pytest.mark.slow
 def test_a_request_comes_in_the_gaps_of_the_loop(conform):
     marks_all = ALL_AT_ONCE.replace("fromkeys(batch", "fromkeys(self.rows")
     assert conform([(ONE_BY_ONE, marks_all)], "--stages", "transitions").status == 0
     assert conform([(ONE_BY_ONE, marks_all)], "--stages", "overlaps").status == 1
 
 
+@pytest.mark.slow
 def test_a_fair_action_must_be_taken(conform):
     waits_for_two = [("in batch:", "in batch if batch[1:] else ():")]
     ran = conform(waits_for_two, "--stages", "transitions")
@@ -214,12 +217,14 @@ def test_a_fair_action_must_be_taken(conform):
     assert "is fair" in ran.json["groups"][0]["reason"]
 
 
+@pytest.mark.slow
 def test_a_loop_that_does_nothing_is_a_doubt(conform):
     unfair = SPEC.replace("    relay_", "    # relay_")
     ran = conform([("in batch:", "in ():")], "--stages", "transitions", spec=unfair)
     assert "undriven_action" in [doubt["kind"] for doubt in ran.json["doubts"]], ran
 
 
+@pytest.mark.slow
 def test_a_loop_must_rest_if_the_spec_leaves_it_no_work(conform):
     forgets = [
         (
@@ -232,12 +237,14 @@ def test_a_loop_must_rest_if_the_spec_leaves_it_no_work(conform):
     assert "forbidden_change" in [doubt["kind"] for doubt in ran.json["doubts"]]
 
 
+@pytest.mark.slow
 def test_a_request_keeps_its_guard_beside_the_loop(conform, quorate):
     ran = conform([("if order in self.rows", "if False"), *WOKEN], "--stages", "guards")
     assert [doubt["kind"] for doubt in ran.json["doubts"]] == ["forbidden_change"], ran
     assert conform(WOKEN, "--stages", "guards").json["doubts"] == []
 
 
+@pytest.mark.slow
 def test_a_wrong_result_is_no_choice(conform):
     spec = SPEC.replace("order: Node) -> None:", "order: Node) -> int:", 1)
     spec = spec.replace("pending.add(order)", "pending.add(order)\n        return len(self.sent)")
@@ -248,6 +255,7 @@ def test_a_wrong_result_is_no_choice(conform):
         assert ran.status == status, ran
 
 
+@pytest.mark.slow
 def test_work_within_a_request_is_not_played(conform):
     ran = conform(WOKEN, "--stages", "transitions")
     assert ran.json["evidence"]["played"] == []
