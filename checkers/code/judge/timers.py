@@ -28,6 +28,7 @@ from .steps import SpecSteps
 
 _BY_ITSELF = Kind.TIMEOUT, Kind.INTERNAL
 SEARCHED = 500  # states in which an explanation is looked for
+ROUNDS_FOR_PROGRESS = 10_000  # in which code must take a fair step, before the clock leaps
 LEAPS_FOR_PROGRESS = 26  # They double from a second to a year.
 _KEPT = 1 << 14  # answers
 

@@ -209,7 +209,9 @@ class CrashTester(CaseRunner):
         semantics = unguarded(self.instance, lambda _: True)
         if semantics is None:
             return self._subjects
-        judge = Judge(semantics, (Kind.CRASH, Kind.RESTART), self._choices.background)
+        choices = self._choices
+        forced = Kind.CRASH, Kind.RESTART
+        judge = Judge(semantics, forced, choices.background, arguments=choices.arguments)
         return replace(self._subjects, judge=judge)
 
     def _can_force(self, case: OverlapCase) -> bool:

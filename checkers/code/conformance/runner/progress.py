@@ -12,15 +12,14 @@ from quorate.harness.lockstep.session_run import SessionRun
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 
-from ...judge.timers import LEAPS_FOR_PROGRESS, OwedStep
+from ...judge.timers import LEAPS_FOR_PROGRESS, ROUNDS_FOR_PROGRESS, OwedStep
 
-_FIRINGS = 1000  # before the clock leaps
 _LOOKS = 50  # that follow the first firings. Later, one in so many has a look.
 
 
 def _firings() -> Iterator[tuple[float, bool]]:
     """Yield the seconds by which the clock leaps for each firing, and True if a look follows."""
-    for fired in range(_FIRINGS):
+    for fired in range(ROUNDS_FOR_PROGRESS):
         yield 0, fired < _LOOKS or not fired % _LOOKS
     for power in range(LEAPS_FOR_PROGRESS):
         yield 2**power, True

@@ -37,14 +37,13 @@ from quorate.traces.trace import Outcome, Trace
 from ...judge.background import AskedStep, BackgroundJudge
 from ...judge.choices import ChoiceJudge
 from ...judge.steps import SpecSteps
-from ...judge.timers import LEAPS_FOR_PROGRESS, SEARCHED, TimeJudge
+from ...judge.timers import LEAPS_FOR_PROGRESS, ROUNDS_FOR_PROGRESS, SEARCHED, TimeJudge
 
 _ROUNDS = 12
 _STEADY = 4  # firings of each round before the clock may leap
 _MOST = 100  # further firings of a round, or of a step that is under way
 PATIENT_FIRINGS = 10_000  # of a patient run before the clock may leap
-_ROUNDS_FOR_PROGRESS = 20
-_PATIENT_ROUNDS_FOR_PROGRESS = 10_000
+_QUICK_ROUNDS_FOR_PROGRESS = 20
 
 
 @dataclass
@@ -175,7 +174,7 @@ class TimedRun:
         """Let time pass until each fair step that is enabled now was taken or disabled."""
         judge = self.judge
         judge.expect_progress()
-        rounds = _PATIENT_ROUNDS_FOR_PROGRESS if self.is_patient else _ROUNDS_FOR_PROGRESS
+        rounds = ROUNDS_FOR_PROGRESS if self.is_patient else _QUICK_ROUNDS_FOR_PROGRESS
         for number in range(rounds + LEAPS_FOR_PROGRESS):
             if not (judge.may_owe and self._has_timers):
                 break
