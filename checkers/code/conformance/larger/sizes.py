@@ -25,7 +25,7 @@ class Growth(NamedTuple):
     """The increase of each node set, each bound and each other number, and the longest run.
 
     The best runs of a size that `is_reused` serve the stages with crashes and overlaps. With a
-    name in `only`, the other numbers and counts stay as they are. In a size that `is_aimed`, the
+    name in `only`, the others of its sort stay as they are. In a size that `is_aimed`, the
     compiled spec is also searched for runs.
     """
 
@@ -56,6 +56,8 @@ _MOST_ALONE = 3
 """The first few numbers also grow alone: a pool lasts no longer if its portions grow too."""
 _TWO_DIGITS = Growth(0, 12, 200)
 """So do the first few declared sizes and counts, up to two digits, which together they cannot."""
+_OUTNUMBERING = Growth(2, 1, 60)
+"""And so do the first few sets of nodes: nobody waits if there is a seat for each client."""
 _LOSSY = Growth(1, 1, 60)
 """With losses: a set of messages shows that one is sent again only if the first has gone."""
 _MORE_VALUES = 6
@@ -183,7 +185,8 @@ class InstanceSizes:
         counts = [_TWO_DIGITS._replace(only=name) for name in self._counts[:_MOST_ALONE]]
         if self._declared:  # Such a count may be that of the nodes, whose subsets a step lists.
             counts = []
-        growths = *GROWTHS, *(alone if alone[1:] else ()), *counts
+        sets = [_OUTNUMBERING._replace(only=name) for name in self.node_sets[:_MOST_ALONE]]
+        growths = *GROWTHS, *(alone if alone[1:] else ()), *counts, *(sets if sets[1:] else ())
         found = [self._grown(small[at % len(small)], growth) for at, growth in enumerate(growths)]
         return [*found, *self._with_losses(small[0]), *self._past_threshold(small[0])]
 
@@ -235,6 +238,11 @@ class InstanceSizes:
             more |= dict.fromkeys(self._counts, growth.nodes)
         if growth.only in self._counts:
             more |= {**dict.fromkeys(self._counts, 0), growth.only: growth.bounds}
+        if growth.only in self.node_sets:
+            more |= {
+                **dict.fromkeys((*self.node_sets, *self._counts), 0),
+                growth.only: growth.nodes,
+            }
         numbers = [growth.only] if growth.only else self.numbers
         more |= dict.fromkeys(numbers if growth.numbers else (), growth.numbers)
         start = Size(small, small, growth.length, growth.is_reused, is_aimed=growth.is_aimed)

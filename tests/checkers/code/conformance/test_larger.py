@@ -326,6 +326,24 @@ def test_sizes_respect_ranges_and_assumptions():
     assert found[-2:] == [(7, 3, 7, 2, 13), (3, 3, 13, 2, 13)]
 
 
+def test_each_of_several_sets_of_nodes_also_outnumbers_the_others():
+    class Client(Node): ...
+
+    class Seat(Node): ...
+
+    class Hall(Spec):
+        clients: Nodes[Client] = parameter(2)
+        seats: Nodes[Seat] = parameter(2)
+        is_open: bool = False
+
+        @request
+        def toggle(self) -> None:
+            self.is_open = not self.is_open
+
+    sizes = InstanceSizes(lambda one: under_cpython(Hall, one), [{}]).chosen()
+    assert {(4, 2), (2, 4)} < {(x.parameters["clients"], x.parameters["seats"]) for x in sizes}
+
+
 def test_each_of_several_numbers_also_grows_alone():
     class Pool(Spec):
         pool: int = parameter(2)
