@@ -64,11 +64,12 @@ class GuardProposer:
         self._record.is_asking_again = True
         yield from self._after_refusals()
         detours = Detours(self._graph)
-        yield from self._after_detours(detours.to, share=1)
-        yield from self._after_detours(detours.with_loops_to, share=0.3)
+        yield from self._needed_after_detours(detours.to, share=1)
+        yield from self._needed_after_detours(detours.with_loops_to, share=0.3)
         yield from self._retried()
         yield from self._misrouted()
         yield from self._in_long_run()
+        yield from self._unneeded_after_detours(detours.to)
 
     def _in_design(self) -> Runs:
         """Ask for forbidden steps in the design's states: for all, or for each guard alike."""
@@ -228,11 +229,22 @@ class GuardProposer:
                     if self._is_kept(edge):
                         yield edges[: edges.index(edge) + 1]
 
-    def _after_detours(self, detours_to: _DetoursTo, share: float) -> Runs:
+    def _needed_after_detours(self, detours_to: _DetoursTo, share: float) -> Runs:
+        kept = filter(self._is_kept, self._graph.forbidden)
+        edges = [edge for edge in kept if not edge.dropped <= self._unneeded]
+        guards = {guard for edge in edges for guard in edge.dropped} - self._unneeded
+        steps = share * min(_DETOUR_STEPS * len(guards), self._steps // 5)
+        return self._after_detours(edges, detours_to, steps)
+
+    def _unneeded_after_detours(self, detours_to: _DetoursTo) -> Runs:
+        """Such a step breaks no claim, but stops a gate all the same."""
+        kept = filter(self._is_kept, self._graph.forbidden)
+        edges = [x for x in kept if x.dropped <= self._unneeded and not self._leaves_bounds(x)]
+        return self._after_detours(edges, detours_to, min(_UNNEEDED_STEPS, self._steps) // 5)
+
+    def _after_detours(self, refused: list[Edge], detours_to: _DetoursTo, steps: float) -> Runs:
         """Ask for refused steps after other runs. Steps that are known to do harm come first."""
-        graph = self._graph
-        kept = filter(self._is_kept, graph.forbidden)
-        edges = self._in_turn(edge for edge in kept if not edge.dropped <= self._unneeded)
+        edges = self._in_turn(refused)
         shortest = {edge for found in self._needed.values() for edge in found.edges}
         edges.sort(key=lambda edge: (edge not in shortest, len(edge.dropped)))
         choices = (
@@ -240,8 +252,7 @@ class GuardProposer:
             for edge in edges[:_DETOUR_ENDS]
             for kind, detour in detours_to(edge.source)
         )
-        guards = {guard for edge in edges for guard in edge.dropped} - self._unneeded
-        end = self._record.steps + share * min(_DETOUR_STEPS * len(guards), self._steps // 5)
+        end = self._record.steps + steps
         for edge, detour in spread(choices, self._random):
             for run in detour:
                 if self._record.steps >= end:

@@ -110,6 +110,16 @@ def test_the_guard_or_trust_settles_it_and_a_bound_needs_neither(conform, condit
 
 
 @pytest.mark.slow
+def test_a_refused_step_is_asked_for_again_after_another_history(conform):
+    remembers = ADAPTER.replace(
+        "        self.door.lock(guest)",
+        "        self.door.lock(guest)\n        self.door.seen += (guest,)",
+    ).replace("return Door()", "door = Door()\n        door.seen = ()\n        return door")
+    ran = conform("self.holder == guest or self.seen[:2] == (2, 1)", adapter=remembers)
+    assert (ran.status, kinds(ran)) == (3, {"forbidden_change"}), ran
+
+
+@pytest.mark.slow
 def test_an_argument_that_the_code_never_gets_forbids_nothing(conform):
     nameless = ADAPTER.replace("unlock(self, guest)", "unlock(self)")
     ran = conform("True", adapter=nameless.replace("unlock(guest)", "unlock(None)"))
