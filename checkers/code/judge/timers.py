@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import NamedTuple
 
+from quorate.harness.assumptions import played_actions
 from quorate.harness.designs import state_like
 from quorate.harness.evidence.timing import automatic_actions, leaves_time_to_code, timed_actions
 from quorate.harness.history import History
@@ -55,7 +56,7 @@ class TimeJudge:
     Those are the `automatic` ones, which the code owes, and the `timed` ones, which it may take.
 
     Code knows no bounds. Where the spec has no state past one, the variables of that step are no
-    longer compared.
+    longer compared. Nor are those of a clock that the adapter plays, once they have fallen behind.
     """
 
     def __init__(self, instance: Instance, adapter: object) -> None:
@@ -67,6 +68,7 @@ class TimeJudge:
         kinds = self.spec.semantics.actions.items()
         listed = {*self._automatic, *timed_actions()}
         self._actions = [name for name, kind in kinds if kind in _BY_ITSELF or name in listed]
+        self._played = timed_actions().intersection(played_actions(adapter))
         self._steps = lru_cache(_KEPT)(self._own_steps)
         self._enabled = lru_cache(_KEPT)(self._fair_steps)
         self._met = lru_cache(_KEPT)(self._obligations_met)
@@ -110,12 +112,15 @@ class TimeJudge:
         if self._follow(shown):
             return True
         known = self._ignored
-        self._ignored |= self._past_bounds()
-        if self._ignored != known and self._follow(shown):
-            names = ", ".join(sorted(self._ignored))
-            subject = f"{names} once the code's timers have gone past a bound"
-            self.omissions[OmissionKind.OUT_OF_SCOPE.of(subject)] = None
-            return True
+        for unknown, when in (
+            (self._past_bounds(), "the code's timers have gone past a bound"),
+            (self._played_clock(), "time has passed without the adapter's steps"),
+        ):
+            self._ignored = known | unknown
+            if self._ignored != known and self._follow(shown):
+                subject = f"{', '.join(sorted(self._ignored))} once {when}"
+                self.omissions[OmissionKind.OUT_OF_SCOPE.of(subject)] = None
+                return True
         self._ignored = known
         return False
 
@@ -277,6 +282,10 @@ class TimeJudge:
         if (semantics := self._unguarded) is None:
             return [UnguardedStep(step.label, step.target) for step in self.spec.successors(state)]
         return [x for action in self._actions for x in semantics.unguarded_steps(action, state, ())]
+
+    def _played_clock(self) -> frozenset[str]:
+        """The variables in which the adapter notes that it has let time pass."""
+        return frozenset[str]().union(*(self._written.get(action, ()) for action in self._played))
 
     def _past_bounds(self) -> frozenset[str]:
         """The variables of the nearby steps that would leave a variable's type."""

@@ -108,11 +108,11 @@ MOVED = "the timer of Seat.sweep has moved the clock by"
 
 @pytest.fixture
 def conform(quorate):
-    def run(code, *, threaded=False):
+    def run(code, *, threaded=False, spec=SPEC, adapter=ADAPTER):
         write(Path(), "seat.py", code)
-        write(Path(), "adapter.py", ADAPTER.format(threaded=threaded))
+        write(Path(), "adapter.py", adapter.format(threaded=threaded))
         words = "--stages", "transitions", "--workers", 1, "--json", "-"
-        return quorate("conform", write(Path(), "hold.py", SPEC), *AGAINST, *words)
+        return quorate("conform", write(Path(), "hold.py", spec), *AGAINST, *words)
 
     return run
 
@@ -131,6 +131,21 @@ def test_a_thread_can_wake_early_too(conform, wait):
     ran = conform(CODE + IN_THREAD.format(wait=wait), threaded=True)
     assert ran.status == 0, ran
     assert MOVED in str(ran.json["limits"])
+
+
+@pytest.mark.slow
+def test_a_clock_that_the_adapter_keeps_is_left_out_as_time_passes(conform):
+    spec = SPEC.replace("self.expired = self.held", "self.expired = True")
+    spec = spec.replace("self.held = self.expired = False", "self.held = False")
+    spec = spec.replace("self.held = True", "self.held = True\n        self.expired = False")
+    spec = spec.replace("self.held or not self.expired", "self.polls < 5")
+    adapter = ADAPTER.replace("expired=is_over", "expired=self.is_over")
+    adapter = adapter.replace("advance(31)", "advance(31)\n        self.is_over = True")
+    adapter = adapter.replace("seat.take()", "seat.take()\n        self.is_over = False")
+    adapter = adapter.replace("    @host", "    is_over = False\n\n    @host")
+    ran = conform(CODE, spec=spec, adapter=adapter)
+    assert ran.status == 0, ran
+    assert "expired once time has passed" in str(ran.json["limits"])
 
 
 def test_a_mistake_beside_the_clock_is_found(conform):
