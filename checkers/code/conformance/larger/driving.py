@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property
-from itertools import islice
+from itertools import islice, pairwise
 from typing import Generic, NamedTuple, TypeVar
 
 from quorate.harness.adapter import Adapter
@@ -67,6 +67,7 @@ class RunCounts:
 
     `paths` has the code's path in each step of each run. Where the code has made choices,
     `followed` has the run that it surely took, by the number of the drawn one. They are not merged.
+    Such code has changed the state with the `changing` actions.
     """
 
     runs: int = 0
@@ -77,6 +78,7 @@ class RunCounts:
     paths: list[list[int | None]] = field(default_factory=list)
     followed: dict[int, SpecRun] = field(default_factory=dict)
     has_chosen: bool = False
+    changing: set[str] = field(default_factory=set)
 
     def add(self, other: RunCounts) -> None:
         """Merge the counts of other runs."""
@@ -84,6 +86,7 @@ class RunCounts:
         self.steps += other.steps
         self.tears += other.tears
         self.has_chosen |= other.has_chosen
+        self.changing |= other.changing
         self.actions += other.actions
         self.compared.add(other.compared)
 
@@ -247,8 +250,11 @@ class _RunDriver(RunProposer[SpecRun, RunFailure]):
             if not (yield from follower.taken(step, is_torn=self._is_torn(run, at))):
                 return
             taken = follower.run.labels[known:]
-            for action in (label.action for label in taken):
-                self._count(action, tears)
+            states = pairwise(follower.run.states[known:])
+            for own, (before, after) in zip(taken, states, strict=True):
+                self._count(own.action, tears)
+                if before != after:
+                    done.changing.add(own.action)
             if is_sure := is_sure and follower.is_sure:
                 paths += [self.runner.session.path, *[None] * len(taken)][: len(taken)]
                 done.followed[number] = follower.run

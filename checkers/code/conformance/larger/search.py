@@ -98,7 +98,8 @@ class LargerRuns:
        other stages can interrupt the code's steps.
     6. `keys` is the most keys that a run had, if the adapter is a `KeyedAdapter`.
     7. `fraction` is the share of the sizes that is done.
-    8. The code `has_chosen` if it has left a drawn run for another that the spec allows.
+    8. The code `has_chosen` if it has left a drawn run for another that the spec allows. It has
+       then changed the state with the `changing` actions.
     """
 
     runs: int = 0
@@ -115,6 +116,7 @@ class LargerRuns:
     keys: int = 0
     fraction: float = 0.0
     has_chosen: bool = False
+    changing: Collection[str] = ()
 
 
 def run_larger(
@@ -292,6 +294,7 @@ class _Search:
             keys=self._most_keys,
             fraction=1 - len(self._left) / self._count,
             has_chosen=done.has_chosen,
+            changing=done.changing,
         )
 
     def _agreed(self) -> Iterator[AgreedRuns]:

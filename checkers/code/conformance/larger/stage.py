@@ -9,6 +9,7 @@ from typing import Self
 from quorate.harness.lockstep.collisions import COLLISION
 from quorate.harness.replay import CodeReplay
 from quorate.language.instance import Instance
+from quorate.support.omissions import OmissionKind
 from quorate.support.omissions.lists import has_interrupt
 from quorate.traces.trace import Outcome, stored
 
@@ -103,4 +104,6 @@ class LargerSearch(Search):
         )
         result = with_omissions(result, (x for each in every for x in each.omissions))
         faults = replace(result.faults, crashes=result.faults.crashes + found.tears)
-        return replace(result, larger=coverage, faults=faults)
+        settled = {(OmissionKind.UNDRIVEN_ACTION, name) for name in found.changing}
+        left_out = tuple(x for x in result.left_out if (x.kind, x.subject) not in settled)
+        return replace(result, larger=coverage, faults=faults, left_out=left_out)
