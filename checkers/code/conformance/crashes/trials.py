@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Protocol
 
-from quorate.harness.adapter import NondeterministicStep, StepRefused, waits_for_answer
+from quorate.harness.adapter import NondeterministicStep, StepRefused
 from quorate.harness.event_loop.frames import innermost_line
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, ScheduleDecision
@@ -38,7 +38,7 @@ from ..probes.power_loss import InferredHost
 from ..probes.probes import StepProbe
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.contention import facts_of
-from ..runner.progress import never_taken, stays_on_loop
+from ..runner.progress import makes_progress
 from ..runner.scheduled import (
     ClosestOrder,
     LoneStep,
@@ -335,6 +335,44 @@ class FaultTrial:
             self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history, shown)
         return None
 
+    async def _makes_progress(self) -> bool:
+        """Let the code run if it owes a fair step. False if the run cannot go on after that."""
+        shown = self._history.shown
+
+        async def let_run(label: Label) -> Named | None:
+            self._text += ", then its background work runs"
+            if not (judgement := await self._agrees_on(label)) or not judgement.is_exact:
+                return None
+            self._order = judgement.order
+            return self._history.shown
+
+        def fail(complaint: str, found: Differences) -> None:
+            self._diverge(f"and {complaint}", found, shown=shown)
+
+        way = self._paths.history_after(self.case, self._order)
+        judge = self.subjects.time_judge
+        return await makes_progress(self.driver, judge, way, shown, let_run, fail)
+
+    async def _agrees_on(self, label: Label, *, is_query: bool = False) -> Judgement | None:
+        """Take one more step. Return the judgement, if the code has taken it as the spec does."""
+        self._order = *self._order, label
+        step = self._lane(*self._order)[-1]
+        try:
+            result = await self.driver.step(*step)
+        except StepBlocked as blocked:
+            self._diverge(f"and it is blocked: {blocked}")
+        except Exception as error:  # The adapter may not expect the step after half of one.
+            if self._is_cut_off(error):
+                raise NondeterministicStep(f"{label.action}: {error_line(error)}") from None
+            if outcome_of(error, self.subjects.adapter) is Outcome.RAISED:
+                raise
+            await self.driver.look(step)
+        else:
+            self._history.add_answered(label, result if is_query else IGNORE)
+            complaint = f"returns {show(result)}" if is_query else "the state is not the spec's"
+            return await self._observe(f"and {complaint}")
+        return None
+
     def _judge_downtime(self, restart: OverlappingStep) -> None:
         """Judge the invariants before a restart. That may mend the state, so none is a doubt."""
         judge = self.subjects.judge
@@ -479,32 +517,6 @@ class CrashInStep(FaultTrial):
             self._history, self._order, self._text = before
         return True
 
-    async def _makes_progress(self) -> bool:
-        """Let the code run if it owes a fair step. False if the run cannot go on after that."""
-        judge = self.subjects.time_judge
-        way = self._paths.history(self.case)
-        path = *way.path, *((step.label, step.after) for step in self._lane(*self._order))
-        shown = self._history.shown
-        if not (judge.begin(History(way.initial, path)) and judge.follow(shown)):
-            return True
-        if not (due := [label for label in judge.due if label.action in self.driver.background]):
-            return True
-        self._text += ", then its background work runs"
-        if not (judgement := await self._agrees_on(due[0])) or not judgement.is_exact:
-            return False
-        self._order = judgement.order
-        if state_differences(shown, self._history.shown):
-            return True
-        judge.expect_progress()
-        owed = judge.owed(shown, has_timers=True, is_waiting=waits_for_answer(self.driver.session))
-        if owed is None:
-            return True
-        if await stays_on_loop(self.driver, shown):
-            found = state_differences(owed[1], shown)
-            self._diverge(f"and {never_taken(owed)}", found, shown=shown)
-        self.driver.monitor.is_real = False  # No step of the spec stands for that time.
-        return False
-
     def _can_follow(self, label: Label) -> bool:
         """True if the spec allows a step after those so far, with the outcomes that they had."""
         if label.action in self.driver.background:  # The code may always be let run.
@@ -538,26 +550,6 @@ class CrashInStep(FaultTrial):
             judgement = await self._agrees_on(label)
             if not judgement or judgement.order != self._order:
                 break
-
-    async def _agrees_on(self, label: Label, *, is_query: bool = False) -> Judgement | None:
-        """Take one more step. Return the judgement, if the code has taken it as the spec does."""
-        self._order = *self._order, label
-        step = self._lane(*self._order)[-1]
-        try:
-            result = await self.driver.step(*step)
-        except StepBlocked as blocked:
-            self._diverge(f"and it is blocked: {blocked}")
-        except Exception as error:  # The adapter may not expect the step after half of one.
-            if self._is_cut_off(error):
-                raise NondeterministicStep(f"{label.action}: {error_line(error)}") from None
-            if outcome_of(error, self.subjects.adapter) is Outcome.RAISED:
-                raise
-            await self.driver.look(step)
-        else:
-            self._history.add_answered(label, result if is_query else IGNORE)
-            complaint = f"returns {show(result)}" if is_query else "the state is not the spec's"
-            return await self._observe(f"and {complaint}")
-        return None
 
 
 class ForcedCrash(FaultTrial):
@@ -680,6 +672,9 @@ class CrashInOverlap(FaultTrial):
             doubt = OmissionKind.EXCUSED_WRITE.of(f"`{name}` in {self._step.label.action}")
             remedy = f"let {self.case.steps[1].action} wait for that write before it answers"
             self.doubts.append(replace(doubt, own_remedy=remedy))
+        if self.driver.background and judgement.is_exact:
+            self._order = judgement.order
+            await self._makes_progress()
 
     def _complaint(self, shown: Named) -> str:
         done = self._ends(self._step.label, *self.case.then)[0]

@@ -38,7 +38,7 @@ from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.omissions import OmissionKind
-from quorate.traces.differences import state_differences
+from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import show, step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Outcome
@@ -46,6 +46,7 @@ from quorate.traces.trace import Outcome
 from ...judge import Judgement
 from ..runner.cases import HELD, IN_TURN, PAUSED, OverlapCase, OverlappingStep, orders
 from ..runner.contention import facts_of, remedy
+from ..runner.progress import makes_progress
 from ..runner.scheduled import (
     ClosestOrder,
     TrialSubjects,
@@ -376,6 +377,10 @@ class LaneRun:
                 text = f"{fields_of(found)} changed after {steps} had ended{pending}"
                 data = ClosestOrder(case.steps, found)
                 driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "late", data=data))
+        if driver.background:
+            if not (moved := await self._after_progress(judgement, shown)):
+                return
+            judgement, shown = moved
         nearest, state = self._nearest(judgement, shown, ())
         network = {name: x for name, x in self._paths.named(state).items() if name in case.messages}
         # Past a bound, the code has messages that a further step would not be told of.
@@ -383,6 +388,34 @@ class LaneRun:
             # If a step has given way, the state may be one that allows no query.
             is_foreseen = not nearest.differences and len(nearest.order) >= len(case.steps)
             await self._go_on(state, case.queries if is_foreseen else ())
+
+    async def _after_progress(
+        self, judgement: Judgement, shown: Named
+    ) -> tuple[Judgement, Named] | None:
+        """Demand fair steps before another step can wake the loop. None if the run is over."""
+        case = self.case
+        order = judgement.order
+        latest = judgement, shown
+
+        async def let_run(label: Label) -> Named | None:
+            nonlocal latest
+            step = self._paths.lane(case.states[-1], (*order, label))[-1]
+            await self._take(label, partial(self.driver.step, *step))
+            found, after = latest = await self._observe()
+            if not found:
+                self._diverge(found, after, [label])
+            return after if found.is_exact else None
+
+        def fail(complaint: str, found: tuple[FieldDiff, ...]) -> None:
+            steps = " and ".join(map(step_text, case.steps))
+            text = f"{steps} overlap, and then the code's background work {complaint}"
+            data = ClosestOrder(order, found).showing(shown)
+            self.driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "idle", data=data))
+
+        way = self._paths.history_after(case, order)
+        judge = self.subjects.time_judge
+        goes_on = await makes_progress(self.driver, judge, way, shown, let_run, fail)
+        return latest if goes_on else None
 
     async def _go_on(self, state: State, queries: Sequence[Label]) -> None:
         """Ask the queries, and take the steps that follow. Right answers stay out of the story."""

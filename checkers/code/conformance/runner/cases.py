@@ -280,6 +280,12 @@ class LabelFollower:
         initial, *later = map(self.named, case.states)
         return History(initial, tuple(zip(case.labels, later, strict=True)), case.messages)
 
+    def history_after(self, case: OverlapCase, order: Sequence[Label]) -> History:
+        """The same, with some steps of the case added to its way."""
+        way = self.history(case)
+        steps = ((step.label, step.after) for step in self.lane(case.states[-1], order))
+        return History(way.initial, (*way.path, *steps))
+
     def lane(self, state: State, labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a lane, as if it ran alone."""
         states = [state, *(after for _, after in self.taken(state, labels))]

@@ -1,18 +1,24 @@
 """Lets time pass for background work that owes a fair step, and sees if it stays as it is.
 
-After half a step, or in a larger instance, a loop may lack the row or the signal that it waits for.
+After a crash, after an overlap or in a larger instance, a loop may lack the row or the signal that
+it waits for.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterator
 
+from quorate.harness.adapter import waits_for_answer
 from quorate.harness.event_loop.sessions import SessionDriver, differs
+from quorate.harness.history import History
 from quorate.harness.lockstep.session_run import SessionRun
+from quorate.language.values.labels import Label
+from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 
-from ...judge.timers import LEAPS_FOR_PROGRESS, ROUNDS_FOR_PROGRESS, OwedStep
+from ...judge.timers import LEAPS_FOR_PROGRESS, ROUNDS_FOR_PROGRESS, OwedStep, TimeJudge
+from .watching import CaseDriver
 
 _LOOKS = 50  # that follow the first firings. Later, one in so many has a look.
 
@@ -35,13 +41,45 @@ def stays(session: SessionRun, shown: Named) -> bool:
     return not differs(shown, session.project())
 
 
-async def stays_on_loop(driver: SessionDriver, shown: Named) -> bool:
+async def _stays_on_loop(driver: SessionDriver, shown: Named) -> bool:
     """The same within the run of a case."""
     for leap, is_watched in _firings():
         await driver.pass_time(driver.loop.scheduler.now + leap)
         if not driver.loop.deadlines() or (is_watched and differs(shown, await driver.shown())):
             break
     return not differs(shown, await driver.shown())
+
+
+async def makes_progress(
+    driver: CaseDriver,
+    judge: TimeJudge,
+    way: History,
+    shown: Named,
+    let_run: Callable[[Label], Awaitable[Named | None]],
+    fail: Callable[[str, tuple[FieldDiff, ...]], None],
+) -> bool:
+    """Demand the fair steps of background work, in a case whose `way` has led to a state.
+
+    `let_run` asks for such a step, and returns the next state if the spec explains it. The result
+    is False if the run cannot go on.
+    """
+    _, end = way.path[-1] if way.path else (None, way.initial)
+    if differs(end, shown) or not judge.begin(way):  # as after steps beyond a bound
+        return True
+    if not (due := [label for label in judge.due if label.action in driver.background]):
+        return True
+    if (after := await let_run(due[0])) is None:
+        return False
+    if differs(shown, after):
+        return True
+    judge.expect_progress()
+    owed = judge.owed(shown, has_timers=True, is_waiting=waits_for_answer(driver.session))
+    if owed is None:
+        return True
+    if await _stays_on_loop(driver, shown):
+        fail(never_taken(owed), state_differences(owed[1], shown))
+    driver.monitor.is_real = False  # No step of the spec stands for that time.
+    return False
 
 
 def never_taken(owed: OwedStep) -> str:

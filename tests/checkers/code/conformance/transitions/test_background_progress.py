@@ -85,6 +85,89 @@ def test_half_a_step_must_not_stall_the_loop(conform, quorate, writes, status):
         assert replayed(quorate).status == 1
 
 
+CLEARS_LATE = (
+    ("            self.placed.clear()\n", ""),
+    ('== "pending"])\n', '== "pending"])\n            self.placed.clear()\n'),
+)
+
+
+@pytest.mark.parametrize(("changes", "status"), [((), 0), (CLEARS_LATE, 1)])
+def test_an_overlap_must_not_lose_a_wake_up(conform, quorate, changes, status):
+    ran = conform([*WOKEN, *changes], "--stages", "transitions,overlaps")
+    assert ran.status == status, ran
+    if status:
+        assert "overlap, and then the code's background work never" in str(ran.json["groups"])
+        assert replayed(quorate).status == 1
+
+
+@pytest.mark.parametrize(("most", "status"), [(2, 0), (1, 1)])
+def test_a_restart_must_find_all_that_an_overlap_has_left(conform, most, status):
+    ran = conform([*WOKEN, ("in batch:", f"in batch[:{most}]:")], "--stages", "crashes")
+    assert ran.status == status, ran
+    if status:
+        assert "Meanwhile place" in ran.json["groups"][0]["reason"]
+
+
+COUNTS = """
+from quorate.language import *
+
+class Counter(Spec):
+    most: int = parameter(2)
+    count: int = 0
+
+    @action
+    def add(self) -> None:
+        within(self.count < self.most, "higher counts")
+        self.count += 1
+
+    @request
+    def reset(self) -> None:
+        self.count = 0
+
+    @invariant
+    def is_natural(self) -> bool:
+        return self.count >= 0
+"""
+COUNTER = """
+class Counter:
+    count = 0
+
+    def add_batch(self):
+        self.count += 3
+
+    def reset(self):
+        self.count = 0
+"""
+OF_COUNTER = """
+from shop import Counter
+from quorate.harness.system import System, background, host
+
+class Adapter(System):
+    @host
+    def counter(self):
+        return Counter()
+
+    def reset(self):
+        self.counter.reset()
+
+    @background("add")
+    def work(self):
+        self.counter.add_batch()
+
+    def project(self):
+        return {"count": self.counter.count}
+"""
+
+
+@pytest.mark.parametrize(
+    ("stages", "doubts"), [("transitions", ["reset"]), ("transitions,larger", [])]
+)
+def test_a_larger_instance_shows_what_a_batch_has_jumped_over(conform, stages, doubts):
+    code = "import asyncio", f"import asyncio\n{COUNTER}"
+    ran = conform([code], "--stages", stages, spec=COUNTS, adapter=OF_COUNTER)
+    assert [x["subject"] for x in ran.json["doubts"] if x["subject"] != "add"] == doubts
+
+
 WITH_CALLS = SPEC.replace("    sent:", "    asked: set[Node] = set()\n    sent:").replace(
     """    @action
     def publish(self, order: Node) -> None:
