@@ -141,6 +141,45 @@ def test_a_choice_that_only_the_correct_design_explains_is_no_mistake(quorate, r
     assert ran.status == status, ran
 
 
+MODULE = """
+---- MODULE Jobs ----
+CONSTANT Removes
+VARIABLES waiting, started
+Init == waiting = {0, 1} /\\ started = {}
+Pick == /\\ started = {}
+        /\\ started' \\in {{job} : job \\in waiting}
+        /\\ waiting' = IF Removes THEN waiting \\ started' ELSE waiting
+Apart == started \\cap waiting = {}
+====
+"""
+MANIFEST = """
+model = { name = "jobs", spec = "Jobs.tla", title = "Jobs" }
+instances = [
+    { name = "small", cfg = "Jobs.cfg" },
+    { name = "keeps", cfg = "Keeps.cfg", expected = "violated", violates = "Apart" },
+]
+"""
+
+
+@pytest.mark.parametrize(
+    ("removes", "expected"), [("self.waiting.remove(job)", (0, "correct")), ("pass", (1, "flawed"))]
+)
+@pytest.mark.slow
+def test_a_choice_of_a_module_needs_no_label(quorate, removes, expected):
+    write(Path(), "Jobs.tla", MODULE)
+    write(Path(), "Jobs.manifest.toml", MANIFEST)
+    for name, value in ("Jobs", "TRUE"), ("Keeps", "FALSE"):
+        checks = "INVARIANT Apart CHECK_DEADLOCK FALSE"
+        write(Path(), f"{name}.cfg", f"INIT Init NEXT Pick CONSTANT Removes = {value} {checks}")
+    code = CODE.format(pick="job := max(wanted)").replace("= [], ", "= [0, 1], ")
+    write(Path(), "board.py", f"{code}        {removes}\n")
+    picks = ADAPTER[: ADAPTER.index("    def add")] + ADAPTER[ADAPTER.index("    def pick") :]
+    write(Path(), "adapter.py", picks.replace('"cancelled", ', ""))
+    assert "violated" in quorate("check", "Jobs.tla", "--instance", "keeps").out
+    ran = quorate(*FIXED)
+    assert finding(ran) == expected, ran
+
+
 GUARD = "        require(order in self.pending)\n"
 DRAINED = """
     def has_work(self) -> bool:
