@@ -25,8 +25,12 @@ from ...specs.explorer.queries.graph import graph_of
 from ..conformance.graph import SpecGraph
 from ..conformance.moves import CoverageGraph, edge_coverage
 from ..conformance.planning import ShortestPathTree, plan_walks
+from ..conformance.reach import Reach
+from ..conformance.runner.background import follower_of
 from ..conformance.runner.lockstep import judged_runner
 from ..conformance.transitions.driving import CodeWalkDriver, PlannedWalk, WalkFailure, WalkResults
+from ..conformance.transitions.exploring import ExploringDriver
+from ..judge.choices import ChoiceJudge
 
 STATES = 10_000
 """The maximum number of states explored per instance."""
@@ -82,10 +86,25 @@ class MutantConformanceCheck:
         return SpecGraph(graph, edge_coverage(graph), beyond=True)
 
     @cached_property
-    def _walks(self) -> tuple[PlannedWalk, ...]:
+    def _allowed_walks(self) -> list[PlannedWalk]:
         moves = self._spec.moves
         runs = _spread(moves)
-        walks = [PlannedWalk(int(moves.source[run[0]]), tuple(run), waits=False) for run in runs]
+        return [PlannedWalk(int(moves.source[run[0]]), tuple(run), waits=False) for run in runs]
+
+    @cached_property
+    def _is_followed(self) -> bool:
+        """True if the unmutated code makes choices. A mutant may then make other allowed ones."""
+        drive = self._planned_drive()
+        judge = ChoiceJudge(self.instance, drive.runner.setup.adapter)
+        runs = (self._spec.run_of(walk.start, walk.moves) for walk in self._allowed_walks)
+        open_runs = list(filter(judge.has_choice, runs))
+        with strict_awaiting(drive.runner.setup.adapter), closing(drive.runner.calls):
+            follower = follower_of(drive.runner, judge)
+            return bool(judge.background) or any(map(follower.makes_own_choice, open_runs))
+
+    @cached_property
+    def _walks(self) -> tuple[PlannedWalk, ...]:
+        walks = self._allowed_walks
         asking = tuple(_asking(self._spec, walks))
         with strict_awaiting():
             if not walks or self._copied(walks[0].start) or self._returns(asking):
@@ -100,13 +119,22 @@ class MutantConformanceCheck:
         return ended is StopReason.DONE
 
     def _drive(self) -> CodeWalkDriver:
+        drive = self._planned_drive()
+        if not self._is_followed:
+            return drive
+        runner = drive.runner
+        follower = follower_of(runner, ChoiceJudge(self.instance, runner.setup.adapter))
+        follower.demands_progress = True
+        return ExploringDriver(self._spec, runner, drive.done, follower=follower, known=Reach())
+
+    def _planned_drive(self) -> CodeWalkDriver:
         done = WalkResults.empty(self._spec.moves.number)
         runner = judged_runner(self.instance, self.adapter(), self.instance.flaws, STEP)
         return CodeWalkDriver(self._spec, runner, done)
 
     def _copied(self, start: int) -> bool:
         """Return True if sessions can be copied."""
-        runner = self._drive().runner
+        runner = self._planned_drive().runner
         try:
             with closing(runner.calls), closing(runner.start(self._spec.at(start))) as session:
                 return session.forks

@@ -190,6 +190,54 @@ def test_code_may_share_an_enumeration_with_its_spec(
     assert "1 of 1 mistake" in ran.out
 
 
+PICKER = {
+    "parcels.py": """
+from quorate.language import Spec, action, choose, require
+
+class Parcels(Spec):
+    waiting: set[int] = {0, 1, 2}
+
+    @action
+    def pick(self) -> None:
+        require(self.waiting)
+        self.waiting.remove(choose(self.waiting))
+""",
+    "picker.py": """
+from quorate.harness.direct import DirectAdapter
+
+class Picker:
+    def __init__(self):
+        self.waiting = {0, 1, 2}
+
+    def pick(self):
+        first = max(self.waiting)
+        if len(self.waiting) == 2:
+            first = min(self.waiting)
+        self.waiting.remove(first)
+
+adapter = DirectAdapter(Picker)
+""",
+    "manifest.toml": """
+model = { name = "parcels", spec = "parcels:Parcels", title = "Parcels" }
+instances = [{ name = "one", parameters = {} }]
+implementations = [{ name = "picker", adapter = "picker:adapter" }]
+""",
+}
+
+
+@pytest.mark.slow
+def test_a_mutant_may_make_another_allowed_choice(
+    quorate: Quorate, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for name, text in PICKER.items():
+        Path(name).write_text(text)
+    monkeypatch.setattr(code_mutation, "manifests", dict)
+    ran = quorate("mutate", "parcels", "--against", "picker", "--workers", 1)
+    assert ran.status == 1, ran
+    assert "len(self.waiting) == 2" in ran.out
+    assert "self.waiting.remove(first)" not in ran.out
+
+
 def test_a_core_is_judged_with_its_layers_but_not_with_a_core_that_is_built_on_it() -> None:
     judged = [name for _, name in code_mutation.together(registry.find("raft"), "raft")]
     assert "raft-prevote" in judged
