@@ -17,6 +17,7 @@ Majority = Sequence[Mapping[str, str]]
 """For each member of a connected majority, a map from the hosts outside it to that member."""
 
 _SHARE = 0.6  # of the times without other faults
+_APART = 0.5  # of the minorities with several hosts
 
 
 class LastingPartitions:
@@ -41,11 +42,21 @@ class LastingPartitions:
         return "" if self._groups else "no node set has three hosts, so each is needed"
 
     def drawn(self, random: Random) -> tuple[Link, ...]:
-        """Cut a minority from some or all of the others, in one direction or in both."""
+        """Cut a minority from some or all of the others, in one direction or in both.
+
+        Each of its hosts may also get a cut of its own. One is then alone, for example, while
+        another still reaches a single member of the majority.
+        """
         if not self._is_on or random.random() >= _SHARE:
             return ()
         group = random.choice(self._groups)
         minority = random.sample(group, random.randint(1, (len(group) - 1) // 2))
+        if minority[1:] and random.random() < _APART:
+            cuts = (link for host in minority for link in self._cut([host], random))
+            return tuple(dict.fromkeys(cuts))
+        return self._cut(minority, random)
+
+    def _cut(self, minority: Sequence[str], random: Random) -> tuple[Link, ...]:
         others = [host for host in self._hosts if host not in minority]
         if random.random() < 0.5:
             others = random.sample(others, random.randrange(1, len(others)))
