@@ -2,7 +2,7 @@
 
 The files are real, and have a copy in memory. A crash rewrites them from it.
 
-1. A file's changes last once the file is synced, and a name once its folder is.
+1. A file's bytes and attributes last once the file is synced, and a name once its folder is.
 2. A lost change takes with it the later ones that build on it. So a file loses a tail and never has
    a hole, and a rename is atomic. All other changes are independent.
 3. A change lasts if somebody else has built on it, since their machine has not crashed.
@@ -16,14 +16,15 @@ import shutil
 import stat
 from collections.abc import Callable, Container, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import NamedTuple
 
 from quorate.support.plurals import counted
 
+from .content import Content
+
 Place = tuple[int, str]
 """The number of a folder and a name in it, which are the same in each run."""
-SQLITE_HEADER = b"SQLite format 3\0"
+_SQLITE_HEADER = b"SQLite format 3\0"
 
 
 @dataclass(eq=False)
@@ -31,11 +32,13 @@ class Inode:
     """A file with its synced `data`, a symbolic link with its target there, or a folder.
 
     A folder that is older than the run has a `path`. Of its `entries`, only the run's are known.
+    `attributes` are the extended ones that a reader gets, if they are followed.
     """
 
     mode: int
     name: str
-    data: bytearray = field(default_factory=bytearray)
+    data: Content = field(default_factory=Content)
+    attributes: Mapping[str, bytes] = field(default_factory=dict)
     entries: dict[str, Inode] = field(default_factory=dict)
     parent: Inode | None = None
     path: str = ""
@@ -77,11 +80,12 @@ class Write(Change):
     offset: int = 0
     data: bytes = b""
 
-    def apply(self, content: bytearray, kept: int | None = None) -> None:
+    def apply(self, content: Content, kept: int | None = None) -> None:
         """Change some content, by the first `kept` bytes only if that is given."""
-        content.extend(bytes(max(0, self.offset - len(content))))
-        data = self.data[:kept]
-        content[self.offset : self.offset + len(data) if data else None] = data
+        if data := self.data[:kept]:
+            content.write(self.offset, data)
+        else:
+            content.resize(self.offset)
 
     def builds_on(self, lost: Write, size: int) -> bool:
         """True unless it overwrites, within a file of that size, other bytes than a lost write."""
@@ -106,6 +110,13 @@ class Naming(Change):
         """Two changes keep their order if they share one of these."""
         if len(self.folders) > 1:  # a file that moves must not vanish with either folder
             self.touched |= {ancestor for folder in self.folders for ancestor in folder.lineage()}
+
+
+@dataclass(eq=False)
+class AttributeChange(Change):
+    """A change of the extended attributes that a file or a folder had `before`."""
+
+    before: Mapping[str, bytes] = field(default_factory=dict)
 
 
 class Loss(NamedTuple):
@@ -147,7 +158,7 @@ class Disk:
     def load(self, path: str, folder: Inode) -> Inode:
         """Follow what is at a path in a folder, and all below it. It counts as synced."""
         made = self.add(os.lstat(path), os.path.basename(path))
-        made.data[:] = _read(path, made)
+        made.data = _read(path, made)
         _bind((folder, made.name), made)
         for name in sorted(os.listdir(path)) if stat.S_ISDIR(made.mode) else ():
             self.load(os.path.join(path, name), made)
@@ -160,7 +171,7 @@ class Disk:
             found += [(entry, os.path.join(path, name)) for name, entry in folder.entries.items()]
         return dict(found)
 
-    def content(self, inode: Inode) -> bytearray:
+    def content(self, inode: Inode) -> Content:
         """The bytes that a reader of a file gets."""
         content = inode.data.copy()
         for change in self.unsynced:
@@ -218,7 +229,7 @@ class Disk:
             elif isinstance(change, Write) and (lasts(change) or change.inode in files):
                 files.add(change.inode)
                 writes.append(change)
-            else:
+            elif not (isinstance(change, AttributeChange) and lasts(change)):
                 left.append(change)
         for write in reversed(writes):
             write.apply(write.inode.data)
@@ -235,9 +246,9 @@ class Disk:
                     self.unfollowed[str(self.load(os.path.join(path, name), inode))] = None
         elif (real := _read(path, inode)) != self.content(inode):
             self.sync(inode)
-            inode.data[:] = real
+            inode.data = real
             self.unfollowed[str(inode)] = None
-            if inode.parent and real.startswith(SQLITE_HEADER) and inode.name not in self.delegated:
+            if inode.parent and is_sqlite(real) and inode.name not in self.delegated:
                 self.sync(inode.parent)  # A SQLite that reports nothing syncs the folder too.
 
     def _drop_name(self, folder: Inode, name: str) -> None:
@@ -279,7 +290,7 @@ class Disk:
             if isinstance(change, Write)
         }
         for change in changes:
-            size = len(contents.get(change.inode, b""))
+            size = len(contents.get(change.inode, ()))
             cause = next((causes[x] for x in causes if _builds_on(change, x, size)), None)
             if cause is not None or change.key in kept:
                 causes[change] = cause or change
@@ -300,6 +311,8 @@ class Disk:
         for undone in reversed(causes):
             if isinstance(undone, Naming):
                 self._undo(undone)
+            elif isinstance(undone, AttributeChange):
+                undone.inode.attributes = undone.before
         return losses
 
     def _undo(self, change: Naming) -> None:
@@ -329,11 +342,11 @@ class Disk:
         if others:
             os.link(others[0], path, follow_symlinks=False)
         elif stat.S_ISLNK(inode.mode):
-            os.symlink(bytes(inode.data), path)
+            os.symlink(inode.data.read(), path)
         elif stat.S_ISDIR(inode.mode):
             os.mkdir(path, stat.S_IMODE(inode.mode))
         else:
-            Path(path).write_bytes(self.content(inode))
+            self.content(inode).save(path)
             os.chmod(path, stat.S_IMODE(inode.mode))
         status = os.lstat(path)
         self.inodes[status.st_dev, status.st_ino] = inode
@@ -345,17 +358,24 @@ def _bind(entry: Entry, inode: Inode) -> None:
     entry[0].entries[entry[1]] = inode
 
 
-def _read(path: str, inode: Inode) -> bytes:
+def _read(path: str, inode: Inode) -> Content:
     if stat.S_ISLNK(inode.mode):
-        return os.fsencode(os.readlink(path))
-    is_readable = stat.S_ISREG(inode.mode) and os.access(path, os.R_OK)
-    return Path(path).read_bytes() if is_readable else b""
+        return Content.of(os.fsencode(os.readlink(path)))
+    if not (stat.S_ISREG(inode.mode) and os.access(path, os.R_OK)):
+        return Content()
+    with open(path, "rb", buffering=0) as file:
+        return Content.of_file(file.fileno())
+
+
+def is_sqlite(content: Content) -> bool:
+    """True for the content of a SQLite database."""
+    return content.read(0, len(_SQLITE_HEADER)) == _SQLITE_HEADER
 
 
 def _overwrite(path: str, inode: Inode) -> None:
     mode = stat.S_IMODE(os.stat(path).st_mode)
     os.chmod(path, mode | stat.S_IWUSR)
-    Path(path).write_bytes(inode.data)
+    inode.data.save(path)
     os.chmod(path, mode)
 
 
@@ -370,16 +390,17 @@ def _builds_on(change: Change, earlier: Change, size: int) -> bool:
         return change.inode is earlier.inode and change.builds_on(earlier, size)
     if isinstance(change, Naming) and isinstance(earlier, Naming):
         return not change.touched.isdisjoint(earlier.touched)
-    return False
+    are_attributes = isinstance(change, AttributeChange) and isinstance(earlier, AttributeChange)
+    return are_attributes and change.inode is earlier.inode
 
 
-def _pad(content: bytearray, lost: list[Change]) -> int:
+def _pad(content: Content, lost: list[Change]) -> int:
     """Add zeros as far as lost writes reached before any truncation, and return their number."""
     size = len(content)
     for change in lost:
         if not (isinstance(change, Write) and change.data):
             break
-        content.extend(bytes(max(0, change.offset + len(change.data) - len(content))))
+        content.resize(max(len(content), change.offset + len(change.data)))
     return len(content) - size
 
 
@@ -395,7 +416,7 @@ def _told(chain: list[Change], kept: int, zeros: int) -> str:
     more = f", and with it {' and '.join(shown)}" if later else ""
     if zeros:
         more += f", which leaves {counted(zeros, 'zero byte')} at the end"
-    unsynced = "file" if isinstance(change, Write) else "folder"
+    unsynced = "folder" if isinstance(change, Naming) else "file"
     return f"{change.text} {fate}{more}: the {unsynced} was not synced"
 
 

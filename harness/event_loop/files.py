@@ -284,7 +284,7 @@ class FileWatcher(Resource):
         if (inode := self._inode(args[at]) if args[at:] else None) is None:
             return real(*args, **options)
         text = self._before(f"the write to {inode}")
-        old = self.disk.content(inode)
+        old = self.disk.content(inode).read()
         result = real(*args, **options)
         if (path := self.disk.paths().get(inode)) is not None:
             with open(path, "rb") as file:

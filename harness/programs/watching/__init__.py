@@ -3,5 +3,5 @@
 The kernel pauses the program before each call that may change a file, by seccomp notification.
 `calls.py` has those calls, and `install.py` starts a program under their filter. `files.py` reads
 what each call has changed into the disk that Python code has too. `watcher.py` serves the calls,
-and can hold one of them or cut the power before it.
+and can hold one of them or cut the power before it. `queues.py` tells if a ring bypasses it.
 """

@@ -9,7 +9,7 @@ import re
 import socket
 import struct
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from enum import Enum, auto
 from typing import NamedTuple
@@ -30,7 +30,8 @@ class Effect(Enum):
     SYNC = auto()
     SYNC_ALL = auto()
     MAP = auto()
-    QUEUE = auto()  # It sets up a queue, through which files change without further calls.
+    ATTRIBUTE = auto()
+    QUEUE = auto()  # It serves a queue, through which files can change without further calls.
 
 
 class Syscall(NamedTuple):
@@ -48,6 +49,7 @@ class Syscall(NamedTuple):
 
 _CHANGING = 0o100 | 0o1000  # O_CREAT and O_TRUNC
 _SHARED_AND_WRITABLE = (2, 0x2), (3, 0x1)
+_SUBMITTING = ((1, 0xFFFFFFFF),)
 SYSCALLS = {
     "write": Syscall(Effect.WRITE, 1, 64, descriptor=0),
     "writev": Syscall(Effect.WRITE, 20, 66, descriptor=0),
@@ -62,7 +64,7 @@ SYSCALLS = {
     "fsync": Syscall(Effect.SYNC, 74, 82, descriptor=0),
     "fdatasync": Syscall(Effect.SYNC, 75, 83, descriptor=0),
     "sync": Syscall(Effect.SYNC_ALL, 162, 81),
-    "syncfs": Syscall(Effect.SYNC_ALL, 306, 267),
+    "syncfs": Syscall(Effect.SYNC_ALL, 306, 267, descriptor=0),
     "open": Syscall(Effect.NAME, 2, None, flags=((1, _CHANGING),)),
     "openat": Syscall(Effect.NAME, 257, 56, flags=((2, _CHANGING),)),
     "openat2": Syscall(Effect.NAME, 437, 437),
@@ -80,9 +82,16 @@ SYSCALLS = {
     "linkat": Syscall(Effect.NAME, 265, 37),
     "symlink": Syscall(Effect.NAME, 88, None),
     "symlinkat": Syscall(Effect.NAME, 266, 36),
+    "setxattr": Syscall(Effect.ATTRIBUTE, 188, 5),
+    "lsetxattr": Syscall(Effect.ATTRIBUTE, 189, 6),
+    "fsetxattr": Syscall(Effect.ATTRIBUTE, 190, 7),
+    "removexattr": Syscall(Effect.ATTRIBUTE, 197, 14),
+    "lremovexattr": Syscall(Effect.ATTRIBUTE, 198, 15),
+    "fremovexattr": Syscall(Effect.ATTRIBUTE, 199, 16),
     "mmap": Syscall(Effect.MAP, 9, 222, descriptor=4, flags=_SHARED_AND_WRITABLE),
     "io_uring_setup": Syscall(Effect.QUEUE, 425, 425),
-    "io_setup": Syscall(Effect.QUEUE, 206, 0),
+    "io_uring_enter": Syscall(Effect.QUEUE, 426, 426, descriptor=0, flags=_SUBMITTING),
+    "io_submit": Syscall(Effect.QUEUE, 209, 2),
 }
 ARCHITECTURES = {"x86_64": (0xC000003E, 317), "aarch64": (0xC00000B7, 277)}
 """The kernel's code for each processor, and the number of the call `seccomp` there."""
@@ -156,22 +165,43 @@ def watched_command(channel: socket.socket) -> tuple[str, ...]:
 
 
 class PausedCall(NamedTuple):
-    """A call that a thread waits to make. `link` leads to the file of its descriptor."""
+    """A call that a thread waits to make."""
 
     key: int
     thread: int
-    effect: Effect
-    link: str
-    has_sync_flag: bool
+    name: str
+    arguments: Sequence[int]
+
+    @property
+    def effect(self) -> Effect:
+        """The thing that it may do."""
+        return SYSCALLS[self.name].effect
+
+    @property
+    def link(self) -> str:
+        """A path that leads to the file of its descriptor; empty if it has none."""
+        at = SYSCALLS[self.name].descriptor
+        return "" if at is None else f"/proc/{self.thread}/fd/{self.arguments[at] & 0xFFFFFFFF}"
+
+    def facts(self) -> str:
+        """The kernel's description of its descriptor; empty if that is not open."""
+        with suppress(OSError), open(self.link.replace("/fd/", "/fdinfo/")) as facts:
+            return facts.read()
+        return ""
+
+    def _flags(self) -> int | None:
+        found = re.search(r"flags:\s*(\d+)", self.facts())
+        return int(found[1], 8) if found else None
+
+    def is_refused(self) -> bool:
+        """True if Linux takes no such call on its descriptor, which is closed or only a path."""
+        return bool(self.link) and ((flags := self._flags()) is None or bool(flags & os.O_PATH))
 
     def syncs(self) -> bool:
         """True for a write that returns only once it is on the disk."""
-        if self.effect is not Effect.WRITE:
-            return False
-        with suppress(OSError), open(self.link.replace("/fd/", "/fdinfo/"), "rb") as facts:
-            flags = int(facts.read().partition(b"flags:")[2].split()[0], 8)
-            return self.has_sync_flag or bool(flags & os.O_DSYNC)
-        return False
+        if self.name == "pwritev2" and self.arguments[-1] & _SYNCING_WRITE:
+            return True
+        return self.effect is Effect.WRITE and bool((self._flags() or 0) & os.O_DSYNC)
 
 
 class Listener:
@@ -196,12 +226,7 @@ class Listener:
         except (FileNotFoundError, InterruptedError):
             return None
         key, thread, _, number, _, _, *arguments = _NOTIFICATION.unpack(notification)
-        call = SYSCALLS[name := self._names[number]]
-        link = ""
-        if call.descriptor is not None:
-            link = f"/proc/{thread}/fd/{arguments[call.descriptor] & 0xFFFFFFFF}"
-        has_sync_flag = name == "pwritev2" and bool(arguments[-1] & _SYNCING_WRITE)
-        return PausedCall(key, thread, call.effect, link, has_sync_flag)
+        return PausedCall(key, thread, self._names[number], arguments)
 
     def resume(self, call: PausedCall, *, skips: bool = False, error: int = 0) -> None:
         """Let a call happen. If it `skips`, it only seems to succeed, or fails with an `error`."""

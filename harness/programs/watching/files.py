@@ -11,17 +11,29 @@ import shutil
 import stat
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from quorate.language.base.attributes import replaced
 from quorate.support.plurals import counted
 
-from ...event_loop.disk import SQLITE_HEADER, Change, Disk, Entry, Inode, Naming, Write, path_of
+from ...event_loop.content import Content
+from ...event_loop.disk import (
+    AttributeChange,
+    Change,
+    Disk,
+    Entry,
+    Inode,
+    Naming,
+    Write,
+    is_sqlite,
+    path_of,
+)
 
 _PROGRAM = "the program"
 _KINDS = stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK
 _LISTINGS = 10
+_USERS = "user."
 _JOURNAL = "-journal"
 """SQLite commits by removing that file. As for Python code, such a commit counts as lasting."""
 _INDEX = "-shm"
@@ -34,7 +46,7 @@ class RealFile:
 
     inode: Inode
     descriptor: int
-    content: bytes = b""
+    content: Content = field(default_factory=Content)
     is_mapped: bool = False
 
 
@@ -53,6 +65,7 @@ class FollowedFiles:
         self._older = {x.name for x in os.scandir(root) if not _is_empty(x)} - {self._folder}
         self._files: dict[tuple[int, int], RealFile] = {}
         self._names: dict[Entry, RealFile] = {}
+        self._times: dict[Inode, tuple[int, int]] = {}
         self._changes = 0
         self.read_all()
 
@@ -98,6 +111,7 @@ class FollowedFiles:
             self.read_names()
             for file in self._files.values():
                 self.read_content(file)
+            self.read_attributes()
 
     def read_unseen(self, busy: Collection[RealFile | None]) -> None:
         """Read what has changed without a call, except in `busy` files. None stands for all names.
@@ -108,8 +122,9 @@ class FollowedFiles:
             before = self._changes
             if None not in busy:
                 self.read_names()
+                self.read_attributes()
             if self._changes > before:
-                self.unfollowed["names changed without a call that is watched"] = None
+                self.unfollowed["names or attributes changed without a call that is watched"] = None
             for file in self._files.values():
                 if file not in busy and self.read_content(file) and not file.is_mapped:
                     self.unfollowed[f"{file.inode} changed without a call that is watched"] = None
@@ -122,13 +137,33 @@ class FollowedFiles:
         if len(new) < len(old) or (is_resize and len(new) > len(old)):
             last = Write(file.inode, f"the truncation of {file.inode}", offset=len(new))
             self._record(last, lasts=file.is_mapped)
-            old = old[: len(new)].ljust(len(new), b"\0")
+            old = old.copy()
+            old.resize(len(new))
         if new != old:
-            start, end = _differing(old, new)
+            start, end = new.changed_since(old)
             text = f"the write of {counted(end - start, 'byte')} to {file.inode}"
-            last = Write(file.inode, text, offset=start, data=new[start:end])
+            last = Write(file.inode, text, offset=start, data=new.read(start, end))
             self._record(last, lasts=file.is_mapped)
         return last
+
+    def read_attributes(self) -> None:
+        """Record the changes of extended attributes."""
+        for file in self._files.values():
+            inode = file.inode
+            if (found := _attributes(file)) != inode.attributes:
+                text = f"the change of an attribute of {inode}"
+                self._record(AttributeChange(inode, text, before=inode.attributes), lasts=False)
+                inode.attributes = found
+
+    def read_statuses(self) -> None:
+        """Note the permissions, and the times of access and change. They last at once."""
+        for file in self._files.values():
+            self._read_status(file)
+
+    def _read_status(self, file: RealFile) -> None:
+        status = os.fstat(file.descriptor)
+        file.inode.mode = status.st_mode
+        self._times[file.inode] = status.st_atime_ns, status.st_mtime_ns
 
     def read_names(self) -> None:
         """Record the files that were created, renamed, removed, or cut by their path."""
@@ -145,6 +180,7 @@ class FollowedFiles:
         self._names = found
         named = set(found.values())
         for key in [key for key, file in self._files.items() if file not in named]:
+            self._read_status(self._files[key])  # A crash may bring it back.
             os.close(self._files.pop(key).descriptor)
 
     def _read_name(
@@ -162,7 +198,9 @@ class FollowedFiles:
         naming = Naming(file.inode, text, source=source, target=entry, replaced=replaced)
         self._record(naming, lasts=is_exchange or (not earlier and self._is_glues(file, entry[0])))
         if not earlier:
-            file.inode.data[:] = file.content = _content(file)
+            file.content = _content(file)
+            file.inode.data = file.content.copy()
+            file.inode.attributes = _attributes(file)
         is_foreign = not earlier and file.content and stat.S_ISREG(file.inode.mode)
         if (is_exchange or is_foreign) and not self.loses_nothing:
             how = "was exchanged with another file" if is_exchange else "was written elsewhere"
@@ -172,9 +210,7 @@ class FollowedFiles:
         """True for a name that is that of a SQLite database with a suffix."""
         folder, name = entry
         database = self._names.get((folder, name.removesuffix(suffix))) if folder else None
-        return name.endswith(suffix) and bool(
-            database and _content(database).startswith(SQLITE_HEADER)
-        )
+        return name.endswith(suffix) and bool(database and is_sqlite(_content(database)))
 
     def _is_glues(self, file: RealFile, parent: Inode) -> bool:
         """True for a folder that the glue may have made: right in the run's, or outside that."""
@@ -209,7 +245,6 @@ class FollowedFiles:
                 continue
             try:
                 file = self.find(status) or self._add(inner, status)
-                file.inode.mode = status.st_mode  # A change of its permissions lasts at once.
                 yield (folder, name), file
                 if stat.S_ISDIR(status.st_mode):
                     yield from self._below(file.inode, inner)
@@ -217,7 +252,11 @@ class FollowedFiles:
                 self.unfollowed[f"{path_of((folder, name))} cannot be read"] = None
 
     def _add(self, path: str, status: os.stat_result) -> RealFile:
-        flags = os.O_RDONLY if stat.S_ISREG(status.st_mode) else os.O_PATH | os.O_NOFOLLOW
+        flags = (
+            os.O_RDONLY | os.O_NOATIME
+            if stat.S_ISREG(status.st_mode)
+            else os.O_PATH | os.O_NOFOLLOW
+        )
         file = RealFile(Inode(status.st_mode, os.path.basename(path)), os.open(path, flags))
         self._files[status.st_dev, status.st_ino] = file
         return file
@@ -241,6 +280,16 @@ class FollowedFiles:
                 if entry.name not in kept:
                     _remove(entry)
             self._write_out(folder, paths[folder], {})
+        self._write_metadata(hosts)
+
+    def _write_metadata(self, hosts: Collection[Inode]) -> None:
+        for inode, path in self.disk.paths().items():
+            if inode.path or not is_within(inode, hosts):
+                continue
+            with suppress(FileNotFoundError):  # A thread of the program may have removed it.
+                _set_attributes(path, inode)
+                if inode in self._times:
+                    os.utime(path, ns=self._times[inode], follow_symlinks=False)
 
     def _write_out(self, folder: Inode, path: str, written: dict[Inode, str]) -> None:
         for name, inode in folder.entries.items():
@@ -248,12 +297,12 @@ class FollowedFiles:
             if inode in written:
                 os.link(written[inode], inner, follow_symlinks=False)
             elif stat.S_ISLNK(inode.mode):
-                os.symlink(bytes(inode.data), inner)
+                os.symlink(inode.data.read(), inner)
             elif stat.S_ISDIR(inode.mode):
                 os.makedirs(inner, stat.S_IMODE(inode.mode), exist_ok=True)
                 self._write_out(inode, inner, written)
             else:
-                Path(inner).write_bytes(self.disk.content(inode))
+                self.disk.content(inode).save(inner)
                 os.chmod(inner, stat.S_IMODE(inode.mode))
             written[inode] = inner
 
@@ -264,10 +313,10 @@ class FollowedFiles:
         """
         for inode, path in self.disk.paths().items():
             if inode in synced and stat.S_ISREG(inode.mode) and os.path.isfile(path):
-                real = Path(path).read_bytes()
-                is_cut = synced[inode] <= len(real) < len(inode.data)
-                if is_cut and inode.data.startswith(real):
-                    self.disk.record(Write(inode, offset=len(real)))
+                size = os.path.getsize(path)
+                is_cut = synced[inode] <= size < len(inode.data)
+                if is_cut and inode.data.read(0, size) == Path(path).read_bytes():
+                    self.disk.record(Write(inode, offset=size))
 
     def lose(
         self, hosts: Collection[Inode], kept: Mapping[str, int], zeroed: Collection[str] = ()
@@ -275,6 +324,7 @@ class FollowedFiles:
         """Let the real files be as a crash leaves them, as in `Disk.lose`. Describe the losses."""
         self.rewrite(hosts)
         losses = self.disk.lose(self.exposed(hosts), kept, zeroed)
+        self._write_metadata(hosts)
         return [loss.text for loss in losses.values()]
 
 
@@ -283,21 +333,33 @@ def is_within(inode: Inode, hosts: Collection[Inode]) -> bool:
     return not hosts or any(above in hosts for above in inode.lineage())
 
 
-def _content(file: RealFile) -> bytes:
+def _content(file: RealFile) -> Content:
     if stat.S_ISLNK(file.inode.mode):
-        return os.readlink(b"", dir_fd=file.descriptor)
-    if stat.S_ISDIR(file.inode.mode):
-        return b""
-    return os.pread(file.descriptor, os.fstat(file.descriptor).st_size, 0)
+        return Content.of(os.readlink(b"", dir_fd=file.descriptor))
+    return Content() if stat.S_ISDIR(file.inode.mode) else Content.of_file(file.descriptor)
 
 
-def _differing(old: bytes, new: bytes) -> tuple[int, int]:
-    """The start and the end of the bytes in which a file differs that has not shrunk."""
-    if new.startswith(old):
-        return len(old), len(new)
-    bits = int.from_bytes(old, "little") ^ int.from_bytes(new[: len(old)], "little")
-    start = ((bits & -bits).bit_length() - 1) // 8
-    return start, len(new) if len(new) > len(old) else (bits.bit_length() + 7) // 8
+def _attributes(file: RealFile) -> dict[str, bytes]:
+    return _attributes_at(f"/proc/self/fd/{file.descriptor}", file.inode)
+
+
+def _attributes_at(path: str, inode: Inode) -> dict[str, bytes]:
+    """The program's own extended attributes. Those of other classes belong to the system."""
+    with suppress(OSError):  # The file system has none.
+        names = () if stat.S_ISLNK(inode.mode) else os.listxattr(path)
+        return {name: os.getxattr(path, name) for name in names if name.startswith(_USERS)}
+    return {}
+
+
+def _set_attributes(path: str, inode: Inode) -> None:
+    if (present := _attributes_at(path, inode)) == inode.attributes:
+        return
+    os.chmod(path, stat.S_IMODE(inode.mode) | stat.S_IWUSR)
+    for name in present:
+        os.removexattr(path, name)
+    for name, value in inode.attributes.items():
+        os.setxattr(path, name, value)
+    os.chmod(path, stat.S_IMODE(inode.mode))
 
 
 def _is_empty(entry: os.DirEntry[str]) -> bool:

@@ -17,6 +17,7 @@ from ...event_loop.disk import Change, Inode
 from ...event_loop.resources import PointKind
 from .calls import Effect, Listener, PausedCall
 from .files import FollowedFiles, RealFile
+from .queues import may_change_files
 
 _SYNCS = Effect.SYNC, Effect.SYNC_ALL
 _LANDING = 0.2  # seconds within which a write that has been let go shows in its file
@@ -100,7 +101,7 @@ class Watcher:
         """Name what a crash could not imitate in this run."""
         texts = dict.fromkeys(self._files.unfollowed if self._files else (), True)
         if self._has_queue:
-            texts["the program uses io_uring or Linux's AIO"] = True
+            texts["the program may change files through io_uring or Linux's AIO"] = True
         for path, is_synced in self._outside.items():  # An unsynced one may be a log for people.
             texts[f"it writes {path} outside its folder"] = is_synced or not self._has_written
         return [
@@ -125,8 +126,10 @@ class Watcher:
         """Take the call that waits."""
         if (call := self.listener.receive()) is None:
             return
+        if call.effect is Effect.QUEUE:
+            self._note_queue(call)
         if self._files is None or self.is_cut or (point := self._point(call)) is None:
-            self.listener.resume(call, skips=self.is_cut and call.effect in _SYNCS)
+            self.listener.resume(call, skips=self.is_cut and self._is_sync_of_run(call))
             return
         self.points.append(point)
         if self.fails():
@@ -172,9 +175,12 @@ class Watcher:
 
     def _point(self, call: PausedCall) -> FilePoint | None:
         """The point of a call; None if it has nothing to do with the run's files."""
-        self._has_queue |= call.effect is Effect.QUEUE
-        status = _status(call) if call.link else None
-        if call.effect is Effect.QUEUE or (call.link and status is None):
+        is_of_file = bool(call.link) and call.effect is not Effect.SYNC_ALL
+        status = _status(call) if is_of_file else None
+        if call.effect is Effect.QUEUE or (is_of_file and status is None):
+            return None
+        is_elsewhere = status is not None and self.files.find(status) is None
+        if call.effect in _SYNCS and not (is_elsewhere or self._is_sync_of_run(call)):
             return None
         self.look()
         self._pending.pop(call.thread, None)
@@ -191,6 +197,29 @@ class Watcher:
             point.text = f"before the sync of {self.files.words_for(point.inode)}"
         return point
 
+    def _is_sync_of_run(self, call: PausedCall) -> bool:
+        """True for a sync that Linux would take, and that concerns the run's file system."""
+        if call.effect not in _SYNCS or call.is_refused():
+            return False
+        with suppress(OSError):
+            if call.effect is Effect.SYNC and _status(call) is None:  # as for a pipe
+                return False
+            return not call.link or self._is_on_device(os.stat(call.link))
+        return False
+
+    def _is_on_device(self, status: os.stat_result) -> bool:
+        """Under an overlay, a file and its folder may name different devices."""
+        is_known = self._files is not None and self._files.find(status) is not None
+        return is_known or status.st_dev == os.stat(self._root).st_dev
+
+    def _note_queue(self, call: PausedCall) -> None:
+        """From the first call that may be on a file, no sync is known, and so nothing is lost."""
+        if not self._has_queue and may_change_files(call):
+            self._has_queue = True
+            if self._files is not None and not self.is_cut:
+                self.look()
+                self._files.disk.sync(None)
+
     def _note_outside(self, call: PausedCall, status: os.stat_result) -> None:
         if stat.S_ISREG(status.st_mode):
             name = os.path.basename(os.path.realpath(call.link))
@@ -203,7 +232,9 @@ class Watcher:
             files = self.files
             files.loses_nothing = self._has_queue
             files.on_change = partial(self._describe, point)
-            if point.file is None:
+            if point.call.effect is Effect.ATTRIBUTE:
+                files.read_attributes()
+            elif point.file is None:
                 files.read_names()
             elif files.has(point.file):
                 write = files.read_content(point.file, is_resize=point.call.effect is Effect.RESIZE)
@@ -231,6 +262,7 @@ class Watcher:
                 os.sched_yield()
                 self.look()
         self.files.read_unseen({point.file for point in self._pending.values()})
+        self.files.read_statuses()
         self._pending.clear()
         self._stop_at = 0
         self.is_cut = True

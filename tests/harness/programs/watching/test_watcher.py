@@ -1,5 +1,7 @@
 """The watcher of a real process loses the same writes as the disk of Python code."""
 
+import json
+import os
 import sys
 from contextlib import closing
 from functools import partial
@@ -14,7 +16,7 @@ from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.checkers.code.interleaving.test_disks import Forgetful, after_a_crash, tree
 from quorate.tests.depth import by_depth
 from quorate.tests.harness.programs.driving import puppet
-from quorate.tests.harness.programs.watching.operations import perform
+from quorate.tests.harness.programs.watching.operations import answers, perform, submit
 
 __all__ = ["intercepted_once"]
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux has seccomp")
@@ -22,8 +24,8 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux has 
 HELLO = f"""
 answer["mode"] = "steps"
 sys.path.append({str(Path(__file__).parent)!r})
-import ctypes, mmap, shutil, struct
-from operations import perform
+import ctypes, json, mmap, shutil, struct
+from operations import answers, perform, submit
 
 def pwritev2(flags):  # Some builds of Python lack these flags.
     data = ctypes.create_string_buffer(b"x")
@@ -84,6 +86,9 @@ def test_generated_calls_leave_what_they_leave_in_python(program, seed):
         ("os.write(old, b'45'); os.fdatasync(old)", b"012345"),
         ("os.write(old, b'45'); os.sync()", b"012345"),
         ("os.write(old, b'45'); os.fsync(os.open('.', 0))", b"0123"),
+        ("os.write(old, b'45'); ctypes.CDLL(None).fsync(os.open('old', os.O_PATH))", b"0123"),
+        ("os.write(old, b'45'); ctypes.CDLL(None).syncfs(os.open('..', 0))", b"012345"),
+        ("os.write(old, b'45'); ctypes.CDLL(None).syncfs(os.open('/proc', 0))", b"0123"),
         ("os.write(os.open('old', os.O_WRONLY | os.O_SYNC), b'x')", b"x123"),
         ("pwritev2(flags=2)", b"0x23"),
         ("pwritev2(flags=0)", b"0123"),
@@ -106,16 +111,6 @@ def test_only_the_removal_of_sqlites_journal_lasts_at_once(program, header, last
     code = f"os.pwrite(old, {header}, 0); open('old-journal', 'w').close(); os.sync()"
     files, _, _ = after_a_cut(program, f"{code}; os.remove('old-journal')")
     assert ("old-journal" not in files) == lasts
-
-
-def test_permissions_survive_a_crash(program):
-    with closing(program.start({}, (), watched=True)) as session:
-        session.apply(Label("os.chmod('old', 0o640); os.sync()", Kind.REQUEST, ()), {}, {})
-        session.watcher.cut()
-        files = session.watcher.files
-        files.lose([], {})
-        (path,) = (path for x, path in files.disk.paths().items() if x.name == "old")
-        assert Path(path).stat().st_mode & 0o777 == 0o640
 
 
 def test_a_mapped_file_is_named_and_stays(program):
@@ -141,10 +136,74 @@ os.fsync(outside)"""
     assert "it writes state outside its folder" in str(state)
 
 
+NOTHING, SYNC = 0, 3  # opcodes of io_uring
+
+
 @pytest.mark.slow
-def test_io_uring_is_named_and_loses_nothing():
-    apply = "ctypes.CDLL(None).syscall(425, 0, 0); os.write(old, b'45'); answer = {}"
+@pytest.mark.parametrize(("opcode", "left"), [(NOTHING, b"0123"), (SYNC, b"01234567")])
+def test_only_a_ring_that_carries_a_file_call_is_named_and_loses_nothing(opcode, left):
+    if not submit(NOTHING):
+        pytest.skip("the kernel gives no io_uring")
+    apply = f"os.write(old, b'45'); submit({opcode}, old); os.write(old, b'67'); answer = {{}}"
     with puppet(hello=HELLO, start=START, apply=apply, close="answer = {}") as program:
-        files, _, (doubt,) = after_a_cut(program, "")
-    assert files == {"old": b"012345"}
-    assert "io_uring" in str(doubt)
+        files, _, doubts = after_a_cut(program, "")
+    assert files == {"old": left}
+    assert ["io_uring" in str(doubt) for doubt in doubts] == [True] * (opcode == SYNC)
+
+
+@pytest.mark.parametrize("seed", range(by_depth(4, 200)))
+@pytest.mark.parametrize("is_cut", [False, True])
+def test_each_call_gets_the_kernels_own_answer(program, tmp_path, seed, is_cut):
+    report = tmp_path / "answers.json"
+    found = f"answers({seed}, '.', {str(tmp_path)!r})"
+    code = f"with open({str(report)!r}, 'w') as out: json.dump({found}, out)"
+    with closing(program.start({}, (), watched=True)) as session:
+        if is_cut:
+            session.watcher.cut()
+        session.apply(Label(code, Kind.REQUEST, ()), {}, {})
+    assert json.loads(report.read_text()) == answers(seed, tmp_path, tmp_path)
+
+
+def after_the_crash(program, code, read):
+    """The result of reading the file `old`, once all that is unsynced is lost."""
+    with closing(program.start({}, (), watched=True)) as session:
+        session.apply(Label(code, Kind.REQUEST, ()), {}, {})
+        session.watcher.cut()
+        files = session.watcher.files
+        files.lose([], {change.key: 0 for change in files.exposed([])})
+        (path,) = (path for x, path in files.disk.paths().items() if x.name == "old")
+        return read(path)
+
+
+def test_permissions_and_times_survive_a_crash(program):
+    code = "os.chmod('old', 0o640); os.utime('old', (5, 7)); os.sync(); os.remove('old')"
+    status = after_the_crash(program, code, os.stat)
+    assert (status.st_mode & 0o777, status.st_atime, status.st_mtime) == (0o640, 5, 7)
+
+
+@pytest.mark.parametrize(
+    ("later", "left"),
+    [
+        ("", b"1"),
+        ("os.setxattr('old', 'user.n', b'2')", b"1"),
+        ("os.removexattr(old, 'user.n')", b"1"),
+        ("os.setxattr('old', 'user.n', b'2'); os.fsync(old)", b"2"),
+    ],
+)
+def test_an_attribute_lasts_once_it_is_synced(program, tmp_path, later, left):
+    try:
+        os.setxattr(tmp_path, "user.n", b"0")
+    except OSError:
+        pytest.skip("the file system has no extended attributes")
+    code = f"os.setxattr(old, 'user.n', b'1'); os.fsync(old); {later}"
+    assert after_the_crash(program, code, lambda path: os.getxattr(path, "user.n")) == left
+
+
+def test_a_preallocated_segment_is_neither_held_nor_written_out(program):
+    code = "os.ftruncate(old, 64 << 30); os.pwrite(old, b'x', 1 << 30); os.fsync(old)"
+
+    def read(path):
+        with open(path, "rb") as file:
+            return os.path.getsize(path), os.pread(file.fileno(), 3, (1 << 30) - 1)
+
+    assert after_the_crash(program, code, read) == (64 << 30, b"\0x\0")
