@@ -508,7 +508,8 @@ class CrashInStep(FaultTrial):
     async def _answers_queries(self) -> bool:
         """False if a query has ended the run. One with a right result is left out of its story."""
         before = self._history, self._order, self._text
-        for label in self.case.queries:
+        state = self._paths.run_of(self.case, self._order).states[-1]
+        for label in self._paths.queries_in(state, self.case.queries):
             self._history = self._history.then()
             self._text += f", then {step_text(label)} is asked"
             await self._agrees_on(label, is_query=True)

@@ -420,8 +420,7 @@ class LaneRun:
     async def _go_on(self, state: State, queries: Sequence[Label]) -> None:
         """Ask the queries, and take the steps that follow. Right answers stay out of the story."""
         before = self.history
-        allowed = [query for query in queries if self._paths.taken(state, [query])]
-        for labels in filter(None, (allowed, self.case.then)):
+        for labels in filter(None, (self._paths.queries_in(state, queries), self.case.then)):
             self.history = before.then()
             for step in self._paths.lane(state, labels):
                 await self._take(step.label, partial(self.driver.step, *step))

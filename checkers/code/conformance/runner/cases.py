@@ -247,6 +247,10 @@ class LabelFollower:
         """True if no outcome of a step changes the state."""
         return all(after == state for _, after in self._next(state, label))
 
+    def queries_in(self, state: State, labels: Iterable[Label]) -> list[Label]:
+        """Those of a case's queries that still are some. Background work may have moved on."""
+        return [x for x in labels if self._next(state, x) and self.only_reads(state, x)]
+
     def successors(self, state: State) -> list[tuple[Label, State]]:
         """All steps out of a state."""
         every = self._semantics(methodcaller("successors", state))

@@ -108,6 +108,39 @@ def test_a_restart_must_find_all_that_an_overlap_has_left(conform, most, status)
         assert "Meanwhile place" in ran.json["groups"][0]["reason"]
 
 
+def test_a_request_is_no_query_once_the_loop_has_enabled_it(conform):
+    archives = """
+    @request
+    def archive(self, order: Node) -> bool:
+        if order not in self.sent:
+            return False
+        self.archived.add(order)
+        return True
+
+    @crash"""
+    spec = SPEC.replace("\n    @crash", archives).replace(
+        "(2)", "(1)\n    archived: set[Node] = set()"
+    )
+    spec = spec.replace(
+        "require(order not in self.pending | self.sent)\n",
+        "if order in self.pending | self.sent:\n            return\n",
+    )
+    method = """
+    def archive(self, order):
+        if self.rows.get(order) != "sent":
+            return False
+        self.archived.add(order)
+        return True
+
+    @background"""
+    adapter = ADAPTER.replace("\n    @background", method)
+    adapter = adapter.replace("self.rows = {}", "self.rows, self.archived = {}, set()")
+    adapter = adapter.replace("state | {", 'state | {"archived": self.archived, ')
+    changes = *WOKEN, (PLACES, f"{PLACES}{WAITS}"), ('raise ValueError("placed already")', "return")
+    ran = conform(changes, "--stages", "transitions,crashes", spec=spec, adapter=adapter)
+    assert (ran.status, ran.json["groups"]) == (0, []), ran
+
+
 COUNTS = """
 from quorate.language import *
 
