@@ -42,6 +42,10 @@ from .tested_guards import GuardVerdict, TestedGuard
 if TYPE_CHECKING:
     from ..interleaving import Interleaving
 
+_SLOW_DOWN = (
+    "if the background work passes the states that enable them, let a fake that it calls sleep"
+    " for a second, and end that sleep with `fire`"
+)
 _EXPLAINING = OmissionKind.BLOCKED_CALL, Variant.UNREACHED_SERVER
 """The doubts that tell more exactly why a step has no verdict."""
 REMARKED = (
@@ -264,6 +268,7 @@ class Conformance:
     """Each liveness property, with the fair actions by which it was tested; none if it was not."""
     recovery_actions: tuple[str, ...] = ()
     """The background actions that the code can only take after a crash inside a step."""
+    has_background: bool = False
     is_program: bool = False
     """True if the code is a program that speaks JSON lines."""
     saved_failures: int = 0
@@ -369,7 +374,7 @@ class Conformance:
         if undecided:  # They are why the code has not taken the actions that are enabled.
             undriven = [name for name in undriven if not actions[name][1]]
         if {CampaignStage.TRANSITIONS, CampaignStage.LARGER}.intersection(self.stages):
-            yield from OmissionKind.UNDRIVEN_ACTION.each(undriven)
+            yield from map(self._undriven, undriven)
         yield from OmissionKind.PARTIAL_REFUSAL.each(self.forbidden.halfway)
         yield from pending_work(self.comparison.pending)
         if not {CampaignStage.CRASHES, CampaignStage.OVERLAPS}.issubset(self.stages):
@@ -401,6 +406,12 @@ class Conformance:
         yield from self.left_out
         yield from OmissionKind.BOUND.each(self.transitions.bounds)
         yield from map(stopped, self.reasons)
+
+    def _undriven(self, action: str) -> Omission:
+        """Background work may pass all states that enable an action."""
+        doubt = OmissionKind.UNDRIVEN_ACTION.of(action)
+        _, enabled = self.transitions.actions[action]
+        return replace(doubt, own_remedy=_SLOW_DOWN) if enabled and self.has_background else doubt
 
     def _of_guards(self, *, beyond: bool) -> Iterator[Omission]:
         if beyond:

@@ -163,15 +163,19 @@ class Judge:
         return all(truth.holds or truth.is_broken for truth in found)
 
     def _unlike(self, expected: Sequence[Named], shown: Named) -> list[State]:
-        """The expected states in the spec's values; none if the code has come to the last."""
+        """The expected states in the spec's values; none if the code has come to the last.
+
+        Background work may have taken many steps, so only the last state is left to judge.
+        """
         if not state_differences(expected[-1], shown):
             return []
         semantics = self._spec.semantics
         values = (tuple(named[name] for name in semantics.variables) for named in expected)
         states = [state for x in values if (state := state_like(semantics, x)) is not None]
-        starts = states if self._spec.background else ()
-        further = (end for start in starts for end in self._spec.after_background(start))
-        return [] if any(self._spec.shows(end, shown) for end in further) else states
+        if not self._spec.background:
+            return states
+        further = (end for start in states for end in self._spec.after_background(start))
+        return [] if any(self._spec.shows(end, shown) for end in further) else states[-1:]
 
     def completed(self, expected: Named, shown: Named, *, like: Named) -> Named | None:
         """A state of the code in the spec's values, with the `expected` ones for hidden parts.

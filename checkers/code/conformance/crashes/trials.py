@@ -15,7 +15,7 @@ from quorate.harness.adapter import NondeterministicStep, StepRefused
 from quorate.harness.event_loop.frames import innermost_line
 from quorate.harness.event_loop.resources import Moment, Point, PointKind
 from quorate.harness.event_loop.schedule import CANCEL, ScheduleDecision
-from quorate.harness.event_loop.scheduler import AbortKind, AbortReason
+from quorate.harness.event_loop.scheduler import AbortKind, AbortReason, Deadlocked
 from quorate.harness.event_loop.sessions import StepBlocked
 from quorate.harness.history import Answer, Call, CallerVariables, Fault, History, Reboot
 from quorate.harness.lockstep.crash_points import CrashPoints
@@ -55,6 +55,7 @@ from .declared import DeclaredHosts
 _WALK = 6  # steps after a crash between two commits
 _MARGIN = 1e-4  # virtual seconds
 _GIVES_UP = 0.5  # virtual seconds, after which an error is taken for the end of a wait
+_WAITING = StepRefused, Deadlocked  # A look at the state may need a lock that the first step holds.
 _CONNECTION_ERRORS = "OperationalError", "InterfaceError", "ConnectionError", "PendingRollbackError"
 _SHOW_DOWNTIME = "let `project` show the state of a node that is down, without waiting"
 _MEND_DOWNTIME = "make the step atomic, if anybody can read that state while the node is down"
@@ -655,7 +656,7 @@ class CrashInOverlap(FaultTrial):
             log = driver.loop.servers.log[logged:]
             self._history.events += facts_of(self._second, log, name, self.case.lanes)
             self._text += f". Meanwhile {step_text(second.label)} has run"
-        elif not isinstance(error, StepRefused) and driver.loop.scheduler.now < began + _GIVES_UP:
+        elif not isinstance(error, _WAITING) and driver.loop.scheduler.now < began + _GIVES_UP:
             why = f"meanwhile {step_text(second.label)} raised {error_line(error)}"
             self.doubts.append(OmissionKind.UNJUDGED_FAULT.of(self._step.label.action, why))
         calls = [] if self._second is None else [self._second]

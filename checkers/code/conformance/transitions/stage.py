@@ -156,7 +156,11 @@ class TransitionSearch(Search):
         """The coverage and the failures, to which the other stages add theirs."""
         specs = [tester.instance.ir for tester in self.testers]
         result = total([tester.result() for tester in self.testers], specs)
-        result = replace(result, recovery_actions=recovery_actions(self.testers))
+        result = replace(
+            result,
+            recovery_actions=recovery_actions(self.testers),
+            has_background=bool(self.testers[0].choice_judge.background),
+        )
         reasons = list(result.reasons)
         if not result.transitions.edges:
             reasons.insert(0, "the instance has no step that could be tried")

@@ -2,6 +2,10 @@
 
 import pytest
 
+from quorate.checkers.code.judge import Judge
+from quorate.language import Spec, action, invariant, require, step_property
+from quorate.language.cpython_fallback import under_cpython
+from quorate.language.observable import observable
 from quorate.tests.checkers.code.conformance.transitions.test_background import (
     ADAPTER,
     AT_START,
@@ -139,6 +143,92 @@ def test_a_request_is_no_query_once_the_loop_has_enabled_it(conform):
     changes = *WOKEN, (PLACES, f"{PLACES}{WAITS}"), ('raise ValueError("placed already")', "return")
     ran = conform(changes, "--stages", "transitions,crashes", spec=spec, adapter=adapter)
     assert (ran.status, ran.json["groups"]) == (0, []), ran
+
+
+def test_an_action_property_is_not_judged_across_background_work():
+    class Stairs(Spec):
+        floor: int = 0
+
+        @action
+        def climb(self) -> None:
+            require(self.floor < 1)
+            self.floor += 1
+
+        @step_property
+        def one_at_a_time(self, after) -> bool:
+            return after.floor <= self.floor + 1
+
+        @invariant
+        def below_the_roof(self) -> bool:
+            return self.floor < 3
+
+    def broken(background, floor):
+        judge = Judge(observable(under_cpython(Stairs, {})), background=background)
+        return judge.broken([{"floor": 0}, {"floor": 1}], {"floor": floor})
+
+    assert broken((), 2) == ["one_at_a_time"]
+    assert (broken(["climb"], 2), broken(["climb"], 3)) == ([], ["below_the_roof"])
+
+
+WORKER = """
+import threading
+
+class Worker:
+    def __init__(self, rows, published, lock):
+        self.rows, self.published, self.lock = rows, published, lock
+        self.placed = threading.Event()
+        self.placed.set()
+        threading.Thread(target=self.relay, daemon=True).start()
+
+    def place(self, order):
+        if order in self.rows:
+            raise ValueError("placed already")
+        self.rows[order] = "pending"
+        self.placed.set()
+
+    def relay(self):
+        while self.placed.wait():
+            self.placed.clear()
+            for order in list(self.rows):
+                with self.lock:
+                    self.published.add(order)
+                self.rows[order] = "sent"
+"""
+OF_WORKER = """
+import threading
+from shop import Worker
+from quorate.harness.system import System, background, host
+
+class Adapter(System):
+    concurrent = threaded = True
+    refusals = (ValueError,)
+
+    def setup(self):
+        self.rows, self.published, self.lock = {}, set(), threading.Lock()
+
+    @host
+    def worker(self):
+        return Worker(self.rows, self.published, self.lock)
+
+    def place(self, order):
+        self.worker.place(order)
+
+    @background("publish", "mark")
+    def relay(self):
+        pass
+
+    def project(self):
+        state = {x: {y for y in self.rows if self.rows[y] == x} for x in ("pending", "sent")}
+        with self.lock:
+            return state | {"published": set(self.published)}
+"""
+
+
+def test_a_look_may_wait_for_a_lock_that_a_paused_worker_holds(conform):
+    code = "import asyncio", f"import asyncio\n{WORKER}"
+    spec = SPEC.replace("parameter(2)", "parameter(1)")
+    ran = conform([code], "--stages", "transitions,crashes", spec=spec, adapter=OF_WORKER)
+    assert (ran.status, kinds(ran)) == (0, []), ran
 
 
 COUNTS = """
