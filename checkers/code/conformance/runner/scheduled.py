@@ -252,6 +252,7 @@ class CaseRunner(ABC):
         way = self._way(case, driver)
 
         async def there() -> None:
+            driver.is_on_way = False
             if self._has_left_way:
                 if self._is_replay:
                     not_controlled(loop, "the code makes another choice on the way to the case")
@@ -293,7 +294,10 @@ class CaseRunner(ABC):
         steps = self._paths.steps(case.states, case.labels)
         for state, step in zip_longest(case.states, steps):
             if step is None or step.label.action not in self._choices.background:
-                self._has_left_way = not self._choices.shows(state, projected(driver.session))
+                shown = projected(driver.session)
+                self._has_left_way = not self._choices.shows(state, shown)
+                if self._has_left_way:
+                    driver.monitor.see_end(shown)
             if step is None or self._has_left_way:
                 return
             yield step
@@ -337,7 +341,8 @@ class CaseRunner(ABC):
 
     def _watch_way(self, case: OverlapCase) -> None:
         """Have the way to a case judged, which its runs under random delays cannot do."""
-        if not has_agreed(self._agreed, self._paths.steps(case.states, case.labels)):
+        way = self._paths.steps(case.states, case.labels)
+        if not (self._choices.background or has_agreed(self._agreed, way)):
             self.run_case(case, CaseDriver.settle)
 
     def in_workers(

@@ -46,6 +46,7 @@ class CaseDriver(SessionDriver):
         super().__init__(loop)
         self.monitor = monitor
         self.has_taken_time = False
+        self.is_on_way = True
         self._agreed = agreed
         self._way = 0
         self._has_differed = False
@@ -63,9 +64,13 @@ class CaseDriver(SessionDriver):
         return super().call(method, *args)
 
     async def follow(self, step: OverlappingStep) -> None:
-        """Look after one more step of the session's way, unless that way has agreed before."""
+        """Look after one more step of the session's way, unless that way has agreed before.
+
+        Code with background work is compared by whoever leads it, wherever it rests.
+        """
         self._way = way = _longer(self._way, step)
-        if self._agreed is None or self._agreed[way % _WAYS] == way:
+        is_compared = self.background and self.is_on_way
+        if is_compared or self._agreed is None or self._agreed[way % _WAYS] == way:
             self.monitor.accept(step.after)
             return
         shown = await self.look(step)
