@@ -7,7 +7,7 @@ state or result tells them apart.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property, lru_cache
 from operator import methodcaller
 from typing import Any, NamedTuple, cast
@@ -68,6 +68,8 @@ class ChoiceJudge:
         self._results = SpecResults.of(instance.reference(), adapter)
         self.like = lru_cache(_KEPT)(self._like)
         self.steps = lru_cache(_KEPT)(self._steps)
+        self.tick: Callable[[], object] = lambda: None
+        """Is called for each step of a search, whose time is not the code's."""
 
     def records_result(self, action: str) -> bool:
         """True if a step has a result, and a wrong one does not end the run."""
@@ -161,6 +163,7 @@ class ChoiceJudge:
         has_own_result: bool = True,
     ) -> Iterator[Fit]:
         """Hold the code's state and result against some outcomes of a step."""
+        self.tick()
         for step in steps:
             target = cast(State, step.target)
             after = self.named(target)

@@ -92,6 +92,7 @@ class CodeFollower:
         Return the failures. Code that declines every state fails in the first.
         """
         self.has_chosen = False
+        self.judge.tick = self.runner.calls.excuse
         for told in (start, *islice(self.judge.starts, _STARTS)):
             if told in self._declined:
                 continue

@@ -2,7 +2,9 @@
 
 import pytest
 
+from quorate.checkers.code.conformance.runner.background import BackgroundFollower
 from quorate.checkers.code.judge import Judge
+from quorate.checkers.code.judge.background import BackgroundJudge
 from quorate.language import Spec, action, invariant, require, step_property
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.observable import observable
@@ -143,6 +145,27 @@ def test_a_request_is_no_query_once_the_loop_has_enabled_it(conform):
     changes = *WOKEN, (PLACES, f"{PLACES}{WAITS}"), ('raise ValueError("placed already")', "return")
     ran = conform(changes, "--stages", "transitions,crashes", spec=spec, adapter=adapter)
     assert (ran.status, ran.json["groups"]) == (0, []), ran
+
+
+def test_the_search_for_an_explanation_does_not_count_as_a_hang(conform, monkeypatch):
+    searches = []
+    take = BackgroundFollower.take
+    onward = BackgroundJudge._onward
+
+    def noting_take(follower, *args, **options):
+        searches.append([follower.runner.calls])
+        return take(follower, *args, **options)
+
+    def noting_onward(judge, progress):
+        calls = searches[-1][0]
+        before = calls.number
+        yield from onward(judge, progress)
+        searches[-1].append(calls.number > before)
+
+    monkeypatch.setattr(BackgroundFollower, "take", noting_take)
+    monkeypatch.setattr(BackgroundJudge, "_onward", noting_onward)
+    assert conform([], "--stages", "transitions").status == 0
+    assert {is_excused for _, *steps in searches for is_excused in steps} == {True}
 
 
 def test_an_action_property_is_not_judged_across_background_work():
