@@ -42,7 +42,7 @@ OFFLINE = {
 LINTERS = {
     "go": ['test -z "$(gofmt -l .)"', "go vet ./...", *when_deep("GOOS=darwin go vet ./...")],
     "rust": [
-        "rustfmt --check --edition 2021 quorate/names/actions.rs",
+        "rustfmt --check --edition 2021 quorate/names/actions.rs quorate/steps.rs",
         "cargo clippy --tests -- -D warnings",
     ],
     "java": [
@@ -270,7 +270,7 @@ def test_a_failure_has_its_cause_and_its_line(quorate, command, monkeypatch, lan
     ran = quorate("conform", SPEC, "--fail-fast", "--workers", 1, "--time-limit", 900)
     assert ran.status == 1, ran
     assert ("no answer within" if mistake == "hang" else "no release") in ran.out
-    assert f"{file.name}:{line}" in ran.out
+    assert (f"{file.name}:{line}" in ran.out) == ((language, mistake) != ("rust", "hang"))
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::Arc;
 use std::time::Duration;
-use std::{env, fs, io, panic, thread};
+use std::{fs, io, thread};
 
 use serde::Deserialize;
 use serde_json::{json, Value};
@@ -267,14 +267,10 @@ fn greeting<G>(options: &Options<G>) -> Value {
 fn respond(line: &Value, seconds: f64, work: impl FnOnce() -> Value) {
     let id = line["id"].clone();
     let launched = usize::from(id.is_u64());
-    // SAFETY: The function has no precondition.
-    let thread = unsafe { pthread_self() };
+    // Only unsafe code could get the stack of a thread that hangs, so a hang has no line.
+    let late = move || lines::send(json!({ "hang": format!("no answer within {seconds} s") }));
     LAUNCHED.fetch_add(launched, SeqCst);
-    let done = within(
-        seconds,
-        || lines::catching(work),
-        move || report_hang(thread, seconds),
-    );
+    let done = within(seconds, || lines::catching(work), late);
     LAUNCHED.fetch_sub(launched, SeqCst);
     let mut answer = done.unwrap_or_else(|text| json!({ "panic": text }));
     if id.is_u64() {
@@ -294,33 +290,4 @@ fn within<T>(seconds: f64, work: impl FnOnce() -> T, late: impl FnOnce() + Send 
         }
     });
     work()
-}
-
-extern "C" {
-    fn pthread_self() -> usize;
-    fn pthread_kill(thread: usize, signal: i32) -> i32;
-    fn signal(signal: i32, handler: extern "C" fn(i32)) -> usize;
-}
-
-/// Makes a thread panic where it hangs, since only then does Rust print its stack.
-fn report_hang(thread: usize, seconds: f64) {
-    const SIGQUIT: i32 = 3;
-    extern "C" fn interrupt(_: i32) {
-        panic!("the step hangs");
-    }
-    env::set_var("RUST_BACKTRACE", "1");
-    let print_panic = panic::take_hook();
-    panic::set_hook(Box::new(move |info| {
-        print_panic(info);
-        lines::send(json!({ "hang": format!("no answer within {seconds} s") }));
-        loop {
-            thread::park();
-        }
-    }));
-    // SAFETY: The thread is in its step, and the handler never returns to it. If the handler
-    // blocks, Quorate ends the process and reports the hang without its line.
-    unsafe {
-        signal(SIGQUIT, interrupt);
-        pthread_kill(thread, SIGQUIT);
-    }
 }
