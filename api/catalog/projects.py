@@ -82,12 +82,16 @@ def code_time_of(model: Model) -> int | None:
     return None if settings is None else settings.take("code_time", int, None)
 
 
+def settings_file(model: Model | Manifest | None) -> Path | None:
+    """The file with the nearest `[tool.quorate]`, if there is one. Raises ManifestError."""
+    folders = *(_own_folder(model) if model else ()), Path.cwd()
+    files = (place / PROJECT for folder in folders for place in (folder, *folder.parents))
+    return next((file for file in files if settings_in(file) is not None), None)
+
+
 def _nearest_settings(model: Model | Manifest | None) -> TomlTable | None:
-    for folder in (*(_own_folder(model) if model else ()), Path.cwd()):
-        for place in (folder, *folder.parents):
-            if (found := settings_in(place / PROJECT)) is not None:
-                return found
-    return None
+    file = settings_file(model)
+    return None if file is None else settings_in(file)
 
 
 def _own_folder(model: Model | Manifest) -> list[Path]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
@@ -19,6 +20,7 @@ from quorate.support.errors import UsageError
 from quorate.support.files import from_here
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status, gravest, stopping_reason
+from quorate.support.suggestions import unknown
 from quorate.traces.statements import statements_json
 
 from .. import arguments
@@ -27,12 +29,14 @@ from ..calls import api_function
 from ..catalog.configuration import (
     CiConfiguration,
     configuration_file,
+    configured,
     manifests_of,
     overridden,
     read_configuration,
 )
 from ..catalog.loading import split_module
 from ..catalog.manifest import MANIFEST, Manifest
+from ..catalog.projects import settings_file
 from ..catalog.registry import from_manifest
 from ..judging.acceptance import with_acceptances
 from ..judging.implementations import TypedJobResult, has_attached_code
@@ -79,6 +83,8 @@ class JudgedProject(Result[Sequence[JobResult]]):
 def ci(
     config: SpecLike | CiConfiguration | None = None,
     *,
+    model: SpecLike | None = None,
+    against: str | None = None,
     slow: bool | None = None,
     workers: int | None = None,
     cluster: str | None = None,
@@ -96,12 +102,18 @@ def ci(
 
     `config` is the project's folder, its configuration as a file or an object, or the class of a
     spec that has a manifest. The default is the nearest `pyproject.toml`. With `since`, a revision
-    of git, the claims of that revision are checked too.
+    of git, the claims of that revision are checked too. With `model`, only its manifest is judged,
+    and with `against` too, only that one of its implementations.
     """
     arguments.require_whole(1, arguments.MOST_WORKERS, workers=workers)
     arguments.require_whole(0, arguments.LARGEST_SEED, seed=seed)
     require_one_of(cluster, workers_given=workers is not None)
-    configuration, file = _configuration(config)
+    if model is not None:
+        configuration, file = _configuration_for(model, against, config)
+    elif against is not None:
+        raise UsageError("--against needs --model, whose manifest lists that implementation")
+    else:
+        configuration, file = _configuration(config)
     selected = arguments.stages_of(stages)
     names = None if selected is None else tuple(stage.value for stage in selected)
     configuration = overridden(
@@ -116,7 +128,7 @@ def ci(
     )
     shard = CiShard.named(part)
     return _judge_project(
-        configuration, file, cache=cache, part=shard, cluster=cluster, since=since
+        configuration, file, cache=cache, part=shard, cluster=cluster, since=since, against=against
     )
 
 
@@ -139,6 +151,27 @@ def _configuration(
     return read_configuration(file)[0], file
 
 
+def _configuration_for(
+    spec: SpecLike, against: str | None, config: SpecLike | CiConfiguration | None
+) -> tuple[CiConfiguration, Path | None]:
+    """The project's settings for one model's manifest, which the project need not list."""
+    model = arguments.model_of(spec)
+    manifest = model.manifest
+    if manifest is None:
+        raise UsageError(f"{model.name} has no instances: there is no {MANIFEST} beside it")
+    names = [code.name for code in manifest.implementations]
+    if against is not None and against not in names:
+        raise unknown("implementation", against, names)
+    configuration = None
+    if config is not None:
+        configuration, file = _configuration(config)
+    elif file := settings_file(manifest):
+        file = Path(os.path.relpath(file))
+        configuration = configured(file)
+    own = (os.path.relpath(manifest.path, file.parent if file else "."),)
+    return replace(configuration or CiConfiguration(own), manifests=own), file
+
+
 def _judge_project(
     configuration: CiConfiguration,
     file: Path | None,
@@ -147,6 +180,7 @@ def _judge_project(
     part: CiShard,
     cluster: str | None,
     since: str | None,
+    against: str | None,
 ) -> Result[Sequence[JobResult]]:
     """Judge the specs, and then the code. Raises UsageError before anything is judged.
 
@@ -172,11 +206,19 @@ def _judge_project(
         checked = with_acceptances(checked, manifests, configuration)
         judged += closed_by_other_parts(checked, cases, configuration, cache=cache, cluster=pool)
         judged += judge_implementations(
-            manifests, judged, configuration, cache=cache, part=part, began=began, cluster=pool
+            manifests,
+            judged,
+            configuration,
+            cache=cache,
+            part=part,
+            began=began,
+            cluster=pool,
+            against=against,
         )
     if part.number == 1:
         judged += unchecked_specs(manifests)
-        _note_slow_code(manifests, configuration)
+        if against is None:
+            _note_slow_code(manifests, configuration)
     note_jobs(judged)
     review = None
     if revision is not None and part.number == 1:

@@ -130,7 +130,11 @@ class ConformanceJob:
 
 
 def code_cases(
-    manifests: Sequence[Manifest], judged: Sequence[JobResult], *, slow: bool = False
+    manifests: Sequence[Manifest],
+    judged: Sequence[JobResult],
+    *,
+    slow: bool = False,
+    against: str | None = None,
 ) -> list[ConformanceJob]:
     """List each implementation's conformance case, and a replay case per counterexample."""
     found = []
@@ -138,14 +142,14 @@ def code_cases(
         own = [job for job in judged if job.model == manifest.name and job.engine == EXPLORE]
         lone_flaws = tuple(_lone_flaws(manifest, slow=slow))
         for code in manifest.implementations:
-            if code.fast or slow:
+            if code.fast or slow or code.name == against:
                 entry = manifest.driven_on(code) if manifest.instances else _DEFAULTS
                 found.append(ConformanceJob(manifest, entry, code))
                 found += _tried(manifest, code, own, lone_flaws)
         for lift in manifest.lifts:
             tried = _tried(manifest, ImplementationEntry(lift.name), own)
             found += [case for case in tried if case.entry.implementation == lift.name]
-    return found
+    return [case for case in found if against in (None, case.code.name)]
 
 
 def has_attached_code(manifests: Sequence[Manifest], *, slow: bool) -> bool:

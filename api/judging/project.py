@@ -112,14 +112,16 @@ def judge_implementations(
     part: CiShard = CiShard(),
     began: float | None = None,
     cluster: ProcessPool | None = None,
+    against: str | None = None,
 ) -> list[JobResult]:
     """Test each implementation for conformance and replay the counterexamples in `judged` on it.
 
     `began` is the start of the whole run, for `total_time`. A failure or divergence is reported
     once per implementation, not once per counterexample. Code that has passed then gets the saved
-    counterexamples that the spec no longer has.
+    counterexamples that the spec no longer has. With `against`, only that code is tested, even if
+    it is slow.
     """
-    cases = code_cases(manifests, judged, slow=configuration.slow)
+    cases = code_cases(manifests, judged, slow=configuration.slow, against=against)
     driven = [case for case in cases if case.trace is None]
     elsewhere = [case for case in driven if case not in driven[part.number - 1 :: part.of]]
     cores = (configuration.workers or usable_cores()) // max(len(driven) - len(elsewhere), 1)

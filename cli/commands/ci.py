@@ -48,6 +48,8 @@ from ..terminal.outputs import JsonOutput, OutputTarget
 from ..terminal.screen import ScreenSection, heading, more, present, to_copy, window
 from ..terminal.status import guarded, tolerating_closed_output
 
+_MODEL_HELP = "Check only the manifest of this model."
+_AGAINST_HELP = "With --model, test only this implementation."
 _MODELS = 12
 """Models that are listed although nothing is wrong with them."""
 _COLOURS = {
@@ -111,6 +113,8 @@ class _CiOutputWriters:
 @guarded(doing="checking instances")
 def command(
     config: options.ConfigOption = None,
+    model: Annotated[str | None, options.text_option("MODEL", _MODEL_HELP, "--model")] = None,
+    against: Annotated[str | None, options.text_option("NAME", _AGAINST_HELP)] = None,
     slow: options.SlowOption = None,
     workers: options.JobsOption = None,
     cluster: options.ClusterOption = None,
@@ -131,6 +135,8 @@ def command(
     writers = _CiOutputWriters(CiOutputTargets(json, junit, sarif, markdown))
     result = function.ci(
         config,
+        model=model,
+        against=against,
         slow=slow,
         workers=workers,
         cluster=cluster,

@@ -137,7 +137,7 @@ def _test_details(plan: ProjectScaffold, test: str) -> Iterator[Line]:
         yield heading("Fill in the glue. Then replay the saved runs, and run the campaign:")
         yield Text(f"  {test}", no_wrap=True)
         yield "  The campaign takes some minutes. With the variable QUORATE empty, it is left out."
-        yield heading("This checks the spec too, and fails for a doubt:")
+        yield heading("This gives the same verdict for the whole project:")
         yield Text("  quorate ci", no_wrap=True)
 
 

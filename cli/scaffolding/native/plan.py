@@ -16,7 +16,7 @@ from quorate.api.catalog.settings import assignments, resolve_settings
 from quorate.api.folders import DEFAULT_TRACE_DIR
 from quorate.api.running import replay
 from quorate.api.running.instances import under_python
-from quorate.api.saved_runs import LIBRARY, RUNS, files_name, spec_digest
+from quorate.api.saved_runs import LIBRARY, RUNS, files_name, spec_digest, verdict_inputs
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text
@@ -119,9 +119,10 @@ def _add_generated(
     types = sample.types()
     own = f"{LIBRARY}/{writer.name}"
     runs = [*_counterexamples(plan, named, f"{own}/{_TRACES}", code.name), *sample.cover()]
-    text = runs_text(runs, types.with_states, spec_digest(manifest))
+    inputs = verdict_inputs(manifest, plan.folder)
+    text = runs_text(runs, types.with_states, spec_digest(manifest), inputs)
     spec = Path(os.path.relpath(writer.spec.resolve(), plan.folder.resolve())).as_posix()
-    campaign = "conform", spec, "--against", code.name, "--fail-fast"
+    campaign = "ci", "--model", spec, "--against", code.name, "--fail-fast"
     plan.files += writer.renewed(types, [run.name for run in runs], campaign)
     about = "the runs that replay without Python"
     plan.files.append(ScaffoldFile(f"{own}/{RUNS}", text, about, replaces=forms.NATIVE_TEST))

@@ -151,14 +151,18 @@ def counterexample(name: str, loaded: replay.LoadedTrace, against: str) -> Saved
     return SavedRun(name, note, design, SpecRun(tuple(states), tuple(labels)), forbidden)
 
 
-def runs_text(runs: Sequence[SavedRun], with_states: Sequence[str], digest: str) -> str:
-    """The file of some runs, with a line for each step."""
+def runs_text(
+    runs: Sequence[SavedRun], with_states: Sequence[str], digest: str, inputs: Sequence[str]
+) -> str:
+    """The file of some runs, with a line for each step. `inputs` are for a test runner's cache."""
     texts = []
     for saved in runs:
         lines = ",\n".join(map(encode, _lines(saved, with_states)))
         texts.append(f'{{"name":"{saved.name}","note":{encode(saved.note)},"lines":[\n{lines}]}}')
     listed = ",\n".join(texts)
-    return f'{{"version":{VERSION},"spec":"{digest}","runs":[\n{listed}]}}\n'
+    return (
+        f'{{"version":{VERSION},"spec":"{digest}","inputs":{encode(inputs)},"runs":[\n{listed}]}}\n'
+    )
 
 
 def _lines(saved: SavedRun, with_states: Sequence[str]) -> Iterator[dict[str, Any]]:

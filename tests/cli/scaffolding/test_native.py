@@ -120,10 +120,23 @@ def test_right_code_passes(command, runner):
 
 
 @pytest.mark.parametrize("language", EVERY)
-def test_without_quorate_the_test_says_that_only_the_saved_runs_ran(command):
+def test_with_quorate_off_the_test_says_that_only_the_saved_runs_ran(command):
     status, output = shell(command, QUORATE="")
     assert (status, ONLY_SAVED in output) == (0, True), output
     assert shell(command, QUORATE="no-such-program")[0]
+
+
+@pytest.mark.parametrize("language", EVERY)
+def test_a_pipeline_fails_without_quorate_unless_it_asks_for_the_saved_runs(command, monkeypatch):
+    folders = os.environ["PATH"].split(os.pathsep)
+    others = [folder for folder in folders if not shutil.which("quorate", path=folder)]
+    monkeypatch.setenv("PATH", os.pathsep.join(others))
+    monkeypatch.delenv("QUORATE", raising=False)
+    status, output = shell(command, CI="")
+    assert (status, ONLY_SAVED in output) == (0, True), output
+    status, output = shell(command, CI="true")
+    assert (bool(status), "Quorate is not on the PATH" in output) == (True, True), output
+    assert shell(command, CI="true", QUORATE="")[0] == 0
 
 
 @pytest.mark.parametrize("language", EVERY)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"reflect"
 	"testing"
 )
@@ -28,26 +29,50 @@ func Test(t *testing.T, spec Spec, options Options, start Start) {
 		Name, Note string
 		Lines      []savedLine
 	}
-	for _, r := range Decode[struct{ Runs []run }](must(os.ReadFile(spec.Runs))).Runs {
+	saved := Decode[struct {
+		Inputs []string
+		Runs   []run
+	}](must(os.ReadFile(spec.Runs)))
+	for _, r := range saved.Runs {
 		t.Run(r.Name, func(t *testing.T) {
 			t.Log(r.Note)
 			replay(t, r.Lines, &player{start: start, setup: line{Seconds: 10}})
 		})
 	}
-	t.Run("campaign", func(t *testing.T) { campaign(t, spec) })
+	t.Run("campaign", func(t *testing.T) { campaign(t, spec, saved.Inputs) })
 }
 
-func campaign(t *testing.T, spec Spec) {
+const (
+	onlySaved = "only the saved runs were tested, since Quorate is not installed or is off"
+	missing   = "Quorate is not on the PATH, but CI is set. " +
+		"Install it, or set QUORATE to the empty string to test only the saved runs"
+)
+
+func campaign(t *testing.T, spec Spec, inputs []string) {
 	command, isSet := os.LookupEnv("QUORATE")
 	if !isSet {
+		for _, folder := range filepath.SplitList(os.Getenv("PATH")) {
+			dependOn(filepath.Join(folder, "quorate"))
+		}
 		command, _ = exec.LookPath("quorate")
 	}
 	if command == "" {
-		const only = "only the saved runs were tested, since Quorate is not installed or is off"
-		fmt.Println(only)
-		t.Skip(only)
+		if !isSet && os.Getenv("CI") != "" {
+			t.Fatal(missing)
+		}
+		fmt.Println(onlySaved)
+		if !isSet {
+			tellTerminal(t.Name() + ": " + onlySaved)
+		}
+		t.Skip(onlySaved)
 	}
-	must(os.Stat(spec.Campaign[1])) // This keeps `go test` from caching a pass on an older spec.
+	if inputs == nil { // Older saved runs list none.
+		inputs = spec.Campaign[1:2]
+	}
+	for _, file := range append(inputs, command) {
+		dependOn(file)
+	}
+	_ = os.Getenv("QUORATE_COUNTS") // Go also notes the variables that a test reads.
 	process := exec.Command(command, spec.Campaign...)
 	process.Stderr = os.Stderr // its progress and its errors
 	output, err := process.Output()
@@ -55,6 +80,24 @@ func campaign(t *testing.T, spec Spec) {
 		t.Fatalf("quorate: %v\n%s", err, output)
 	}
 	fmt.Printf("%s", output)
+}
+
+// dependOn keeps `go test` from reusing a pass after a file has changed, come or gone.
+// Go ignores a path that does not begin with the module's folder, so this one always does.
+func dependOn(file string) {
+	here := must(os.Getwd())
+	if relative, err := filepath.Rel(here, file); err == nil {
+		file = relative
+	}
+	_, _ = os.Stat(here + string(filepath.Separator) + file)
+}
+
+// tellTerminal writes past `go test ./...`, which hides the output of a package that passes.
+func tellTerminal(text string) {
+	if terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
+		defer terminal.Close()
+		fmt.Fprintln(terminal, text)
+	}
 }
 
 type savedLine struct {

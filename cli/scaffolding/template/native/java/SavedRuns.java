@@ -26,6 +26,9 @@ import org.junit.jupiter.api.DynamicTest;
 final class SavedRuns {
   private static final String ONLY =
       "only the saved runs were tested, since Quorate is not installed or is off";
+  private static final String MISSING =
+      "Quorate is not on the PATH, but CI is set. "
+          + "Install it, or set QUORATE to the empty string to test only the saved runs";
 
   private SavedRuns() {}
 
@@ -49,6 +52,9 @@ final class SavedRuns {
     } catch (IOException absent) {
       if (!System.getenv().getOrDefault("QUORATE", "").isEmpty()) {
         throw absent;
+      }
+      if (System.getenv("QUORATE") == null && !System.getenv().getOrDefault("CI", "").isEmpty()) {
+        fail(MISSING, absent);
       }
       System.out.println(ONLY);
       assumeTrue(false, ONLY);

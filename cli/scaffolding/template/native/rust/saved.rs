@@ -10,6 +10,8 @@ use super::super::{CAMPAIGN, RUNS};
 use super::{ignore, lines, serve, within, Player, Steps};
 
 const ONLY: &str = "only the saved runs were tested, since Quorate is not installed or is off";
+const MISSING: &str = "Quorate is not on the PATH, but CI is set. \
+    Install it, or set QUORATE to the empty string to test only the saved runs";
 
 /// Has Quorate run its campaign. If Quorate has started this process, takes its steps instead.
 pub fn campaign<G: Steps>() {
@@ -17,10 +19,16 @@ pub fn campaign<G: Steps>() {
         return serve::<G>().expect("lines of JSON");
     }
     let named = env::var_os("QUORATE");
-    let is_wanted = matches!(&named, Some(name) if !name.is_empty());
-    let mut process = Command::new(named.unwrap_or_else(|| "quorate".into()));
+    if matches!(&named, Some(name) if name.is_empty()) {
+        return say(ONLY);
+    }
+    let mut process = Command::new(named.clone().unwrap_or_else(|| "quorate".into()));
     match process.args(CAMPAIGN).stderr(Stdio::inherit()).output() {
-        Err(error) if error.kind() == ErrorKind::NotFound && !is_wanted => say(ONLY),
+        Err(error) if error.kind() == ErrorKind::NotFound && named.is_none() => {
+            let is_pipeline = !env::var_os("CI").unwrap_or_default().is_empty();
+            assert!(!is_pipeline, "{MISSING}");
+            say(ONLY);
+        }
         ran => {
             let ran = ran.expect("that quorate runs");
             let output = String::from_utf8_lossy(&ran.stdout);

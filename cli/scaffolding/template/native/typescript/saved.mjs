@@ -11,6 +11,9 @@ import { CHANNEL } from "./lines.mjs";
 import { Player, serve } from "./steps.mjs";
 
 const ONLY = "only the saved runs were tested, since Quorate is not installed or is off";
+const MISSING =
+  "Quorate is not on the PATH, but CI is set. " +
+  "Install it, or set QUORATE to the empty string to test only the saved runs";
 
 /**
  * Declares a test for each saved run, and one for the campaign.
@@ -29,8 +32,12 @@ export function declareTests(spec, start, options) {
   }
   test("campaign", (t) => {
     const command = process.env.QUORATE ?? "quorate";
-    const ran = command && spawnSync(command, spec.campaign, { encoding: "utf8" });
-    if (!ran || (ran.error?.code === "ENOENT" && !process.env.QUORATE)) return t.skip(ONLY);
+    if (!command) return t.skip(ONLY);
+    const ran = spawnSync(command, spec.campaign, { encoding: "utf8" });
+    if (ran.error?.code === "ENOENT" && !process.env.QUORATE) {
+      assert.ok(!process.env.CI, MISSING);
+      return t.skip(ONLY);
+    }
     if (ran.error) throw ran.error;
     assert.ok(ran.status === 0, `quorate: status ${ran.status}\n${ran.stdout}${ran.stderr}`);
     t.diagnostic(ran.stdout);
