@@ -46,13 +46,17 @@ _REQUIREMENTS = "specs/requirements.txt"
 
 @dataclass(frozen=True)
 class ScaffoldFile:
-    """A new file, or text that is `appended` to one that exists. It `replaces` one of that form."""
+    """A new file, or text that is `appended` to one that exists. It `replaces` one of that form.
+
+    A file of the user's is `rewritten` only with a text that was made from its own.
+    """
 
     name: str
     text: str
     about: str
     appended: bool = False
     replaces: forms.OutputForm | None = None
+    rewritten: bool = False
 
 
 @dataclass
@@ -64,6 +68,8 @@ class ProjectScaffold:
     notes: list[str] = field(default_factory=list)
     to_paste: dict[str, str] = field(default_factory=dict)
     """The text that the user is to add to each file outside the folder."""
+    removed: list[str] = field(default_factory=list)
+    """The files that others have taken the place of."""
 
 
 def plan_scaffold(folder: Path, nodes: str | None = None) -> ProjectScaffold:
@@ -145,6 +151,11 @@ def template(name: str) -> str:
     return (TEMPLATE / name).read_text(encoding="utf-8")
 
 
+def exact_text(file: Path) -> str:
+    """The text of a user's file, which is written back as the same bytes; empty if it is absent."""
+    return file.read_bytes().decode(errors="surrogateescape") if file.is_file() else ""
+
+
 def filled(source: str, /, **parts: str) -> str:
     """The text of a template, with its placeholders replaced."""
     return Template(template(source)).substitute(parts)
@@ -207,14 +218,19 @@ def write(plan: ProjectScaffold) -> None:
 def written(plan: ProjectScaffold) -> Iterator[None]:
     """Write the files, and take that back if the block fails too."""
     with contextlib.ExitStack() as undo:
-        for one in plan.files:
-            path = plan.folder / one.name
-            try:
+        path = plan.folder
+        try:
+            for one in plan.files:
+                path = plan.folder / one.name
                 _make_folder(path.parent, undo)
                 _write(one, path, undo)
-            except OSError as error:
-                where = error.filename or path
-                raise UsageError(f"nothing was written: {where}: {error.strerror}") from None
+            for name in plan.removed:
+                path = plan.folder / name
+                undo.callback(path.write_bytes, path.read_bytes())
+                path.unlink()
+        except OSError as error:
+            where = error.filename or path
+            raise UsageError(f"nothing was written: {where}: {error.strerror}") from None
         yield
         undo.pop_all()
 
@@ -233,6 +249,10 @@ def _write(file: ScaffoldFile, path: Path, undo: contextlib.ExitStack) -> None:
         undo.callback(path.write_bytes, path.read_bytes())
         write_output(path, text, file.replaces)
         return
+    if file.rewritten:
+        undo.callback(path.write_bytes, path.read_bytes())
+        path.write_bytes(text.encode(errors="surrogateescape"))
+        return
     if file.appended and b"\r\n" in path.read_bytes():
         text = text.replace("\n", "\r\n")
     with path.open("ab" if file.appended else "xb") as stream:
@@ -240,4 +260,4 @@ def _write(file: ScaffoldFile, path: Path, undo: contextlib.ExitStack) -> None:
             undo.callback(os.truncate, path, stream.tell())
         else:
             undo.callback(path.unlink)
-        stream.write(text.encode())
+        stream.write(text.encode(errors="surrogateescape"))

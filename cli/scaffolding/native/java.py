@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import os
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import ClassVar
 
-from quorate.support.files import read_text
+from quorate.api.saved_runs import LIBRARY
+from quorate.support.outputs import forms
 
-from ..project import ProjectScaffold, ScaffoldFile, filled, quoted
+from ..project import ProjectScaffold, ScaffoldFile, exact_text, filled, quoted, template
 from .language import NativeLanguage, camel, identifiers, pascal
 from .shapes import Shape, ShapeKind, SpecTypes, TypedAction
 
@@ -24,10 +26,11 @@ _INHERITED = """
     apply begin field flaws folder initial project quorate read require sent spec start stop trusted
 """
 _TESTS = "src/test/java"
-_DEPENDENCIES = (
-    ("com.google.code.gson", "gson", "2.10"),
-    ("org.junit.jupiter", "junit-jupiter", "5.9.2"),
-)
+_GSON = "com.google.code.gson", "gson", "2.10"
+_JUPITER = "org.junit.jupiter", "junit-jupiter", "5.9.2"
+_LAUNCHER = "org.junit.platform", "junit-platform-launcher", "1.9.2"
+_VINTAGE = "org.junit.vintage", "junit-vintage-engine", "5.9.2"
+_GRADLE_SCRIPT = f"{LIBRARY}/quorate.gradle"
 _DEPENDENCY = """\
     <dependency>
       <groupId>{}</groupId>
@@ -64,10 +67,18 @@ class Java(NativeLanguage):
         has_maven = (self.folder / "pom.xml").exists()
         return None if has_maven else next(self.folder.glob("build.gradle*"), None)
 
+    @property
+    def _gradle_root(self) -> Path:
+        """The folder of the whole build, which `gradle init` puts above that of the code."""
+        own = self.folder.resolve()
+        return next((x for x in (own, *own.parents) if any(x.glob("settings.gradle*"))), own)
+
     def implementation(self) -> dict[str, list[str]]:
         """See `NativeLanguage`. Gradle's daemon would be no child of Quorate's."""
         if self._gradle_file:
-            gradle = "./gradlew" if (self.folder / "gradlew").exists() else "gradle"
+            wrapper = self._gradle_root / "gradlew"
+            way = Path(os.path.relpath(wrapper.parent, self.folder.resolve())).as_posix()
+            gradle = f"{way}/gradlew" if wrapper.exists() else "gradle"
             tests = "cleanTest", "test", "--no-build-cache", "--tests", self._glue_class
             return {"command": [gradle, "--no-daemon", *tests]}
         maven = "./mvnw" if (self.folder / "mvnw").exists() else "mvn"
@@ -105,14 +116,54 @@ class Java(NativeLanguage):
         plan.files.append(
             self._glue((_TESTS / package / f"{self._glue_class}.java").as_posix(), text)
         )
-        self._add_dependencies(plan)
+        if build := self._gradle_file:
+            self._add_gradle_script(plan, build)
+            if lines := list(self._gradle_lines(build)):
+                plan.to_paste[build.name] = "\n".join(lines)
+        else:
+            self._add_to_maven(plan)
 
-    def _add_dependencies(self, plan: ProjectScaffold) -> None:
-        file = self._gradle_file or self.folder / "pom.xml"
-        present = read_text(file, keep_stray=True) if file.exists() else ""
-        missing = [entry for entry in _DEPENDENCIES if entry[1] not in present]
-        entry = '    testImplementation("{}:{}:{}")' if self._gradle_file else _DEPENDENCY
-        text = "\n".join(entry.format(*parts) for parts in missing)
+    def upgrade(self, plan: ProjectScaffold, manifest: Path) -> None:
+        """See `NativeLanguage`."""
+        if build := self._gradle_file:
+            self._add_gradle_script(plan, build)
+
+    def _add_gradle_script(self, plan: ProjectScaffold, build: Path) -> None:
+        script = template("native/java/quorate.gradle")
+        about = "tells Gradle the inputs of the test"
+        plan.files.append(ScaffoldFile(_GRADLE_SCRIPT, script, about, replaces=forms.NATIVE_TEST))
+        if _GRADLE_SCRIPT not in exact_text(build):
+            form = "apply(from = {})" if build.suffix == ".kts" else "apply from: {}"
+            line = f"\n{form.format(quoted(_GRADLE_SCRIPT))}\n"
+            plan.files.append(ScaffoldFile(build.name, line, "added that script", appended=True))
+
+    def _gradle_lines(self, build: Path) -> Iterator[str]:
+        """The lines that a build file lacks."""
+        present = exact_text(build) + exact_text(self._gradle_root / "gradle/libs.versions.toml")
+        needed = [(_GSON, "testImplementation"), (_JUPITER, "testImplementation")]
+        if "useJUnitJupiter" in present:  # Such a suite brings all of JUnit.
+            del needed[1:]
+        else:
+            needed.append((_LAUNCHER, "testRuntimeOnly"))
+            if "junit:junit" in present:  # Tests of JUnit 4 would silently stop running.
+                needed.append((_VINTAGE, "testRuntimeOnly"))
+            if "useJUnitPlatform" not in present:
+                typed = "<Test>()" if build.suffix == ".kts" else "(Test)"
+                yield f"tasks.withType{typed}.configureEach {{ useJUnitPlatform() }}"
+        missing = [(parts, scope) for parts, scope in needed if parts[1] not in present]
+        if missing:
+            yield "dependencies {"
+            yield from (f'    {scope}("{":".join(parts)}")' for parts, scope in missing)
+            yield "}"
+
+    def _add_to_maven(self, plan: ProjectScaffold) -> None:
+        file = self.folder / "pom.xml"
+        present = exact_text(file)
+        needed = [_GSON, _JUPITER]
+        if "<artifactId>junit</artifactId>" in present:  # See `_gradle_lines`.
+            needed.append(_VINTAGE)
+        missing = [parts for parts in needed if parts[1] not in present]
+        text = "\n".join(_DEPENDENCY.format(*parts) for parts in missing)
         if not file.exists():
             pom = filled("native/java/pom.xml.in", name=self.name, dependencies=text)
             plan.files.append(ScaffoldFile(file.name, pom, "builds the code and the test"))

@@ -94,6 +94,9 @@ class NativeLanguage(ABC):
     def _record(self, name: str, fields: Sequence[tuple[str, Shape]]) -> str:
         """The declaration of a record."""
 
+    def upgrade(self, plan: ProjectScaffold, manifest: Path) -> None:  # noqa: B027 - most need none
+        """Plan the changes of the build that a project of an earlier version lacks."""
+
     def renewed(
         self, types: SpecTypes, runs: Sequence[str], campaign: Sequence[str]
     ) -> Iterator[ScaffoldFile]:

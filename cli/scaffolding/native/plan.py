@@ -99,9 +99,10 @@ def renew(spec: Path) -> ProjectScaffold:
     with ExitStack() as undo:
         for code in tests:
             folder = manifest.path.parent / code.folder
-            plan = ProjectScaffold(folder, notes=whole.notes)
+            plan = ProjectScaffold(folder, notes=whole.notes, to_paste=whole.to_paste)
             writer = LANGUAGES[code.language](folder, files_name(spec), spec)
             _add_generated(plan, writer, manifest, code)
+            writer.upgrade(plan, manifest.path)
             undo.enter_context(written(plan))
             whole.files += (replace(x, name=os.path.relpath(folder / x.name)) for x in plan.files)
     return whole

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import os
+import re
 from collections.abc import Sequence
+from pathlib import Path
 from typing import ClassVar
 
 from quorate.api.saved_runs import LIBRARY
 
-from ..project import ProjectScaffold, ScaffoldFile, filled, quoted
+from ..project import ProjectScaffold, ScaffoldFile, exact_text, filled, quoted
 from .language import NativeLanguage, camel
 from .shapes import Shape, ShapeKind, SpecTypes
 
@@ -52,7 +55,43 @@ class TypeScript(NativeLanguage):
 
     @property
     def _compiled(self) -> str:
-        return f"{LIBRARY}/build/{self.name}.quorate.test.mjs"
+        return f"{LIBRARY}/build/{self._stem}.mjs"
+
+    @property
+    def _stem(self) -> str:
+        """The glue's name, which lacks `.test` so that the project's own runner passes it by."""
+        return f"{self.name}.quorate"
+
+    def _with_node_types(self, settings: str) -> str:
+        """A `tsconfig.json` that names the types of Node.js, if they are installed.
+
+        From version 6 on, TypeScript no longer loads them by itself.
+        """
+        own = self.folder.resolve()
+        is_installed = any((x / "node_modules/@types/node").is_dir() for x in (own, *own.parents))
+        is_listed = '"@types/node"' in exact_text(own / "package.json")
+        if '"types"' in settings or not (is_installed or is_listed):
+            return settings
+        return re.sub(r'"compilerOptions": \{(\s*)', r'\g<0>"types": ["node"],\1', settings)
+
+    def upgrade(self, plan: ProjectScaffold, manifest: Path) -> None:
+        """See `NativeLanguage`. The glue once had `.test` in its name."""
+        former = f"{self._stem}.test"
+        settings = f"{LIBRARY}/{self.name}/tsconfig.json"
+        is_former = (self.folder / f"{former}.mts").is_file()
+        for name in settings, "package.json", os.path.relpath(manifest, self.folder):
+            before = exact_text(self.folder / name)
+            text = self._with_node_types(before) if name == settings else before
+            if is_former:
+                text = re.sub(rf"\b{re.escape(former)}\b", self._stem, text)
+            if text != before:
+                plan.files.append(ScaffoldFile(name, text, "upgraded", rewritten=True))
+        if is_former:
+            glue = exact_text(self.folder / f"{former}.mts")
+            plan.files.append(ScaffoldFile(f"{self._stem}.mts", glue, "your glue, renamed"))
+            compiled = (f"{LIBRARY}/build/{former}{ending}" for ending in (".mjs", ".mjs.map"))
+            plan.removed += (x for x in (f"{former}.mts", *compiled) if (self.folder / x).exists())
+            plan.notes.append(f"the test now runs with `{self.test_command()}`")
 
     def add_glue(self, plan: ProjectScaffold, types: SpecTypes) -> None:
         """See `NativeLanguage`."""
@@ -71,13 +110,18 @@ class TypeScript(NativeLanguage):
             methods="\n".join(methods),
             variables="\n".join(f"        {_key(x)}: IGNORE, // at first {y}" for x, y in shown),
         )
-        glue = f"{self.name}.quorate.test.mts"
+        glue = f"{self._stem}.mts"
         plan.files.append(self._glue(glue, text))
-        settings = filled("native/typescript/tsconfig.json.in", glue=glue)
+        settings = self._with_node_types(filled("native/typescript/tsconfig.json.in", glue=glue))
         folder = f"{LIBRARY}/{self.name}"
         plan.files.append(ScaffoldFile(f"{folder}/tsconfig.json", settings, "compiles the test"))
         if not (self.folder / LIBRARY / ".gitignore").exists():
             plan.files.append(ScaffoldFile(f"{LIBRARY}/.gitignore", "/build/\n", "leaves that out"))
+        own = exact_text(self.folder / "tsconfig.json")
+        if own and not re.search(r'^[^/\n]*"(include|files)"', own, re.MULTILINE):
+            # The project's own build would take in the test, whose library is JavaScript.
+            excluded = quoted(["node_modules", LIBRARY, "*.quorate.mts"])
+            plan.to_paste["tsconfig.json"] = f'"exclude": {excluded},'
 
     def actions(self, types: SpecTypes, runs: Sequence[str], **parts: str) -> ScaffoldFile:
         """See `NativeLanguage`."""

@@ -31,7 +31,7 @@ GLUE = {
     "go": "names_quorate_test.go",
     "rust": "src/names_quorate.rs",
     "java": "src/test/java/names/NamesQuorateTest.java",
-    "typescript": "names.quorate.test.mts",
+    "typescript": "names.quorate.mts",
 }
 OFFLINE = {
     ".cargo/config.toml": '[source.crates-io]\nreplace-with = "debian"\n'

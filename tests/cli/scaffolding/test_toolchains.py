@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import sys
 from pathlib import Path
 
@@ -160,3 +161,147 @@ def test_a_doubt_that_stops_a_gate_fails_the_test(init):
     entry = '[[tool.quorate.accepted_doubts]]\nkind = "hidden_state"\nsubjects = ["spare"]\n'
     edit("pyproject.toml", '.toml"]\n', f'.toml"]\n{entry}because = "It is a copy."\n')
     succeed("go test .")
+
+
+JAVA_GLUE = "src/test/java/lamp/LampQuorateTest.java"
+DEBIAN_REPOSITORY = 'maven { url = uri("/usr/share/maven-repo") }'
+
+
+def finish_java_glue():
+    edit(JAVA_GLUE, "  protected void start", "  boolean on;\n\n  protected void start")
+    edit(JAVA_GLUE, "protected void flip", "protected synchronized void flip")
+    edit(JAVA_GLUE, 'throw new UnsupportedOperationException("call the code for Flip")', "on = !on")
+    edit(JAVA_GLUE, "IGNORE", "on")
+
+
+def require_java_libraries():
+    if not Path("/usr/share/maven-repo/org/junit/jupiter").is_dir():
+        pytest.skip("Debian's package of JUnit 5 is not installed")
+
+
+@pytest.fixture
+def gradle(newest, monkeypatch, tmp_path_factory):
+    """Gradle, with a home of its own, no network, and no daemon that would outlive the test."""
+    newest("gradle")
+    require_java_libraries()
+    home = tmp_path_factory.getbasetemp() / "gradle"
+    write(home, "gradle.properties", "org.gradle.daemon=false\n")
+    write(home, "init.gradle", "gradle.startParameter.offline = true\n")
+    monkeypatch.setenv("GRADLE_USER_HOME", str(home))
+    monkeypatch.setenv("JAVA_HOME", str(Path(shutil.which("java")).resolve().parents[1]))
+
+
+@pytest.mark.nightly
+@pytest.mark.usefixtures("gradle")
+def test_gradle(init, monkeypatch):
+    options = "--dsl kotlin --package lamp --project-name lamp --test-framework junit-jupiter"
+    succeed(f"gradle init --offline --type java-library {options} --use-defaults --overwrite")
+    Path("gradlew").unlink()  # It would download Gradle, and the plugin a JDK.
+    edit("settings.gradle.kts", 'id("org.gradle.toolchains', '// id("org.gradle.toolchains')
+    monkeypatch.chdir("lib")
+    build = Path("build.gradle.kts")
+    text = re.sub(r".*(libs\.(guava|commons)|languageVersion).*", "", build.read_text())
+    text = text.replace('platform-launcher"', 'platform-launcher:debian"')
+    build.write_text(text.replace("mavenCentral()", DEBIAN_REPOSITORY))
+    versions = Path("../gradle/libs.versions.toml")
+    versions.write_text(re.sub('junit-jupiter = "', r'\g<0>debian" # ', versions.read_text()))
+    said = init("java")
+    assert "junit" not in said  # The project has its own.
+    build.write_text(build.read_text() + pasted(said))
+    finish_java_glue()
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=0,schedules=0")
+    assert "SKIPPED" not in succeed("gradle test")
+    assert 'failures="0"' in Path("build/test-results/test/TEST-lamp.LibraryTest.xml").read_text()
+    assert "campaign SKIPPED" in succeed("gradle test", QUORATE="")
+    assert "test UP-TO-DATE" in succeed("gradle test", QUORATE="")
+    edit("spec/Lamp.cfg", "Next", "Next\n")
+    assert "test UP-TO-DATE" not in succeed("gradle test", QUORATE="")
+
+
+def pasted(said):
+    """The lines that `init` wants in Gradle's build file, with Debian's versions."""
+    lines = re.search(r"Add this to build.*\n((?s:.*))\nFill in", said)[1]
+    return re.sub(r':[\d.]+"', ':debian"', lines) + "\n"
+
+
+@pytest.mark.nightly
+@pytest.mark.usefixtures("gradle")
+def test_gradle_without_tests_needs_only_the_printed_lines(init):
+    write(Path(), "settings.gradle", 'rootProject.name = "lamp"\n')
+    write(Path(), "src/main/java/lamp/Lamp.java", "package lamp;\n\nclass Lamp {}\n")
+    build = Path("build.gradle")
+    build.write_text(f'plugins {{ id "java" }}\nrepositories {{ {DEBIAN_REPOSITORY} }}\n')
+    said = init("java")
+    build.write_text(build.read_text() + pasted(said))
+    finish_java_glue()
+    assert "campaign SKIPPED" in succeed("gradle test", QUORATE="")
+
+
+@pytest.mark.slow
+def test_a_renewal_upgrades_an_older_gradle_project_once(quorate, init):
+    write(Path(), "build.gradle", 'plugins { id "java" }\n')
+    init("java")
+    upgraded = Path("build.gradle").read_text()
+    assert "quorate/quorate.gradle" in upgraded
+    write(Path(), "build.gradle", 'plugins { id "java" }\n')
+    Path("quorate/quorate.gradle").unlink()
+    for _ in range(2):
+        assert quorate("init", SPEC, "--renew").status == 0
+        assert Path("build.gradle").read_text() == upgraded
+        assert Path("quorate/quorate.gradle").exists()
+
+
+OWN_NODE_TEST = 'import { test } from "node:test";\ntest("own", () => {});\n'
+OWN_VITEST = 'import { test } from "vitest";\ntest("own", () => {});\n'
+
+
+def npm_project(*packages):
+    require("node", "npm")
+    succeed("npm init --yes && npm pkg set type=module")
+    status, output = shell(f"npm install --no-audit --no-fund --save-dev {' '.join(packages)}")
+    if status:
+        pytest.skip(f"npm cannot install {', '.join(packages)}: {output[:200]}")
+
+
+def finish_typescript_glue(glue):
+    edit(glue, "    return {", "    let on = false;\n    return {")
+    edit(glue, 'throw new Error("call the code for Flip")', "on = !on")
+    edit(glue, "on: IGNORE", "on")
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize(("node", "typescript"), [("installed", "5"), ("newest", "latest")])
+def test_typescript_beside_the_tests_of_node_and_vitest(init, newest, node, typescript):
+    if node == "newest":
+        newest("node")
+    npm_project(f"typescript@{typescript}", "@types/node", "vitest@4")
+    succeed("npx tsc --init")
+    write(Path(), "lamp.ts", "export const on = false;\n")
+    said = init("typescript")
+    finish_typescript_glue(re.search(r"(\S+) +the glue,", said)[1])
+    output = succeed(re.search(r"run the campaign:\n +(.*)", said)[1])
+    assert "only the saved runs" not in output
+    write(Path(), "own.test.js", OWN_NODE_TEST)
+    assert re.search(r"tests 1\b", succeed("node --test"))
+    write(Path(), "own.test.js", OWN_VITEST)
+    succeed("npx vitest run")
+    excluded = re.search(r'"exclude".*', said)[0]
+    edit("tsconfig.json", '"compilerOptions"', f'{excluded}\n"compilerOptions"')
+    succeed("npx tsc --noEmit")
+
+
+@pytest.mark.slow
+def test_a_renewal_takes_older_typescript_glue_out_of_the_projects_tests(quorate, init):
+    init("typescript")
+    new = {file: file.read_text() for file in Path().rglob("*") if file.is_file()}
+    Path("lamp.quorate.mts").rename("lamp.quorate.test.mts")
+    for name in "quorate/lamp/tsconfig.json", "spec/Lamp.manifest.toml":
+        edit(name, "lamp.quorate.", "lamp.quorate.test.")
+    write(Path(), "quorate/build/lamp.quorate.test.mjs", "// compiled")
+    write(
+        Path(), "package.json", '{"scripts": {"spec": "node quorate/build/lamp.quorate.test.mjs"}}'
+    )
+    new[Path("package.json")] = '{"scripts": {"spec": "node quorate/build/lamp.quorate.mjs"}}'
+    ran = quorate("init", SPEC, "--renew")
+    assert "--test quorate/build/lamp.quorate.mjs" in " ".join(ran.out.split())
+    assert {file: file.read_text() for file in Path().rglob("*") if file.is_file()} == new
