@@ -1,4 +1,4 @@
-"""The place of the runs that a native test replays, and the doubt about outdated ones."""
+"""The place of the runs that a native test replays, and the doubts about that test's setup."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from quorate.language.base.kinds import Kind
 from quorate.language.roles.table import Role
 from quorate.language.roles.words import words_in
 from quorate.language.spellings.table import is_name_of_none
@@ -19,7 +20,7 @@ from quorate.support.installation import ROOT
 from quorate.support.omissions import Omission, OmissionKind
 
 from .catalog.loading import PROJECT
-from .catalog.manifest import Manifest
+from .catalog.manifest import ImplementationEntry, Manifest
 from .catalog.model import Model
 from .catalog.projects import settings_file
 from .catalog.registry import from_manifest
@@ -27,6 +28,8 @@ from .catalog.registry import from_manifest
 LIBRARY = "quorate"
 """The folder of the library beside the code. The files of each spec have a folder in it."""
 RUNS = "runs.json"
+VERSION = 2
+"""The format of that file. The first had no other outcomes, and took null for further names."""
 
 
 def files_name(spec: Path) -> str:
@@ -35,14 +38,16 @@ def files_name(spec: Path) -> str:
     return name if name[:1].isalpha() else f"spec_{name}"
 
 
-def spec_digest(manifest: Manifest) -> str:
+def spec_digest(manifest: Manifest, version: int = VERSION) -> str:
     """A digest of the spec's own files and of its instances, which is the same on any machine."""
     texts = sorted(file.read_bytes().splitlines() for file in _spec_files(manifest))
     instances = [sorted(entry.parameters.items()) for entry in manifest.instances]
     tests = (code for code in manifest.implementations if code.language and code.parameters)
     instances += (sorted(code.parameters.items()) for code in tests)
-    declared = manifest.roles.declared.get(Role.NO_VALUE, ())
-    absent = sorted(name for name in declared if not is_name_of_none(name))  # The runs allow those.
+    declared = manifest.roles.declared.get(Role.NO_VALUE)
+    absent = None if declared is None else sorted(declared)
+    if version == 1:
+        absent = [name for name in absent or () if not is_name_of_none(name)]
     return hashlib.sha256(repr((texts, instances, absent)).encode()).hexdigest()[:16]
 
 
@@ -70,19 +75,36 @@ def verdict_inputs(manifest: Manifest, folder: Path) -> list[str]:
     return sorted({Path(path).as_posix() for path in paths})
 
 
-def doubts_about_runs(model: Model, name: str) -> Iterator[Omission]:
-    """A doubt if an implementation's native test was generated from an earlier text of the spec."""
+def doubts_about_native_test(model: Model, name: str) -> Iterator[Omission]:
+    """The doubts about the files that `init` has written, if an implementation has such a test."""
     manifest = model.nearest
     entries = manifest.implementations if manifest else ()
     code = next((entry for entry in entries if entry.name == name and entry.language), None)
     if manifest is None or code is None:
         return
+    yield from _outdated_runs(manifest, code)
+    yield from _lone_restarts(manifest)
+
+
+def _lone_restarts(manifest: Manifest) -> Iterator[Omission]:
+    """A doubt for each restart that follows no crash, since it never cuts the power."""
+    if Kind.CRASH in manifest.kinds.values():
+        return
+    for action, kind in manifest.kinds.items():
+        if kind is Kind.RESTART:
+            doubt = OmissionKind.UNJUDGED_FAULT.of("any step", f"{action} restarts without a crash")
+            remedy = f'write `{action} = "crash"` under [kinds], or mark the action that crashes'
+            yield replace(doubt, own_remedy=remedy)
+
+
+def _outdated_runs(manifest: Manifest, code: ImplementationEntry) -> Iterator[Omission]:
+    """A doubt if the saved runs were generated from an earlier text of the spec."""
     spec = manifest.module or from_manifest(manifest).files[0]
     file = manifest.path.parent / code.folder / LIBRARY / files_name(spec) / RUNS
     saved = None
     with suppress(OSError), file.open("rb") as stream:
-        saved = re.search(rb'"spec":\s*"(\w+)"', stream.read(200))
-    if saved is None or saved[1].decode() != spec_digest(manifest):
+        saved = re.search(rb'"version":\s*(\d+),\s*"spec":\s*"(\w+)"', stream.read(200))
+    if saved is None or saved[2].decode() != spec_digest(manifest, int(saved[1])):
         state = "is older than the spec or its manifest" if saved else "is missing or damaged"
         doubt = OmissionKind.STALE_TRANSLATION.of(f"{from_here(os.path.normpath(file))} {state}")
         remedy = f"run `quorate init {from_here(str(spec))} --renew`"

@@ -21,7 +21,7 @@ from .catalog.edits import file_digest
 from .catalog.imports import is_outdated, may_hold_old_data
 from .catalog.loading import source_folders
 from .observer import current_observer
-from .saved_runs import doubts_about_runs
+from .saved_runs import doubts_about_native_test
 
 if TYPE_CHECKING:
     from quorate.reports.judged import JobResult
@@ -50,7 +50,7 @@ def note_jobs(jobs: Iterable[JobResult]) -> None:
 def files_of_implementation(model: Model, name: str) -> TestedCode:
     """The files of an adapter and its code, or those that a program's command names."""
     if (program := model.program_code(name)) is not None:
-        return TestedCode(program.files, (*program.doubts, *doubts_about_runs(model, name)))
+        return TestedCode(program.files, (*program.doubts, *doubts_about_native_test(model, name)))
     if "@" in name and ":" not in name:  # A version of a package is installed for the purpose.
         return TestedCode()
     return files_behind(model.adapter_module(name))

@@ -113,6 +113,10 @@ class Instance:
         """The names of a module that can be declared to play a role; none for a class."""
         return []
 
+    def value_names(self) -> list[str]:
+        """The names of a module that may be strings or model values; none for a class."""
+        return []
+
     def reference(self) -> Semantics:
         """The semantics of the IR, held against CPython on the author's class: see `difference`."""
         return self._reference or self.evaluator()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import keyword
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import is_dataclass
 from pathlib import Path
 from types import UnionType
@@ -32,9 +32,19 @@ _OF_CRASHES = {"up", "crashes"}
 _ONLY_HOST = "service"
 
 
-def guessed_kind(action: Action) -> Kind:
-    """The kind that an action's name suggests."""
-    return next(filter(None, map(KIND_BY_WORD.get, words_in(action.name))), Kind.INTERNAL)
+def guessed_kinds(actions: Iterable[Action]) -> dict[str, Kind]:
+    """The kinds that the names of a spec's actions suggest.
+
+    Without a crash, a restart has to be the step in which the code also loses its memory and its
+    unsynced writes. As a mere "restart" it would never cut the power.
+    """
+    kinds = {}
+    for action in actions:
+        suggested = filter(None, map(KIND_BY_WORD.get, words_in(action.name)))
+        kinds[action.name] = next(suggested, Kind.INTERNAL)
+    if Kind.CRASH in kinds.values():
+        return kinds
+    return {name: Kind.CRASH if kind is Kind.RESTART else kind for name, kind in kinds.items()}
 
 
 class AdapterSkeleton:
@@ -46,6 +56,7 @@ class AdapterSkeleton:
         self._endings = endings
         self._values = values_of(first.reference())
         self._actions = {action.name: action for x in instances for action in x.ir.actions}
+        self._guessed_kinds = guessed_kinds(self._actions.values())
         self._variables = [variable.name for variable in first.ir.variables]
         self._networks = [x for x in library_networks(first.spec) if x in self._variables]
         self._semantics = {action.name: observable(x) for x in instances for action in x.ir.actions}
@@ -87,7 +98,7 @@ class AdapterSkeleton:
 
     def _kind(self, action: Action) -> Kind:
         """A module has no kinds until its manifest declares them."""
-        return guessed_kind(action) if self._first.spec is None else action.kind
+        return self._guessed_kinds[action.name] if self._first.spec is None else action.kind
 
     def _arguments(self, action: Action) -> dict[str, list[object]]:
         found = self._semantics[action.name].argument_values(action.name)

@@ -16,7 +16,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.kinds import Kind
 from quorate.language.ir.nodes import Action
 from quorate.language.roles.table import Role
-from quorate.language.roles.words import words_in
+from quorate.language.roles.words import NONE, words_in
 from quorate.language.spellings.table import is_name_of_none
 from quorate.language.tlaplus.formulas.guards import is_ending
 from quorate.language.tlaplus.instance import ModuleInstance
@@ -33,7 +33,7 @@ from .project import (
     ignore_results,
     quoted,
 )
-from .skeleton import AdapterSkeleton, guessed_kind
+from .skeleton import AdapterSkeleton, guessed_kinds
 
 _SMALL = 2  # for a number that has no default
 
@@ -130,8 +130,20 @@ def _for_module(
     instances = _instances(path, plan)
     specification = next(iter(instances.values())).specification
     endings = {action.name for action in specification.actions if is_ending(action, specification)}
+    if not has_hosts:
+        plan.notes += _notes_on_null(next(iter(instances.values())))
     text = _manifest(path, instances, code, () if has_hosts else (Kind.CRASH, Kind.RESTART))
     return text, AdapterSkeleton(list(instances.values()), endings)
+
+
+def _notes_on_null(instance: ModuleInstance) -> Iterator[str]:
+    """Name the values that seem to mean "no value", but for which null needs a declaration."""
+    names = _playing(Role.NO_VALUE, instance)
+    if undeclared := [name for name in names if not NONE.fullmatch(name)]:
+        yield (
+            f"if your glue shows null for {' or '.join(undeclared)}, remove the # before "
+            "`no_value` in the manifest, and run this command with --renew"
+        )
 
 
 def _instances(path: Path, plan: ProjectScaffold) -> dict[Path, ModuleInstance]:
@@ -171,7 +183,7 @@ def _manifest(
     every = [instance.parameters for instance in instances.values()]
     sizes = [name for name in every[0] if all(type(given.get(name)) is int for given in every)]
     actions = _actions(instances)
-    guesses = {action.name: guessed_kind(action) for action in actions}
+    guesses = guessed_kinds(actions)
     kinds = (f'{"" if y in declared else "# "}{x} = "{y.value}"' for x, y in guesses.items())
     roles = (
         role.line(name for instance in instances.values() for name in _playing(role, instance))
@@ -200,8 +212,10 @@ def _playing(role: Role, instance: ModuleInstance) -> list[str]:
             among = [name for name, value in instance.parameters.items() if type(value) is int]
         case Role.TYPE_INVARIANTS:
             among = [claim.name for claim in instance.ir.properties]
+        case Role.NO_VALUE:
+            among = instance.value_names()
         case _:
-            # A module's words include those of its claims, such as `NoDebt`.
+            # A module's words include those of its claims, such as `Sender`.
             others = {claim.name for claim in instance.ir.properties}
             others.update(action.name for action in instance.ir.actions)
             among = [name for name in names_in_use(instance, role) if name not in others]

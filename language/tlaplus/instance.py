@@ -108,7 +108,7 @@ class ModuleSource:
         return parse_configuration(text_of(self.cfg_file), str(self.cfg_file)).assignments
 
     @cached_property
-    def _words(self) -> list[str]:
+    def words(self) -> list[str]:
         """The model values and strings of the configuration, as they are written."""
         return [word for entry in self._assignments for word in entry.words]
 
@@ -124,7 +124,7 @@ class ModuleSource:
     @cached_property
     def defaults(self) -> dict[str, Setting]:
         """The `constants` as parameters."""
-        order = ValueOrder(self._words)
+        order = ValueOrder(self.words)
         given = self.constants.items()
         return {n: len(x) if self.is_sized(n) else setting_of(x, order) for n, x in given}
 
@@ -155,9 +155,9 @@ class ModuleSource:
             return str(setting)
         value = self.constants[name] if name in self.constants else self._evaluated(name)
         if is_node_set(value) or self.is_sized(name):
-            order = ValueOrder(self._words)
+            order = ValueOrder(self.words)
             members = [x if isinstance(x, str) else x.name for x in order.sorted(value or ())]
-            taken = {*self._words, *members}
+            taken = {*self.words, *members}
             if is_node_set(value):
                 return resized(name, members, setting, taken)
             return resized(name, members, setting, taken, lambda text: shown(text, order))
@@ -356,6 +356,13 @@ class ModuleInstance(TranslatableInstance):
             case Role.BOUNDS | Role.TYPE_INVARIANTS:
                 return values
         return [*module.order.names, *parameters]
+
+    def value_names(self) -> list[str]:
+        """See `Instance`. A configuration can put a model value in the place of a definition."""
+        module = self.specification.module
+        others = {*module.definitions, *(variable.name for variable in module.variables)}
+        others.difference_update(self.source.words)
+        return [name for name in module.order.names if name not in others]
 
     def variants(self) -> SpecVariants[Instance]:
         """See `Instance`."""

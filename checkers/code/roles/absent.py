@@ -26,4 +26,4 @@ def unrecognised_none(
         return
     for name in sorted(replaced.intersection(names)):
         effect = "the code has None in its place"
-        yield roles.unrecognised(Role.NO_VALUE, name, effect, names)
+        yield roles.unrecognised(Role.NO_VALUE, name, effect, instance.value_names())

@@ -33,6 +33,7 @@ from .language import NativeLanguage, identifiers, snake
 from .runs import SavedRun, SpecSample, counterexample, runs_text
 from .rust import Rust
 from .shapes import SpecTypes
+from .sizes import note_on_size
 from .typescript import TypeScript
 
 LANGUAGES: dict[str, type[NativeLanguage]] = {
@@ -118,6 +119,8 @@ def _add_generated(
     settings = resolve_settings(model, instance=entry, set_=assignments(code.parameters))
     sample = SpecSample(under_python(model.without_symmetry(), settings.parameters, ()))
     types = sample.types()
+    if note := note_on_size(model.without_symmetry(), settings.parameters):
+        plan.notes.append(note)
     own = f"{LIBRARY}/{writer.name}"
     runs = [*_counterexamples(plan, named, f"{own}/{_TRACES}", code.name), *sample.cover()]
     inputs = verdict_inputs(manifest, plan.folder)

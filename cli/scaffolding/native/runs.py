@@ -1,13 +1,13 @@
 """Samples a spec for its types, and writes the runs that a native test replays without Python.
 
 A run is the lines that Quorate would send, each with the changes that the answer must show.
+`outcomes.py` adds what the spec allows besides.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
-from enum import Enum
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import pairwise
 from random import Random
 from typing import Any, NamedTuple
@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from quorate.api.running import replay
+from quorate.api.saved_runs import VERSION
 from quorate.checkers.code.conformance.graph import SpecGraph
 from quorate.checkers.code.conformance.inputs import explore
 from quorate.checkers.code.conformance.moves import edge_coverage
@@ -26,19 +27,15 @@ from quorate.harness.programs.channel import encode
 from quorate.harness.programs.values import json_values
 from quorate.language.instance import Instance
 from quorate.language.observable import observable
-from quorate.language.roles.no_value import is_no_value
-from quorate.language.spellings.table import is_name_of_none
-from quorate.language.values.core import FrozenBag, Node, State, Value, order_key
-from quorate.language.values.enums import name_of
+from quorate.language.values.core import State, Value
 from quorate.language.values.labels import Label, call_of
-from quorate.language.values.tuples import field_names, has_fields
 from quorate.support.errors import UsageError, abridged
 from quorate.traces.formatting import step_text
 from quorate.traces.spec_run import SpecRun
 
+from .outcomes import RunOutcomes
 from .shapes import Shape, ShapeKind, SpecTypes, TypedAction, shape_of
 
-VERSION = 1
 _STATES = 3000  # that are explored
 _TRANSITIONS = 400  # that are covered
 _LONGEST_EXAMPLE = 50
@@ -166,76 +163,27 @@ def runs_text(
 
 
 def _lines(saved: SavedRun, with_states: Sequence[str]) -> Iterator[dict[str, Any]]:
-    values = json_values(saved.instance.reference(), plain=True)
-    semantics = observable(saved.instance)
-    names = [variable.name for variable in saved.instance.ir.variables]
+    outcomes = RunOutcomes(saved.instance)
+    values = outcomes.values
     states, labels = saved.run
-
-    def written(state: State) -> dict[str, Any]:
-        return dict(zip(names, map(values.written, state), strict=True))
 
     def applying(number: int, label: Label, before: State, after: State) -> dict[str, Any]:
         arguments = {name: values.written(value) for name, value in label.parameters}
         line = {"text": f"{number}. {step_text(label)}\n", "type": "apply", "action": label.action}
-        told = {}
-        if label.action in with_states:
-            choices = list(map(values.written, label.choices))
-            told = {"choices": choices, "before": written(before), "after": written(after)}
-        changed = (x for x in zip(names, before, after, strict=True) if x[1] != x[2])
-        changes = {name: pattern(value) for name, _, value in changed}
+        told = outcomes.told(label, before, after) if label.action in with_states else {}
+        changes = outcomes.changes(before, after)
         return {**line, "arguments": arguments, **told, "project": True, "changes": changes}
 
     yield {"type": "start", "constants": values.constants, "flaws": [], "seconds": _SECONDS}
-    first = dict(zip(names, map(pattern, states[0]), strict=True))
-    yield {"type": "begin", "state": written(states[0]), "project": True, "changes": first}
+    first = {"state": outcomes.written(states[0]), "changes": outcomes.changes(None, states[0])}
+    yield {"type": "begin", **first, "project": True, **outcomes.at_start(states[0])}
     for number, (label, (before, after)) in enumerate(
         zip(labels, pairwise(states), strict=True), 1
     ):
-        line = applying(number, label, before, after)
-        if semantics.returns(label.action):
-            outcomes = semantics.outcomes(before, label)
-            line["result"] = _either([pattern(x.result) for x in outcomes if x.target == after])
-        yield line
+        allowed = outcomes.of_step(label, after, is_told=label.action in with_states)
+        yield applying(number, label, before, after) | allowed
     if saved.forbidden is not None:
         line = applying(len(states), saved.forbidden, states[-1], states[-1])
         text = f"{line['text'].rstrip()}, which the spec forbids\n"
         yield {**line, "text": text, "forbidden": True}
     yield {"type": "close"}
-
-
-def pattern(value: Value) -> Any:
-    """The usual spellings of a value: JSON, in which `#any` lists forms and `#set` elements."""
-    match value:
-        case Enum():
-            own = [value.value] if isinstance(value.value, int | str) else []
-            return _either([name_of(value), name_of(value).lower(), *own])
-        case Node() | str():
-            name = value.name if isinstance(value, Node) else str(value)
-            return _either([name, None] if is_no_value(value) or is_name_of_none(name) else [name])
-        case frozenset():
-            return {"#set": [pattern(element) for element in sorted(value, key=order_key)]}
-        case Mapping():
-            return _either(list(_map_patterns(value)))
-        case _ if has_fields(value):
-            fields = {name: pattern(getattr(value, name)) for name in field_names(value)}
-            return _either([fields, {"tag": type(value).__name__, "value": fields}])
-        case tuple():
-            return list(map(pattern, value)) or _either([[], {"#map": []}])
-    return value
-
-
-def _map_patterns(value: Mapping[Value, Value]) -> Iterator[Any]:
-    keys = sorted(value, key=order_key)
-    if all(isinstance(key, int | str | Node | Enum) for key in keys):
-        yield {name_of(x) if isinstance(x, Node | Enum) else x: pattern(value[x]) for x in keys}
-    else:
-        yield {"#map": {"#set": [[pattern(key), pattern(value[key])] for key in keys]}}
-    if isinstance(value, FrozenBag):
-        yield {"#set": list(map(pattern, keys))}
-    elif keys == list(range(len(keys))):
-        yield [pattern(value[key]) for key in keys]
-
-
-def _either(forms: list[Any]) -> Any:
-    different = [form for at, form in enumerate(forms) if form not in forms[:at]]
-    return different[0] if len(different) == 1 else {"#any": different}

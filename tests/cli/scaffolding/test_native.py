@@ -108,6 +108,7 @@ def command(quorate, service, language):
     manifest = Path("spec/Names.manifest.toml")
     text = re.sub("# no_value.*", 'no_value = ["Nobody"]', manifest.read_text())
     manifest.write_text(text.replace("# grow", "grow"))
+    assert quorate("init", SPEC, "--renew").status == 0
     return re.search(r"run the campaign:\n +(.*)", ran.out)[1]
 
 

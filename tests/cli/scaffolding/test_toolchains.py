@@ -75,7 +75,7 @@ def test_rust_without_unsafe_code(init, monkeypatch, edition, place):
     glue = Path("src/lamp_quorate.rs")
     flag = "std::sync::atomic::AtomicBool"
     order = "std::sync::atomic::Ordering::SeqCst"
-    text = re.sub(r"struct Glue.*", f"struct Glue(std::sync::Arc<{flag}>);", glue.read_text())
+    text = re.sub(r"struct Glue.*", f"struct Glue(Arc<{flag}>);", glue.read_text())
     text = re.sub(r"Ok\(Self\(.*", "Ok(Self(Default::default()))", text)
     text = re.sub(r"todo!.*", f"{{ self.0.fetch_xor(true, {order}); Ok(()) }}", text)
     glue.write_text(text.replace("ignore()", f"self.0.load({order})"))

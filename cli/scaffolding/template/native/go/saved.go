@@ -36,7 +36,9 @@ func Test(t *testing.T, spec Spec, options Options, start Start) {
 	for _, r := range saved.Runs {
 		t.Run(r.Name, func(t *testing.T) {
 			t.Log(r.Note)
-			replay(t, r.Lines, &player{start: start, setup: line{Seconds: 10}})
+			for first := 0; !replay(t, r.Lines, start, first); first++ {
+				t.Log("The code declines a first state, and gets the next.")
+			}
 		})
 	}
 	t.Run("campaign", func(t *testing.T) { campaign(t, spec, saved.Inputs) })
@@ -106,26 +108,111 @@ type savedLine struct {
 	Forbidden bool
 	Changes   json.RawMessage
 	Result    json.RawMessage
+	Outcomes  []outcome
+	More      bool   // The spec has further outcomes.
+	Told      []Step // the spec's states for the glue, after each outcome of the previous line
 }
 
-func replay(t *testing.T, lines []savedLine, p *player) {
+// outcome is a state that the spec allows after a line. The first is the planned one.
+type outcome struct {
+	From            []int // the outcomes of the previous line that lead here
+	State           State // for the glue, if this is a first state
+	Differs, Result json.RawMessage
+}
+
+const leaves = "the code may have chosen a state from which this run does not go on"
+
+// replay takes the code through a run. It returns false if the code declines the first state with
+// that number, and there is a further one.
+func replay(t *testing.T, lines []savedLine, start Start, first int) bool {
+	p := &player{start: start, setup: line{Seconds: 10}}
+	ask := func(l line) object { return exactly[object](encode(p.answer(l, func() {}))) }
 	folder := t.TempDir()
-	expected := State{}
+	planned := State{}
+	possible := []int{0} // the outcomes that fit all that the glue has shown
 	steps := ""
+	leave := func() {
+		ask(line{Type: "close"})
+		t.Skipf("after these steps:\n%s%s", steps, leaves)
+	}
 	for _, l := range lines {
 		l.Folder = folder
+		if l.Outcomes == nil {
+			l.Outcomes = []outcome{{From: []int{0}, State: l.State, Result: l.Result}}
+		}
+		if l.Type == "close" {
+			possible = []int{0}
+		}
+		if !l.goesOnFrom(possible) {
+			leave()
+		}
+		isBegin := l.Type == "begin"
+		if isBegin {
+			l.State = l.Outcomes[first].State
+		}
+		if l.Told != nil && possible[0] != 0 {
+			told := l.Told[possible[0]]
+			l.Choices, l.Before, l.After = told.Choices, told.Before, told.After
+		}
 		steps += l.Text
-		answer := exactly[object](encode(p.answer(l.line, func() {})))
-		if l.Forbidden && answer["refuse"] != nil {
-			answer = exactly[object](encode(p.answer(line{Type: "project"}, func() {})))
+		answer := ask(l.line)
+		isRefused := answer["refuse"] != nil
+		if isRefused && isBegin && first+1 < len(l.Outcomes) {
+			ask(line{Type: "close"})
+			return false
 		}
-		for name, value := range exactly[State](l.Changes) {
-			expected[name] = value
+		if isRefused && l.Forbidden {
+			answer = ask(line{Type: "project"})
 		}
-		if problem := difference(l, answer, expected); problem != "" {
+		update(planned, l.Changes)
+		var problem string
+		if possible, problem = l.fitting(answer, planned, possible); possible == nil {
+			if l.More && (answer["state"] != nil || isRefused && isBegin) {
+				leave()
+			}
 			t.Fatalf("after these steps:\n%s%s", steps, problem)
 		}
 	}
+	return true
+}
+
+// goesOnFrom tells if the line can be taken, in whichever of some outcomes the code is.
+func (l savedLine) goesOnFrom(possible []int) bool {
+	isStuck := func(source int) bool {
+		return !some(l.Outcomes, func(o outcome) bool { return has(o.From, source) })
+	}
+	return !some(possible, isStuck)
+}
+
+// fitting returns the outcomes that explain an answer, and the problem with the first of the others.
+func (l savedLine) fitting(answer object, planned State, possible []int) (next []int, problem string) {
+	for number, o := range l.Outcomes {
+		if !some(o.From, func(source int) bool { return has(possible, source) }) {
+			continue
+		}
+		expected := State{}
+		for name, value := range planned {
+			expected[name] = value
+		}
+		update(expected, o.Differs)
+		l.Result = o.Result
+		if own := difference(l, answer, expected); own == "" {
+			next = append(next, number)
+		} else if problem == "" {
+			problem = own
+		}
+	}
+	return next, problem
+}
+
+func update(state State, changes json.RawMessage) {
+	for name, value := range exactly[State](changes) {
+		state[name] = value
+	}
+}
+
+func has(numbers []int, number int) bool {
+	return some(numbers, func(other int) bool { return other == number })
 }
 
 // exactly decodes JSON, if there is any, without rounding its numbers.
@@ -200,7 +287,7 @@ func fits(shown, want any) bool {
 	return !isObject && !isList && shown == want
 }
 
-func some(items []any, test func(any) bool) bool {
+func some[T any](items []T, test func(T) bool) bool {
 	for _, item := range items {
 		if test(item) {
 			return true

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.DynamicTest;
 final class SavedRuns {
   private static final String ONLY =
       "only the saved runs were tested, since Quorate is not installed or is off";
+  private static final String LEAVES =
+      "the code may have chosen a state from which this run does not go on";
   private static final String MISSING =
       "Quorate is not on the PATH, but CI is set. "
           + "Install it, or set QUORATE to the empty string to test only the saved runs";
@@ -66,28 +68,108 @@ final class SavedRuns {
   }
 
   private static void replay(Steps glue, JsonObject run) throws IOException {
-    Path folder = Files.createTempDirectory("quorate-");
-    var player = new Player(glue);
-    var expected = new JsonObject();
+    Ending ending = Ending.DECLINED;
+    for (int first = 0; ending == Ending.DECLINED; first++) {
+      Path folder = Files.createTempDirectory("quorate-");
+      var player = new Player(glue);
+      ending = take(player, run, folder, first);
+      if (ending != Ending.DONE) {
+        player.answer(Player.object("type", "close"));
+      }
+      try (Stream<Path> files = Files.walk(folder)) {
+        files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
+      }
+    }
+    assumeTrue(ending == Ending.DONE, LEAVES);
+  }
+
+  /** The code may decline a first state, or leave the states that a run lists. */
+  private enum Ending {
+    DONE,
+    DECLINED,
+    LEFT
+  }
+
+  /**
+   * Takes the code through a run, from the first state with a number.
+   *
+   * <p>A line's `outcomes` are the states that the spec allows after it, of which the first is the
+   * planned one. Each comes `from` some outcomes of the previous line. The spec may have `more`.
+   * For each outcome of the previous line, `told` has the spec's states that the glue gets.
+   */
+  private static Ending take(Player player, JsonObject run, Path folder, int first) {
+    var planned = new JsonObject();
+    List<Integer> possible = List.of(0); // the outcomes that fit all that the glue has shown
     var steps = new StringBuilder(run.get("name").getAsString() + ": ");
     steps.append(run.get("note").getAsString()).append("\nafter these steps:\n");
     for (JsonElement element : run.getAsJsonArray("lines")) {
-      JsonObject line = element.getAsJsonObject();
+      JsonObject line = element.getAsJsonObject().deepCopy();
+      String type = line.get("type").getAsString();
+      List<JsonObject> outcomes = outcomesOf(line);
+      List<Integer> sources = type.equals("close") ? List.of(0) : possible;
+      boolean goesOn =
+          sources.stream().allMatch(x -> outcomes.stream().anyMatch(y -> comesFrom(y, List.of(x))));
+      if (!goesOn) {
+        return Ending.LEFT;
+      }
+      if (type.equals("begin")) {
+        line.add("state", outcomes.get(first).get("state"));
+      }
+      if (line.has("told")) {
+        line = updated(line, line.getAsJsonArray("told").get(sources.get(0)).getAsJsonObject());
+      }
       line.addProperty("folder", folder.toString());
       steps.append(line.has("text") ? line.get("text").getAsString() : "");
       JsonObject answer = player.answer(line);
+      boolean isDeclined = type.equals("begin") && answer.has("refuse");
+      if (isDeclined && first + 1 < outcomes.size()) {
+        return Ending.DECLINED;
+      }
       if (line.has("forbidden") && answer.has("refuse")) {
         answer = player.answer(Player.object("type", "project"));
       }
-      part(line, "changes").entrySet().forEach(x -> expected.add(x.getKey(), x.getValue()));
-      String problem = difference(line, answer, expected);
-      if (!problem.isEmpty()) {
-        fail(steps + problem);
+      planned = updated(planned, part(line, "changes"));
+      List<String> problems = new ArrayList<>();
+      possible = new ArrayList<>();
+      for (int number = 0; number < outcomes.size(); number++) {
+        JsonObject outcome = outcomes.get(number);
+        if (comesFrom(outcome, sources)) {
+          JsonObject expected = updated(planned, part(outcome, "differs"));
+          String problem = difference(updated(line, outcome), answer, expected);
+          problems.add(problem);
+          if (problem.isEmpty()) {
+            possible.add(number);
+          }
+        }
+      }
+      if (possible.isEmpty()) {
+        boolean hasMore = line.has("more") && line.get("more").getAsBoolean();
+        if (hasMore && (isDeclined || answer.has("state"))) {
+          return Ending.LEFT;
+        }
+        fail(steps + problems.get(0));
       }
     }
-    try (Stream<Path> files = Files.walk(folder)) {
-      files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
+    return Ending.DONE;
+  }
+
+  private static List<JsonObject> outcomesOf(JsonObject line) {
+    if (line.has("outcomes")) {
+      return items(line.get("outcomes")).map(JsonElement::getAsJsonObject).toList();
     }
+    return List.of(updated(line, Player.object("from", List.of(0))));
+  }
+
+  private static boolean comesFrom(JsonObject outcome, List<Integer> sources) {
+    return items(outcome.get("from")).anyMatch(source -> sources.contains(source.getAsInt()));
+  }
+
+  private static JsonObject updated(JsonObject whole, JsonObject changes) {
+    var result = new JsonObject();
+    for (JsonObject layer : List.of(whole, changes)) {
+      layer.entrySet().forEach(entry -> result.add(entry.getKey(), entry.getValue()));
+    }
+    return result;
   }
 
   private static String difference(JsonObject line, JsonObject answer, JsonObject expected) {

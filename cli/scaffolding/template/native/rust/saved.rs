@@ -1,6 +1,7 @@
 //! Replays saved runs, and has Quorate run its campaign. Keep this file as it is.
 
 use std::io::{self, ErrorKind, Write};
+use std::path::Path;
 use std::process::{self, Command, Stdio};
 use std::{env, fs};
 
@@ -10,6 +11,7 @@ use super::super::{CAMPAIGN, RUNS};
 use super::{ignore, lines, serve, within, Player, Steps};
 
 const ONLY: &str = "only the saved runs were tested, since Quorate is not installed or is off";
+const LEAVES: &str = "the code may have chosen a state from which this run does not go on";
 const MISSING: &str = "Quorate is not on the PATH, but CI is set. \
     Install it, or set QUORATE to the empty string to test only the saved runs";
 
@@ -50,10 +52,42 @@ pub fn replay<G: Steps>(name: &str) {
         RUNS.replace('/', "-")
     ));
     let folder = folder.with_extension(name);
+    for first in 0.. {
+        let is_taken = take::<G>(run, &folder, first);
+        let _ = fs::remove_dir_all(&folder); // It exists only if the glue has asked for it.
+        if is_taken {
+            break;
+        }
+    }
+}
+
+/// Takes the code through a run. Returns false if the code declines the first state with that
+/// number, and there is a further one.
+///
+/// A line's `outcomes` are the states that the spec allows after it, of which the first is the
+/// planned one. Each comes `from` some outcomes of the previous line. The spec may have `more`.
+/// For each outcome of the previous line, `told` has the spec's states that the glue gets.
+fn take<G: Steps>(run: &Value, folder: &Path, first: usize) -> bool {
+    let name = text(&run["name"]);
     let mut player = Player::<G>::new();
-    let mut expected = json!({});
+    let mut planned = json!({});
+    let mut possible = vec![0]; // the outcomes that fit all that the glue has shown
     for line in items(&run["lines"]) {
         let mut line = line.clone();
+        let outcomes = outcomes_of(&line);
+        if line["type"] == "close" {
+            possible = vec![0];
+        }
+        let is_stuck = |source: &usize| !outcomes.iter().any(|x| comes_from(x, &[*source]));
+        if possible.iter().any(is_stuck) {
+            say(&format!("{name}: {LEAVES}"));
+            break;
+        }
+        let is_begin = line["type"] == "begin";
+        if is_begin {
+            line["state"] = outcomes[first]["state"].clone();
+        }
+        line = updated(&line, &line["told"][possible[0]]);
         line["folder"] = json!(folder);
         print!("{}", text(&line["text"]));
         let hang = format!("{name}: the code hangs at {}", text(&line["text"]));
@@ -62,37 +96,70 @@ pub fn replay<G: Steps>(name: &str) {
             process::exit(101);
         };
         let mut answer = within(10.0, || player.handle(&line), late);
-        if line["forbidden"] == true && answer["refuse"].is_string() {
+        let is_refused = answer["refuse"].is_string();
+        if is_refused && is_begin && first + 1 < outcomes.len() {
+            return false;
+        }
+        if is_refused && line["forbidden"] == true {
             answer = player.handle(&json!({ "type": "project" }));
         }
-        for (name, value) in line["changes"].as_object().into_iter().flatten() {
-            expected[name] = value.clone();
+        planned = updated(&planned, &line["changes"]);
+        let problem_with = |number: usize| {
+            let expected = updated(&planned, &outcomes[number]["differs"]);
+            difference(&outcomes[number], &answer, &expected, is_begin)
+        };
+        let mut reached: Vec<usize> = (0..outcomes.len()).collect();
+        reached.retain(|number| comes_from(&outcomes[*number], &possible));
+        possible = reached.clone();
+        possible.retain(|number| problem_with(*number).is_none());
+        if possible.is_empty() {
+            let may_be_unlisted = line["more"] == true && (is_begin || !is_refused);
+            let problem = problem_with(reached[0]).unwrap_or_default();
+            assert!(may_be_unlisted, "{problem}");
+            say(&format!("{name}: {LEAVES}"));
+            break;
         }
-        compare(&line, &answer, &expected);
     }
-    let _ = fs::remove_dir_all(folder); // It exists only if the glue has asked for it.
+    true
 }
 
-fn compare(line: &Value, answer: &Value, expected: &Value) {
-    let refusal = &answer["refuse"];
-    assert!(refusal.is_null(), "the code refuses: {refusal}");
-    if let Some(want) = line.get("result") {
-        let result = &answer["result"];
-        assert!(
-            fits(result, want),
-            "the code returns {result}, but the spec {want}"
-        );
+fn outcomes_of(line: &Value) -> Vec<Value> {
+    match line["outcomes"].as_array() {
+        Some(outcomes) => outcomes.clone(),
+        None => vec![updated(line, &json!({ "from": [0] }))],
+    }
+}
+
+fn comes_from(outcome: &Value, sources: &[usize]) -> bool {
+    let from = items(&outcome["from"]);
+    sources.iter().any(|source| from.contains(&json!(source)))
+}
+
+fn updated(object: &Value, changes: &Value) -> Value {
+    let mut object = object.clone();
+    for (name, value) in changes.as_object().into_iter().flatten() {
+        object[name] = value.clone();
+    }
+    object
+}
+
+fn difference(outcome: &Value, answer: &Value, expected: &Value, is_begin: bool) -> Option<String> {
+    if let Some(refusal) = answer.get("refuse") {
+        return Some(format!("the code refuses: {refusal}"));
+    }
+    let result = &answer["result"];
+    if let Some(want) = outcome.get("result").filter(|want| !fits(result, want)) {
+        return Some(format!("the code returns {result}, but the spec {want}"));
     }
     let state = answer["state"].as_object().cloned().unwrap_or_default();
-    let is_blind = line["type"] == "begin" && state.values().all(|x| *x == ignore());
-    assert!(!is_blind, "the glue shows no variable");
-    for (name, shown) in &state {
-        let want = expected.get(name).expect("a variable of the spec");
-        assert!(
-            fits(shown, want),
-            "{name} is {shown} in the code, but {want} in the spec"
-        );
+    if is_begin && state.values().all(|x| *x == ignore()) {
+        return Some("the glue shows no variable".into());
     }
+    state.iter().find_map(|(name, shown)| {
+        let want = expected.get(name).expect("a variable of the spec");
+        let problem = || format!("{name} is {shown} in the code, but {want} in the spec");
+        (!fits(shown, want)).then(problem)
+    })
 }
 
 /// True if a value is a way to write the spec's. "#any" lists spellings, and "#set" elements.

@@ -11,6 +11,7 @@ import { CHANNEL } from "./lines.mjs";
 import { Player, serve } from "./steps.mjs";
 
 const ONLY = "only the saved runs were tested, since Quorate is not installed or is off";
+const LEAVES = "the code may have chosen a state from which this run does not go on";
 const MISSING =
   "Quorate is not on the PATH, but CI is set. " +
   "Install it, or set QUORATE to the empty string to test only the saved runs";
@@ -28,7 +29,10 @@ export function declareTests(spec, start, options) {
     return;
   }
   for (const run of JSON.parse(readFileSync(spec.runs, "utf8")).runs) {
-    test(run.name, () => replay(run, new Player(spec, start, options)));
+    test(run.name, async (t) => {
+      let first = 0;
+      while (!(await replay(t, run, new Player(spec, start, options), first))) first++;
+    });
   }
   test("campaign", (t) => {
     const command = process.env.QUORATE ?? "quorate";
@@ -44,19 +48,54 @@ export function declareTests(spec, start, options) {
   });
 }
 
-async function replay(run, player) {
+/**
+ * Takes the code through a run. Returns false if the code declines the first state with that
+ * number, and there is a further one.
+ *
+ * A line's `outcomes` are the states that the spec allows after it, of which the first is the
+ * planned one. Each comes `from` some outcomes of the previous line. The spec may have `more`.
+ * For each outcome of the previous line, `told` has the spec's states that the glue gets.
+ */
+async function replay(t, run, player, first) {
   const folder = mkdtempSync(join(tmpdir(), "quorate-"));
-  const expected = {};
+  const planned = {};
+  let possible = [0]; // the outcomes that fit all that the glue has shown
   let steps = `${run.note}\nafter these steps:\n`;
-  for (const line of run.lines) {
+  let isDeclined = false;
+  for (const line of run.lines.filter(({ type }) => type !== "close")) {
+    const outcomes = line.outcomes ?? [{ ...line, from: [0] }];
+    const isStuck = (source) => !outcomes.some(({ from }) => from.includes(source));
+    if (possible.some(isStuck)) {
+      t.skip(LEAVES);
+      break;
+    }
+    const isBegin = line.type === "begin";
     steps += line.text ?? "";
-    let answer = await player.answer({ ...line, folder });
-    if (line.forbidden && "refuse" in answer) answer = await player.answer({ type: "project" });
-    Object.assign(expected, line.changes);
-    const problem = difference(line, answer, expected);
-    assert.ok(!problem, steps + problem);
+    const told = isBegin ? { state: outcomes[first].state } : line.told?.[possible[0]];
+    let answer = await player.answer({ ...line, ...told, folder });
+    const isRefused = "refuse" in answer;
+    isDeclined = isRefused && isBegin && first + 1 < outcomes.length;
+    if (isDeclined) break;
+    if (isRefused && line.forbidden) answer = await player.answer({ type: "project" });
+    Object.assign(planned, line.changes);
+    const isReached = (number) => outcomes[number].from.some((x) => possible.includes(x));
+    const reached = [...outcomes.keys()].filter(isReached);
+    const problemWith = (number) => {
+      const outcome = outcomes[number];
+      return difference({ ...line, ...outcome }, answer, { ...planned, ...outcome.differs });
+    };
+    possible = reached.filter((number) => !problemWith(number));
+    if (possible.length) continue;
+    const mayBeUnlisted = line.more && ("state" in answer || (isRefused && isBegin));
+    assert.ok(mayBeUnlisted, steps + problemWith(reached[0]));
+    t.skip(LEAVES);
+    break;
   }
+  const close = { type: "close" };
+  const problem = difference(close, await player.answer(close), {});
+  assert.ok(!problem, steps + problem);
   rmSync(folder, { recursive: true, force: true });
+  return !isDeclined;
 }
 
 function difference(line, answer, expected) {
