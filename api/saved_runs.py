@@ -33,8 +33,11 @@ VERSION = 2
 
 
 def files_name(spec: Path) -> str:
-    """The name of a spec's generated files, which is an identifier in any language."""
-    name = "_".join(words_in(spec.stem))
+    """The name of a spec's generated files, which is an identifier in any language.
+
+    It has only ASCII, since Go imports no other path, and Rust finds no other module.
+    """
+    name = "_".join(words_in(re.sub(r"[^ -~]", " ", spec.stem)))
     return name if name[:1].isalpha() else f"spec_{name}"
 
 

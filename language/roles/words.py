@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 
 from ..base.kinds import Kind
 
@@ -72,4 +73,16 @@ NEGATIONS = "no", "not", "bottom", "default"
 
 def words_in(name: str) -> list[str]:
     """The words of a name in camel case or snake case."""
-    return [word.lower() for word in re.findall(r"[A-Z0-9]+(?![a-z])|[A-Z]?[a-z0-9]+", name)]
+    classes = "".join(map(_class_of, name))
+    words = re.finditer(r"[A0]+(?!a)|A?[a0]+", classes)
+    return [name[word.start() : word.end()].lower() for word in words]
+
+
+def _class_of(character: str) -> str:
+    """`A`, `a` or `0` for a part of a word. Accents and letters without case count as small."""
+    category = unicodedata.category(character)
+    if category in ("Lu", "Lt"):
+        return "A"
+    if category == "Nd":
+        return "0"
+    return "a" if category[0] in "LM" else " "

@@ -23,6 +23,17 @@ _KEYWORDS = """
 """
 
 
+def _local(name: str) -> str:
+    """A name as `someName`, without the combining marks that Go refuses."""
+    return "".join(filter(str.isalnum, camel(name)))
+
+
+def _exported(name: str) -> str:
+    """A name as `SomeName`. Go exports it only if it has a capital, which some scripts lack."""
+    own = "".join(filter(str.isalnum, pascal(name)))
+    return own if own[:1].isupper() else f"X{own}"
+
+
 class Go(NativeLanguage):
     """See `NativeLanguage`."""
 
@@ -39,7 +50,8 @@ class Go(NativeLanguage):
     keywords = frozenset(_KEYWORDS.split())
     taken_types = "Glue", "Test"
     taken_methods = ("Project",)
-    method_style = staticmethod(pascal)
+    method_style = staticmethod(_exported)
+    type_style = staticmethod(_exported)
 
     @cached_property
     def _library_path(self) -> str:
@@ -112,7 +124,7 @@ class Go(NativeLanguage):
         return self._generated(f"{LIBRARY}/{self.name}/actions.go", text)
 
     def _signature(self, action: TypedAction, method: str) -> str:
-        parameters = [f"{own} {kind}" for _, own, kind in self._parameters(action, camel)]
+        parameters = [f"{own} {kind}" for _, own, kind in self._parameters(action, _local)]
         parameters += ["step quorate.Step"] if action.takes_step else []
         return (
             f"{method}({', '.join(parameters)}) {'(any, error)' if action.has_result else 'error'}"
@@ -121,14 +133,14 @@ class Go(NativeLanguage):
     def _call(self, action: TypedAction, method: str) -> str:
         lines = [
             f"{own} := quorate.Decode[{kind}](step.Arguments[{quoted(name)}])"
-            for name, own, kind in self._parameters(action, camel)
+            for name, own, kind in self._parameters(action, _local)
         ]
-        call = f"glue.{method}({', '.join(self._arguments(action, camel))})"
+        call = f"glue.{method}({', '.join(self._arguments(action, _local))})"
         lines += "ready()", f"return {call if action.has_result else f'nil, {call}'}"
         return "\n\t\t".join([f"\tcase {quoted(action.name)}:", *lines])
 
     def _record(self, name: str, fields: Sequence[tuple[str, Shape]]) -> str:
-        names = identifiers((field for field, _ in fields), pascal, ())
+        names = identifiers((field for field, _ in fields), _exported, ())
         rows = []
         for field, shape in fields:
             tag = f"{field},omitempty" if shape.is_optional else field

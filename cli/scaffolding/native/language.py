@@ -68,6 +68,7 @@ class NativeLanguage(ABC):
     taken_types: ClassVar[Collection[str]]
     taken_methods: ClassVar[Collection[str]]
     method_style = staticmethod(camel)
+    type_style = staticmethod(pascal)
 
     def __post_init__(self) -> None:
         """No record has a name yet."""
@@ -144,7 +145,7 @@ class NativeLanguage(ABC):
         record = Shape(ShapeKind.RECORD, shape.parts)
         if record not in self._records:
             taken = *self.taken_types, *self._records.values()
-            self._records[record] = own = identifiers([name], pascal, taken)[name]
+            self._records[record] = own = identifiers([name], self.type_style, taken)[name]
             self._declarations.append(self._record(own, record.parts))
         return self._records[record]
 

@@ -217,3 +217,31 @@ def test_saved_runs_of_the_first_format_still_open(init):
     assert shell("go test", QUORATE="")[0] == 0
     edit(glue, "g.x++", "g.x--")
     assert "x is -1 in the code" in shell("go test", QUORATE="")[1]
+
+
+FOREIGN = """from quorate.language import Spec, action
+
+
+class Zähler(Spec):
+    größe: bool = False
+
+    @action
+    def größe_ändern(self, höhe: bool) -> None:
+        self.größe = höhe
+
+    @action
+    def 注文(self, किताब: bool) -> None:
+        self.größe = किताब
+"""
+
+
+@pytest.mark.parametrize("language", EVERY)
+def test_names_keep_their_letters_outside_ascii(quorate, init, language):
+    require({"rust": "cargo", "java": "mvn", "typescript": "tsc"}.get(language, language))
+    Path("zähler.py").write_text(FOREIGN, encoding="utf-8")
+    ran = quorate("init", "zähler.py", "--language", language)
+    assert ran.status == 0, ran
+    glue = glue_of(ran.out).read_text(encoding="utf-8")
+    assert re.search(r"[gG]rößeÄndern.*höhe", glue)
+    assert re.search(r"注文( {|\()", glue)
+    assert "cover_01" in shell(re.search(r"run the campaign:\n +(.*)", ran.out)[1], QUORATE="")[1]
