@@ -60,6 +60,7 @@ test-nightly: export QUORATE_TLC ?= $(if $(shell command -v java),$(wildcard $(T
 test-nightly: export QUORATE_ARM ?= $(abspath $(VENV))/arm/python
 test-nightly: export QUORATE_WINDOWS ?= $(abspath $(VENV))/windows/python
 test-nightly: export QUORATE_NEWEST_SERVERS ?= $(abspath $(VENV))/servers
+test-nightly: export QUORATE_NEWEST_TOOLS ?= $(abspath $(VENV))/tools
 test-nightly: install ## runs today's seventh of the deep cases and whole campaigns; DAY=1 is Monday's
 	$(PYTEST) --dist worksteal --deep -m "" --share $(DAY)/7 $(OPTIONS)
 

@@ -151,6 +151,19 @@ def test_go_runs_again_after_a_change_of_any_input(init, newest, monkeypatch, ve
     assert "(cached)" not in succeed("go test .", QUORATE_COUNTS="runs=1")
 
 
+# This is the only test in `make test` that reaches the native tests, so it has no marker `slow`.
+@pytest.mark.parametrize(
+    "version", ["installed", pytest.param("newest", marks=pytest.mark.nightly)]
+)
+def test_go(init, newest, version):
+    if version == "newest":
+        newest("go")
+    go_lamp(init)
+    output = succeed("go test -v ./...")
+    for name in "TestOwn", "TestQuorateLamp/cover_01", "TestQuorateLamp/campaign":
+        assert f"--- PASS: {name} " in output
+
+
 @pytest.mark.slow
 def test_a_doubt_that_stops_a_gate_fails_the_test(init):
     write(Path(), SPEC, LAMP_WITH_SPARE)
@@ -177,6 +190,22 @@ def finish_java_glue():
 def require_java_libraries():
     if not Path("/usr/share/maven-repo/org/junit/jupiter").is_dir():
         pytest.skip("Debian's package of JUnit 5 is not installed")
+
+
+OWN_JUNIT_TEST = "package lamp;\n\nclass OwnTest { @org.junit.jupiter.api.Test void own() {} }\n"
+
+
+@pytest.mark.nightly
+def test_maven(init):
+    """Maven's own command for a project needs the network, so the `pom.xml` is that of `init`."""
+    require("mvn")
+    require_java_libraries()
+    write(Path(), ".mvn/maven.config", OFFLINE[".mvn/maven.config"])
+    write(Path(), "src/main/java/lamp/Lamp.java", "package lamp;\n\nclass Lamp {}\n")
+    write(Path(), "src/test/java/lamp/OwnTest.java", OWN_JUNIT_TEST)
+    init("java")
+    finish_java_glue()
+    assert "Tests run: 3, Failures: 0, Errors: 0, Skipped: 0" in succeed("mvn -B test")
 
 
 @pytest.fixture
