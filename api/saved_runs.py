@@ -5,7 +5,6 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-import sys
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
@@ -19,10 +18,8 @@ from quorate.support.files import from_here
 from quorate.support.installation import ROOT
 from quorate.support.omissions import Omission, OmissionKind
 
-from .catalog.loading import PROJECT
 from .catalog.manifest import ImplementationEntry, Manifest
 from .catalog.model import Model
-from .catalog.projects import settings_file
 from .catalog.registry import from_manifest
 
 LIBRARY = "quorate"
@@ -43,7 +40,7 @@ def files_name(spec: Path) -> str:
 
 def spec_digest(manifest: Manifest, version: int = VERSION) -> str:
     """A digest of the spec's own files and of its instances, which is the same on any machine."""
-    texts = sorted(file.read_bytes().splitlines() for file in _spec_files(manifest))
+    texts = sorted(file.read_bytes().splitlines() for file in spec_files(manifest))
     instances = [sorted(entry.parameters.items()) for entry in manifest.instances]
     tests = (code for code in manifest.implementations if code.language and code.parameters)
     instances += (sorted(code.parameters.items()) for code in tests)
@@ -54,28 +51,11 @@ def spec_digest(manifest: Manifest, version: int = VERSION) -> str:
     return hashlib.sha256(repr((texts, instances, absent)).encode()).hexdigest()[:16]
 
 
-def _spec_files(manifest: Manifest) -> set[Path]:
+def spec_files(manifest: Manifest) -> set[Path]:
     """The files of a spec and its configurations, without Quorate's own library."""
     files = {file.resolve() for file in from_manifest(manifest).files}
     files |= {(manifest.path.parent / x.cfg).resolve() for x in manifest.instances if x.cfg}
     return {file for file in files if file.is_file() and not file.is_relative_to(ROOT / "language")}
-
-
-def verdict_inputs(manifest: Manifest, folder: Path) -> list[str]:
-    """The files on which the verdict of `ci` depends besides the code, as seen from its folder.
-
-    A test runner must not reuse a pass after one of them has changed. The list needs no renewal of
-    its own: a further module or configuration outdates the saved runs, which fails the test.
-    """
-    model = from_manifest(manifest)
-    files = {*_spec_files(manifest), settings_file(manifest) or folder / PROJECT}
-    files.update(each.path for each in (manifest, *model.lineage))
-    if manifest.module is None:
-        from .tested_code import files_behind  # It imports this module.
-
-        files.update(map(Path, files_behind(sys.modules[model.spec.__module__]).files))
-    paths = (os.path.relpath(file.resolve(), folder.resolve()) for file in files)
-    return sorted({Path(path).as_posix() for path in paths})
 
 
 def doubts_about_native_test(model: Model, name: str) -> Iterator[Omission]:

@@ -16,7 +16,7 @@ from quorate.api.catalog.settings import assignments, resolve_settings
 from quorate.api.folders import DEFAULT_TRACE_DIR
 from quorate.api.running import replay
 from quorate.api.running.instances import under_python
-from quorate.api.saved_runs import LIBRARY, RUNS, files_name, spec_digest, verdict_inputs
+from quorate.api.saved_runs import LIBRARY, RUNS, files_name, spec_digest
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.support.errors import UsageError
 from quorate.support.files import read_text
@@ -28,6 +28,7 @@ from quorate.traces.itf.keeping import SUFFIX, free_path
 from ..project import ProjectScaffold, ScaffoldFile, quoted, write, written
 from ..specs import manifest_of, plan_manifest
 from .go import Go
+from .inputs import verdict_inputs
 from .java import Java
 from .language import NativeLanguage, identifiers, snake
 from .runs import SavedRun, SpecSample, counterexample, runs_text
