@@ -214,7 +214,8 @@ def test_saved_runs_of_the_first_format_still_open(init):
     edit(glue, "folder string", "folder string\n\tx int")
     edit(glue, "quorate.Ignore", "g.x")
     edit(glue, 'panic("call the code for Add")', "g.x++; return nil")
-    assert shell("go test", QUORATE="")[0] == 0
+    status, output = shell("go test", QUORATE="echo")
+    assert (status, "M.tla --against code" in output) == (0, True), output
     edit(glue, "g.x++", "g.x--")
     assert "x is -1 in the code" in shell("go test", QUORATE="")[1]
 

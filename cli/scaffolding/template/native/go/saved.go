@@ -69,7 +69,7 @@ func campaign(t *testing.T, spec Spec, inputs []string) {
 		t.Skip(onlySaved)
 	}
 	if inputs == nil { // Older saved runs list none.
-		inputs = spec.Campaign[1:2]
+		inputs = []string{spec.Campaign[1]}
 	}
 	for _, file := range append(inputs, command) {
 		dependOn(file)
