@@ -367,9 +367,11 @@ def _with_time(
 ) -> ReplayResult:
     """Let time pass in the saved states, if the code follows the steps without that."""
     from quorate.checkers.code.conformance.transitions.timed_runs import replayed
+    from quorate.harness.lockstep.external import can_pass_time
 
-    if adapter.control is not Control.SCHEDULED:
-        raise UsageError(f"{loaded.path}: time passes in it, which needs `Control.SCHEDULED`")
+    if not can_pass_time(adapter):
+        needs = "`Control.SCHEDULED`, or a program's option `clock`"
+        raise UsageError(f"{loaded.path}: time passes in it, which needs {needs}")
     result = _audited(loaded, against, adapter, flaws)
     if result.outcome is not Outcome.REPRODUCED:
         return result

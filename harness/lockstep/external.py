@@ -4,18 +4,24 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
+from contextlib import AbstractContextManager
 
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
 from quorate.traces.trace import Setting
 
-from ..adapter import Control, LayeredAdapter, Session
+from ..adapter import AnyAdapter, Control, LayeredAdapter, Session
 
 
 class ExternalAdapter(ABC):
     """An adapter that keeps its own time limits. A UsageError from it ends the whole test."""
 
     control = Control.PROCESS_NETWORK
+
+    @property
+    @abstractmethod
+    def has_clock(self) -> bool:
+        """True if its timers fire only when Quorate lets time pass."""
 
     @abstractmethod
     def start(
@@ -28,8 +34,19 @@ class ExternalAdapter(ABC):
         """Start a session for a spec. Each of its steps may take `seconds`."""
 
     @abstractmethod
+    def recording_paths(self) -> AbstractContextManager[None]:
+        """A block in which each session has the `path` of its last step, if that can be seen."""
+
+    @abstractmethod
     def longest_call(self, seconds: float) -> float:
         """The time within which each call of such a session returns or raises."""
+
+
+def can_pass_time(adapter: AnyAdapter) -> bool:
+    """True if the timers of an adapter's code are under Quorate's control."""
+    if isinstance(adapter, ExternalAdapter):
+        return adapter.has_clock
+    return adapter.control is Control.SCHEDULED
 
 
 def semantics_for(adapter: object, semantics: Semantics) -> Semantics | None:

@@ -50,7 +50,7 @@ from ..servers import leases
 from ..servers.contract import Unschedulable
 from .calls import Call, CallExecutor, ThreadExecutor, call_text
 from .coverage import ComparedVariableCounts, misplaced_text
-from .external import ExternalAdapter
+from .external import ExternalAdapter, can_pass_time
 from .result_record import wrong_result_reason
 from .results import ResultTrail
 from .setup import SessionSetup
@@ -59,6 +59,7 @@ from .stops import ReasonParts, ReplayStopped, stop_for
 from .torn_steps import described, is_covered
 
 if TYPE_CHECKING:
+    from ..programs.session import ProgramSession
     from .scheduled import ScheduledSession
 
 P = ParamSpec("P")
@@ -114,6 +115,7 @@ class SessionRun:
         self._scheduled: ScheduledSession | None = None
         # `AsyncCaller` awaits coroutines, so asynchronous sessions need no special handling.
         self._adapter = cast(Adapter, setup.adapter)
+        self._has_clock = can_pass_time(setup.adapter)
         self.calls = calls
         self.compared = ComparedVariableCounts() if compared is None else compared
         self.background = BackgroundTasks()
@@ -281,6 +283,8 @@ class SessionRun:
             record.begin_path()
             self._take(label, before, after, record)
             self.path = record.path()
+            if isinstance(self._adapter, ExternalAdapter):
+                self.path = cast("ProgramSession", self._session).path
             if not forbidden:
                 record.note_allowed(before, after, self.result)
         except ReplayStopped as stopped:
@@ -329,10 +333,9 @@ class SessionRun:
         return self._require_same(last, pending) if agreed else None
 
     def pass_time(self, leap_to: float) -> Firing:
-        """Let the next timer of a scheduled session fire. The clock may first leap to a time."""
-        scheduled = self._scheduled
-        assert scheduled is not None
-        return self._call("a timer", lambda: scheduled.pass_time(leap_to))
+        """Let the next timer fire. The clock of a scheduled session may first leap to a time."""
+        session = cast("ScheduledSession", self._given())  # A program's has that method too.
+        return self._call("a timer", lambda: session.pass_time(leap_to))
 
     def _require_same(self, last: Named, pending: str) -> None:
         if found := state_differences(last, self.project()):
@@ -597,6 +600,8 @@ class SessionRun:
                 self.timers.update(self.pending)
             self.compared.pending.update(self.pending)
             self.compared.early |= self._scheduled.driver.early
+        elif self._has_clock:
+            self.timers = {"a timer"}
         if not self.background.is_empty:
             self._require_sound()
             self.compared.pending.update(self.background.pending())

@@ -116,11 +116,13 @@ class Firing(NamedTuple):
     """The virtual time after a timer has fired, and the `deadlines` of those that are pending.
 
     `raised` describes each exception that nobody has handled, with True if the code is to blame.
+    A program cannot list its timers. Its one deadline `is_guessed`, and none means a long wait.
     """
 
     now: float = 0.0
     deadlines: Sequence[float] = ()
     raised: Sequence[tuple[str, bool]] = ()
+    is_guessed: bool = False
 
 
 class BreakOff:

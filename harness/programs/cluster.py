@@ -67,7 +67,7 @@ class ProgramCluster:
     """The nodes of one run, which all live in one process."""
 
     def __init__(self, launcher: Launcher, setup: ClusterSetup) -> None:
-        self.channel = launcher.take_for_nodes(watched=setup.options.cuts_power)
+        self.channel = launcher.take_if_possible(watched=setup.options.cuts_power)
         self._launcher = launcher
         self._names = {node: encode(node) for node in setup.nodes}
         self._seeds = {node: random.Random(f"{setup.seed} {node}") for node in setup.nodes}

@@ -48,6 +48,8 @@ _STEP_OPTIONS = {
     "zeros": bool,
     "plain": bool,
     "with_states": list,
+    "clock": bool,
+    "background": list,
 }
 
 _inherited: list[ExitStack] = []
@@ -157,7 +159,7 @@ class Launcher:
         channel.seconds = self.answer_seconds()
         return channel
 
-    def take_for_nodes(self, *, watched: bool) -> Channel:
+    def take_if_possible(self, *, watched: bool) -> Channel:
         """The same, but with a doubt in place of Unwatchable."""
         if watched and self.unwatchable is None:
             from .watching.calls import Unwatchable
@@ -311,11 +313,13 @@ def _greeting_of(channel: Channel) -> dict[str, Any]:
 def _check_options(channel: Channel, mode: object, options: dict[str, Any]) -> None:
     if mode == "steps":
         channel.check(options, _STEP_OPTIONS, '"options"')
-        for option in "trusted", "message_variables", "with_states":
+        for option in "trusted", "message_variables", "with_states", "background":
             names = options.get(option) or []
             texts = [*names, *names.values()] if isinstance(names, dict) else names
             if not (isinstance(texts, list) and all(isinstance(text, str) for text in texts)):
                 raise channel.wrong_type(f'"{option}"', names, "a list of names")
+        if options.get("background") and not options.get("clock"):
+            raise channel.fault('has the option "background", which needs "clock"')
     elif mode == "nodes":
         try:
             NodeOptions().updated(without_nulls(options))

@@ -7,10 +7,12 @@ import shlex
 import sys
 import weakref
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import replace
 from pathlib import Path
 from typing import Self, cast
 
+from quorate.language.base.attributes import replaced
 from quorate.language.semantics import Semantics
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
@@ -60,6 +62,7 @@ class Program(NodeSystem, ExternalAdapter):
         self._builds_itself = bool(build) or is_test
         self._options = dict(options or {})
         self._cluster: ProgramCluster | None = None
+        self._records_paths = False
         weakref.finalize(self, self._launcher.close)
 
     def __repr__(self) -> str:
@@ -148,6 +151,15 @@ class Program(NodeSystem, ExternalAdapter):
         return bool(self.options().get("zeros"))
 
     @property
+    def has_clock(self) -> bool:
+        """See `ExternalAdapter`."""
+        return bool(self.options().get("clock"))
+
+    def _in_background(self) -> tuple[str, ...]:
+        """See `background_actions`."""
+        return tuple(cast(Sequence[str], self.options().get("background", ())))
+
+    @property
     def message_variables(self) -> Sequence[str] | None:
         """See `NamesNetwork`."""
         return cast("Sequence[str] | None", self.options().get("message_variables"))
@@ -159,16 +171,27 @@ class Program(NodeSystem, ExternalAdapter):
         semantics: Semantics | None = None,
         seconds: float | None = None,
         *,
-        watched: bool = False,
+        watched: bool | None = None,
     ) -> ProgramSession:
         """See `ExternalAdapter`. If its files are to be `watched`, it may raise Unwatchable."""
         if self.has_nodes():
             raise UsageError(f"`{self._launcher.command}` has nodes, and takes no steps of a spec")
         values = json_values(semantics, plain=bool(self.options().get("plain")))
-        session = ProgramSession(self._launcher, values, seconds, watched=watched)
+        if watched is None:
+            channel = self._launcher.take_if_possible(watched=self._records_paths)
+        else:
+            channel = self._launcher.take(watched=watched)
+        session = ProgramSession(
+            self._launcher, channel, values, seconds, follows_files=bool(watched)
+        )
         session.with_states = cast("Sequence[str] | None", self.options().get("with_states"))
+        session.background = self._in_background()
         session.start(parameters, flaws)
         return session
+
+    def recording_paths(self) -> AbstractContextManager[None]:
+        """See `ExternalAdapter`."""
+        return replaced(self, "_records_paths", True)
 
     def longest_call(self, seconds: float) -> float:
         """See `ExternalAdapter`. A call may start a process, and waits for up to two answers."""

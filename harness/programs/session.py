@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import shutil
 import tempfile
+import time
+import zlib
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, NamedTuple
@@ -12,12 +14,15 @@ from quorate.language.observable.reported.protocol import WrongReport
 from quorate.language.values.core import Value
 from quorate.language.values.labels import Label
 from quorate.support.suggestions import unknown
+from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
 from quorate.traces.trace import Setting
 
 from ..adapter import StepRefused
+from ..lockstep.steps import Firing
 from ..user_errors import CodeFailed, Fate, RemoteException
-from .channel import ProgramDied, ProgramHung, Shape, encode
+from .channel import Channel, ProgramDied, ProgramHung, Shape, encode
+from .clock import IdleTime, strides_of_round
 from .error_output import quoted, quoted_lines
 from .launcher import TEMPORARY, Launcher
 from .values import JsonResult, JsonValues
@@ -25,6 +30,7 @@ from .values import JsonResult, JsonValues
 GRACE = 2.0
 """The seconds in which a program with its own pipes can report a hang itself, with the stack."""
 _REPEATED_HANG = 2.0  # seconds
+_LOOP = 3  # calls of one sort, from which on more make no other path
 _DONE = {"panic": str, "hang": str}
 _BEGUN = {"refuse": str, **_DONE}
 _APPLIED = {"result": object, "state": dict, **_BEGUN}
@@ -48,22 +54,39 @@ class Reply(NamedTuple):
     refusal: str = ""
 
 
+class _Round(NamedTuple):
+    """Time that passes in `strides`, until the state is no longer the one `before`."""
+
+    before: Named
+    strides: Iterator[float]
+
+
 class ProgramSession:
     """A session, which has a process to itself until it is closed. Methods raise UsageError.
 
-    If it is `watched`, its `watcher` follows the program's files.
+    If it `follows_files`, it has the channel's `watcher`. Any other only counts the file calls.
     """
 
     def __init__(
-        self, launcher: Launcher, values: JsonValues, seconds: float | None, *, watched: bool
+        self,
+        launcher: Launcher,
+        channel: Channel,
+        values: JsonValues,
+        seconds: float | None,
+        *,
+        follows_files: bool,
     ) -> None:
         self.has_sent = False
         """True once a launched step has said that others can see its effect."""
         self.with_states: Collection[str] | None = None
         """The actions that are told the spec's states, if not all are."""
+        self.background: Collection[str] = ()
+        """The actions that are left to the program's timers."""
+        self._rounds: dict[int, _Round] = {}  # those that were launched
+        self._idle = IdleTime()
         self._launcher = launcher
         self._values = values
-        self._channel = launcher.take(watched=watched)
+        self._channel = channel
         self._seconds = launcher.answer_seconds(seconds)
         self._channel.seconds = self._seconds + (GRACE if self._channel.has_own_pipes else 0)
         self._folder = tempfile.mkdtemp(prefix="run-", dir=self._channel.home / TEMPORARY)
@@ -71,7 +94,7 @@ class ProgramSession:
         self._shown: dict[str, Any] | None = None  # the state, if it has come with the last answer
         self._launched: dict[int, Label] = {}
         self._failure: CodeFailed | None = None
-        self.watcher = self._channel.watcher
+        self.watcher = channel.watcher if follows_files else None
         if self.watcher is not None:
             self.watcher.begin(self._folder)
 
@@ -97,6 +120,11 @@ class ProgramSession:
 
     def apply(self, label: Label, before: Named, after: Named) -> JsonResult:
         """See `Session`."""
+        self._idle = IdleTime()
+        if self._channel.watcher is not None:
+            self._channel.watcher.effects.clear()
+        if label.action in self.background:
+            return self._let_run(label, before, after)
         question = self._question(label, before, after)
         if self.watcher is None:  # The state is nearly always wanted, and this saves a line.
             question["project"] = True
@@ -109,12 +137,45 @@ class ProgramSession:
         self._expected = after
         return JsonResult(answer.get("result"), self._values, label.action)
 
+    @property
+    def path(self) -> int:
+        """A number for the last step's file calls, without the lengths of loops. 0 is for none."""
+        effects = self._channel.watcher.effects.items() if self._channel.watcher else ()
+        counts = sorted(f"{effect.name}{min(times, _LOOP)}" for effect, times in effects)
+        return zlib.crc32("".join(counts).encode())
+
+    def _let_run(self, label: Label, before: Named, after: Named) -> JsonResult:
+        """Let time pass until the state changes, unless the code has gone on by itself already."""
+        shown = self.project()
+        for stride in strides_of_round():
+            if state_differences(before, shown):
+                break
+            shown = self._advanced(stride)
+        self._expected = after
+        return JsonResult(None, self._values, label.action)
+
+    def _advanced(self, seconds: float) -> Named:
+        self._shown = self._run(_advance(seconds), _PROJECTED).get("state")
+        return self._state(self._shown)
+
+    def pass_time(self, _: float) -> Firing:
+        """Take the next stride. No clock leaps, since the program fires all timers on the way."""
+        idle = self._idle
+        began = time.monotonic()
+        self._advanced(idle.stride)
+        idle.note(time.monotonic() - began)
+        deadlines = () if idle.is_over else (idle.passed + idle.stride,)
+        return Firing(idle.passed, deadlines, is_guessed=True)
+
     def project(self) -> Named:
         """See `Session`."""
         state = self._shown or self._run({"type": "project"}, _PROJECTED).get("state")
         self._shown = None
+        return self._state(state)
+
+    def _state(self, state: dict[str, Any] | None) -> Named:
         if state is None:
-            raise self._channel.fault('has answered `project` without a "state"')
+            raise self._channel.fault('has answered without a "state"')
         return {name: self._read(name, item) for name, item in state.items()}
 
     def close(self) -> None:
@@ -151,18 +212,38 @@ class ProgramSession:
 
     def launch(self, steps: Mapping[int, Step]) -> None:
         """Begin some steps at once, each under a number. Several need concurrent code."""
-        questions = [{"id": number, **self._question(*step)} for number, step in steps.items()]
+        questions = [{"id": x, **self._first_line(x, *step)} for x, step in steps.items()]
         self._shown = None
         self._launched |= {number: step[0] for number, step in steps.items()}
         together = {"type": "overlap", "steps": questions}
         self._channel.send(encode(together if questions[1:] else questions[0]))
 
+    def _first_line(self, number: int, label: Label, before: Named, after: Named) -> dict[str, Any]:
+        if label.action not in self.background:
+            return self._question(label, before, after)
+        self._rounds[number] = _Round(before, strides := strides_of_round())
+        return _advance(next(strides))
+
+    def _goes_on(self, answer: dict[str, Any]) -> bool:
+        """True for a line that does not end a launched step. A round gets its next stride."""
+        if answer.get("sent"):
+            self.has_sent = True
+            return True
+        own = self._rounds.pop(number := answer.get("id") or 0, None)
+        if own is None or not answer.get("state"):
+            return False
+        if state_differences(own.before, self._state(answer["state"])):
+            return False
+        if (stride := next(own.strides, None)) is not None:
+            self._rounds[number] = own
+            self._channel.send(encode({"id": number, **_advance(stride)}))
+        return stride is not None
+
     def reply(self, seconds: float | None, until: Callable[[], bool] = bool) -> Reply | None:
         """The next answer to a launched step, as `Channel.receive` waits for it."""
         with self._failures_as_findings(""):
             answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
-            while answer is not None and answer.get("sent"):
-                self.has_sent = True
+            while answer is not None and self._goes_on(answer):
                 answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
             if answer is None:
                 return None
@@ -248,3 +329,7 @@ class ProgramSession:
             else:
                 return
         raise self._failure
+
+
+def _advance(seconds: float) -> dict[str, Any]:
+    return {"type": "advance", "seconds": seconds}

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
-from contextlib import nullcontext, suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter, LayeredAdapter
 from quorate.harness.coroutines import strict_awaiting
+from quorate.harness.lockstep.external import ExternalAdapter
 from quorate.harness.lockstep.result_record import WrongResult
+from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
 from quorate.support.limits import (
     INTERRUPTED,
@@ -37,6 +39,7 @@ from .guards.stage import GuardSearch
 from .inputs import ConformanceOptions, ExploredInstance, InstanceFamily, explore
 from .larger.driving import CodeUnderTest
 from .larger.stage import LargerSearch
+from .programs.repeats import with_repeats
 from .result import Conformance, result_group
 from .saved_failures import first_failure
 from .tasks import Tasks
@@ -90,6 +93,10 @@ def run_campaign(
     deadline = Deadline(options.time_limit, min(spent, (options.time_limit or math.inf) / 2))
     campaign = _Campaign(CampaignWork(instances, adapter, options, family, deadline))
     found = campaign.completed()
+    if campaign.work.plan.is_program:
+        return replace(
+            found, conformance=with_repeats(campaign.work, found.instance, found.conformance)
+        )
     if not campaign.may_be_disturbed(found):
         return found
     alone = replace(options, workers=1)
@@ -125,7 +132,7 @@ class _Campaign:
     """Takes the parts, and adds up their results."""
 
     def __init__(self, work: CampaignWork) -> None:
-        self._work = work
+        self.work = work
         self._tasks = Tasks(work, partial(_search_class, work.plan))
         work.options = replace(work.options, progress=self._tasks.tell)
         self._transitions = TransitionSearch(work, work.whole, 1, TRANSITIONS)
@@ -133,12 +140,12 @@ class _Campaign:
 
     def completed(self) -> CampaignResult:
         """Run the stages, up to an interrupt, and add them up."""
-        work = self._work
+        work = self.work
         is_scheduled = work.plan.is_scheduled  # Intercepting anew takes time.
         late: list[Omission] = []
         adapter: object = work.adapter
         tidied = adapter.in_campaign() if isinstance(adapter, LayeredAdapter) else nullcontext()
-        with tidied, outside.recording() as record:
+        with tidied, self._with_paths(), outside.recording() as record:
             try:
                 with strict_awaiting(work.adapter) if is_scheduled else nullcontext():
                     self._run()
@@ -157,9 +164,19 @@ class _Campaign:
             result = replace(result, left_out=(*result.left_out, *doubts))
         return replace(found, conformance=with_contacts(result, record))
 
+    def _with_paths(self) -> AbstractContextManager[None]:
+        """A program's paths are its file calls. Only crashes and overlaps need to know them."""
+        work = self.work
+        can_crash = any(action.kind is Kind.CRASH for action in work.whole.instance.ir.actions)
+        needing = {Work.OVERLAPS, Work.CRASHES} if can_crash else {Work.OVERLAPS}
+        is_needed = any(part.work in needing for part in work.plan.later_parts())
+        if is_needed and isinstance(work.adapter, ExternalAdapter):
+            return work.adapter.recording_paths()
+        return nullcontext()
+
     def _run(self) -> None:
         """Forbidden steps come last. A soak follows them only if they have left no damage."""
-        work = self._work
+        work = self.work
         tasks = self._tasks
         options = work.options
         self._saved = first_failure(work)
@@ -177,11 +194,11 @@ class _Campaign:
             tasks.soak()
 
     def _is_hindered(self) -> bool:
-        may_pass = not all(map(is_lasting, self._work.reasons))
+        may_pass = not all(map(is_lasting, self.work.reasons))
         return may_pass or any(x.hindrances() for x in self._tasks.searches)
 
     def _can_run_again_alone(self) -> bool:
-        work = self._work
+        work = self.work
         is_interrupted = Limit.INTERRUPT in map(kind_of, work.reasons)
         has_workers = work.options.workers > 1 and work.plan.is_scheduled
         return has_workers and not (work.deadline.is_over or is_interrupted)
@@ -200,7 +217,7 @@ class _Campaign:
             return False  # One process lets time pass.
         if trace.meta.keys is not None or found.conformance.failed_stage is CampaignStage.GUARDS:
             return False  # One process takes the runs with several keys, and tests the guards.
-        work = self._work
+        work = self.work
         code = CodeUnderTest(work.adapter, work.options.flaws, work.options.step_limit, NO_DEADLINE)
         with suppress(KeyboardInterrupt), strict_awaiting(work.adapter):
             runs = [SpecRun(trace.states, trace.labels)]
@@ -227,9 +244,9 @@ class _Campaign:
 
     def _cut_plan(self) -> Iterator[Omission]:
         """Name the cases of the plan for which a count of the user's was too small."""
-        counts = self._work.plan.counts
+        counts = self.work.plan.counts
         for work, count in (Work.CRASHES, counts.crashes), (Work.OVERLAPS, counts.schedules):
-            cases = self._work.planned(work)
+            cases = self.work.planned(work)
             if count and (left := cases.planned - cases.done):
                 what = f"{counted(left, 'planned case')} of {work.value}, beyond the count {count}"
                 remedy = "set no count of crashes or schedules"
@@ -237,15 +254,15 @@ class _Campaign:
 
     def _unrun_stages(self, result: Conformance) -> list[Omission]:
         """The stages that the user has named, and that the adapter does not allow."""
-        options = self._work.options
+        options = self.work.options
         if not options.are_stages_named:
             return []
         within = [Work.OVERLAPS] if result.faults.can_tear else [Work.OVERLAPS, Work.CRASHES]
-        impossible = {work.stage for work in within if not self._work.plan.allows(work)}
+        impossible = {work.stage for work in within if not self.work.plan.allows(work)}
         return OmissionKind.UNRUN_STAGE.each(x.value for x in options.stages if x in impossible)
 
     def _wrong_result(self, wrong: WrongResult) -> Finding:
-        work = self._work
+        work = self.work
         group = result_group(wrong, work.whole.instance)
         for small in work.small:
             if stored(small.instance.parameters) == wrong.run.parameters:
@@ -257,7 +274,7 @@ class _Campaign:
 
     def _failures(self) -> CampaignResult:
         """The transitions with the plainest finding."""
-        work = self._work
+        work = self.work
         transitions = self._transitions
         result = transitions.result()
         wrong = list(work.compared.results.wrong())
@@ -283,7 +300,7 @@ class _Campaign:
 
     def _result(self, late: Sequence[Omission]) -> CampaignResult:
         """Add up what the stages have done."""
-        work = self._work
+        work = self.work
         found = self._failures()
         result = found.conformance
         for kind, searches in self._begun().items():

@@ -158,9 +158,8 @@ class CampaignPlan:
 
         def divided(work: Work, given: int | None, usual: int) -> tuple[Part, Part]:
             amount = given or usual // (_QUICK if self.is_quick else 1)
-            is_whole = not (given or self.is_program)
             larger = Part(work, amount // _IN_LARGER, is_in_larger=True)
-            return Part(work, amount, is_whole=is_whole), larger
+            return Part(work, amount, is_whole=not given), larger
 
         counts = self.counts
         dearness = 2 if self.resources.cost > 1 else 1

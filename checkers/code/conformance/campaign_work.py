@@ -212,6 +212,18 @@ def unsent_messages(work: CampaignWork) -> Iterator[Omission]:
         yield replace(OmissionKind.UNSENT_MESSAGE.of(switches[0]), own_remedy=remedy)
 
 
+def without_crash(instance: Instance) -> list[Omission]:
+    """Say so if a module has no crash. If it has a restart, that is most likely a mistake."""
+    actions = instance.ir.actions
+    if instance.spec is not None or any(action.kind is Kind.CRASH for action in actions):
+        return []
+    if restarts := ", ".join(action.name for action in actions if action.kind is Kind.RESTART):
+        doubt = OmissionKind.UNJUDGED_FAULT.of("any step", f"no crash comes before {restarts}")
+        remedy = 'give an action that both crashes and restarts the kind "crash" under [kinds]'
+        return [replace(doubt, own_remedy=remedy)]
+    return [OmissionKind.NO_CRASH_KIND.of()]
+
+
 def with_omissions(result: Conformance, omissions: Iterable[Omission]) -> Conformance:
     """Add omissions, but for hindrances and a lack of time, which the campaign names."""
     named = OmissionKind.UNREPEATED_FAILURE, OmissionKind.STOPPED

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import os
 import stat
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
@@ -46,7 +47,7 @@ class FilePoint:
 
 
 class Watcher:
-    """The files of a program as a resource. Between runs, its calls only pass.
+    """The files of a program as a resource. Outside a run, its calls are only counted.
 
     A crash does not stop the program. From the `cut` on, its changes are no longer recorded, and
     `files.lose` later puts the real files back to what the disk had then.
@@ -56,6 +57,8 @@ class Watcher:
         self.listener = listener
         self.points: list[FilePoint] = []
         """The calls since `watch`."""
+        self.effects = Counter[Effect]()
+        """The calls on stored files, while no files are followed."""
         self.held: FilePoint | None = None
         self.is_cut = False
         self.fails: Callable[[], bool] = bool
@@ -128,7 +131,12 @@ class Watcher:
             return
         if call.effect is Effect.QUEUE:
             self._note_queue(call)
-        if self._files is None or self.is_cut or (point := self._point(call)) is None:
+        if self._files is None:
+            if not call.link or _status(call) is not None:
+                self.effects[call.effect] += 1
+            self.listener.resume(call, skips=self._is_sync_of_run(call))
+            return
+        if self.is_cut or (point := self._point(call)) is None:
             self.listener.resume(call, skips=self.is_cut and self._is_sync_of_run(call))
             return
         self.points.append(point)

@@ -54,6 +54,9 @@ class _Player:
                 self.glue = self.start(line["folder"], line.get("constants"))
             case "apply":
                 return {"result": self.glue.apply(line["action"], *line["arguments"].values())}
+            case "advance":
+                self.glue.advance(line["seconds"])
+                return {"state": self.glue.project()}
             case "project":
                 return {"state": self.glue.project()}
         return {}

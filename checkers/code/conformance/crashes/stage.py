@@ -13,7 +13,13 @@ from quorate.support.omissions import BaseKind, Omission, OmissionKind, Variant
 
 from ...stages import CampaignStage
 from ..campaign_plan import Part, Work
-from ..campaign_work import CampaignWork, StartStates, unsent_messages, with_omissions
+from ..campaign_work import (
+    CampaignWork,
+    StartStates,
+    unsent_messages,
+    with_omissions,
+    without_crash,
+)
 from ..case_search import CaseSearch
 from ..plan.rounds import Amount
 from ..plan.states import SampledStates
@@ -123,7 +129,6 @@ def _limits(work: CampaignWork, every: Sequence[CrashCoverage]) -> Iterator[Omis
     can_crash = any(action.kind is Kind.CRASH for action in instance.ir.actions)
     if can_crash and not (is_tried or any(small.may_crash for small in work.small)):
         yield OmissionKind.NO_CRASH.of()
-    if instance.spec is None and not can_crash:
-        yield OmissionKind.NO_CRASH_KIND.of()
+    yield from without_crash(instance)
     if any(found.can_leave_unsent for found in every):
         yield from unsent_messages(work)

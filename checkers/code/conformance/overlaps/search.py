@@ -550,7 +550,7 @@ class OverlapTester(CaseRunner):
                 done, ending = self.run_case(
                     case, partial(self._one_by_one, case, order, runs.append)
                 )
-                if self._has_left_way:
+                if self._way.has_left:
                     return case
                 history = runs[0].history if runs else self._paths.history(case)
                 if not done or ending or not self._judge.judge(replace(history, strict=False)):

@@ -16,9 +16,10 @@ from ...interleaving.running import ScheduledRun
 from ..result import Divergence, DivergenceGroup, campaign_trace
 from ..runner.cases import OverlapCase
 from ..runner.scheduled import TURNS
+from ..runner.ways import OTHER_CHOICE
 from .crashes import CrashCase, CrashRecord
 from .overlaps import REPEATS, OverlapRecord, OverlapTrials
-from .runs import Failure, ProgramSubjects
+from .runs import Failure, LeftWay, ProgramSubjects
 
 
 def group_of(subjects: ProgramSubjects, failure: Failure) -> DivergenceGroup:
@@ -55,6 +56,8 @@ def repeated_in(
             trials = OverlapTrials(subjects, case, overlaps)
             failure = trials.failure(rounds=3 * REPEATS)
             failure = failure and trials.repeated(failure)
+    except LeftWay:
+        return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, OTHER_CHOICE)), None
     except Unwatchable as reason:
         text = f"the program's files cannot be watched: {reason}"
         return Interleaving(obstacle=AbortReason(AbortKind.ESCAPED, text)), None

@@ -6,17 +6,18 @@ import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import NamedTuple
 
 from quorate.harness.adapter import StepRefused
-from quorate.harness.event_loop.disk import Change, Inode
+from quorate.harness.event_loop.disk import Inode
 from quorate.harness.event_loop.files import ways_to_lose
 from quorate.harness.event_loop.schedule import FORGET, ZEROS, ScheduleDecision
 from quorate.harness.history import Answer, Call, CallerVariables, Observation, Refusal
 from quorate.harness.outside import note_broken
 from quorate.harness.programs import Program
 from quorate.harness.programs.session import ProgramSession
-from quorate.harness.programs.watching.watcher import FilePoint, Watcher
+from quorate.harness.programs.watching.watcher import Watcher
 from quorate.harness.user_errors import CodeFailed, Fate, RemoteException
 from quorate.language.base.kinds import Kind
 from quorate.language.roles.words import words_in
@@ -27,8 +28,10 @@ from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import stored
 
 from ...judge import Judgement
+from ...judge.choices import ChoiceJudge
 from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.scheduled import TrialSubjects, fields_of
+from ..runner.ways import WayFollower
 
 FAILURES = RemoteException, StepRefused
 """The exceptions by which a program fails a step."""
@@ -36,6 +39,10 @@ ALL = -1
 """The way in which a crash loses all unsynced changes."""
 _SHORTEST_HOLD = 0.003  # seconds; after a millisecond, Go hands a lock to those who wait
 _LONGEST_HOLD = 0.2
+
+
+class LeftWay(Exception):
+    """The code has not come to the state of a case, by a choice of its own."""
 
 
 class Failure(NamedTuple):
@@ -65,9 +72,13 @@ class ProgramSubjects(TrialSubjects):
     flaws: tuple[str, ...]
     seconds: float = 10.0
 
+    @cached_property
+    def _way(self) -> WayFollower:
+        return WayFollower(ChoiceJudge(self.instance, self.adapter), self.paths)
+
     @contextmanager
     def run(self, case: OverlapCase, *, watched: bool = True) -> Iterator[ProgramRun]:
-        """A run that has come to the state of a case. Raises FAILURES, Unwatchable."""
+        """A run that has come to the state of a case. Raises FAILURES, LeftWay, Unwatchable."""
         instance = self.instance
         parameters = stored(instance.parameters)
         session = self.adapter.start(
@@ -76,8 +87,10 @@ class ProgramSubjects(TrialSubjects):
         try:
             session.begin(self.paths.named(case.states[0]))
             run = ProgramRun(self, case, session)
-            for step in self.paths.steps(case.states, case.labels):
+            for step in self._way.steps(case, session.project):
                 run.follow(step)
+            if self._way.has_left:
+                raise LeftWay
             yield run
         finally:
             with suppress(RemoteException):  # The glue need not expect what a crash has left.
@@ -113,22 +126,13 @@ class ProgramRun:
         """The positions of the calls that have not answered."""
         return tuple(self._calls)
 
-    @property
-    def unsynced(self) -> list[Change]:
-        """The changes that a crash could lose, if the files are watched."""
-        return self.session.watcher.files.disk.unsynced if self.session.watcher else []
-
-    def follow(self, step: OverlappingStep) -> list[FilePoint]:
-        """Take a step of the way, and return its file calls. A crash there loses nothing."""
-        if (watcher := self.session.watcher) is None:
-            self.session.apply(*step)
-            return []
-        watcher.watch()
+    def follow(self, step: OverlappingStep) -> None:
+        """Take a step of the way. A crash there loses nothing."""
         self.session.apply(*step)
-        watcher.look()
-        if step.label.kind is Kind.CRASH:
-            watcher.files.disk.sync(None)
-        return watcher.points
+        if (watcher := self.session.watcher) is not None:
+            watcher.look()
+            if step.label.kind is Kind.CRASH:
+                watcher.files.disk.sync(None)
 
     def launch(self, lanes: Sequence[Sequence[OverlappingStep]]) -> None:
         """Begin the first step of each lane. The others follow as the answers come."""

@@ -4,52 +4,63 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections import Counter
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import chain, count, islice, zip_longest
-from random import Random
-from typing import ClassVar, Self
+from itertools import chain, count
+from typing import ClassVar, Self, cast
 
-from quorate.harness.assumptions import Assumptions
-from quorate.harness.outside import note_limit
+from quorate.harness.outside import note_limit, note_omission
 from quorate.harness.programs.launcher import ON_LINUX
 from quorate.harness.programs.watching.calls import Unwatchable
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
-from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 from quorate.support.shrinking import shrink
-from quorate.traces.spec_run import SpecRun
 
 from ...interleaving import Interleaving
 from ...stages import CampaignStage, shrinking
-from ..campaign_plan import Part
-from ..campaign_work import CampaignWork, Search, StartStates, unsent_messages, with_omissions
+from ..campaign_plan import Part, Work
+from ..campaign_work import (
+    CampaignWork,
+    StartStates,
+    unsent_messages,
+    with_omissions,
+    without_crash,
+)
+from ..case_search import PlannedSearch
 from ..plan.cases import CasePlanner
-from ..plan.states import GraphStates, RunStates, SampledStates, in_turn
+from ..plan.rounds import Amount, Rounds, work_through
 from ..result import Conformance, OverlapCoverage
 from ..runner.cases import OverlapCase
+from ..runner.ways import OTHER_WAYS
 from .crashes import CrashCase, CrashRecord
 from .findings import group_of
 from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_last_step
-from .runs import FAILURES, Failure, ProgramSubjects
+from .runs import FAILURES, Failure, LeftWay, ProgramSubjects
 
 _SHRINKING = 60  # other ways to a case that are tried
-_WALKS = 12  # random runs of a small instance that are sampled together
-_ROUNDS = 3
-_WALK_LENGTHS = 6, 30
 _WITHOUT_FILES = 40  # cases after which a program is taken to write none
 _OTHER_MOMENTS = (
     "a second crash during the recovery from half a step, and a crash in the first start"
 )
 
 
+class _KindsWithFileCalls:
+    """The kinds of step that have gaps. The path of a step without a file call is 0."""
+
+    def __contains__(self, kind: object) -> bool:
+        return cast(tuple[str, Hashable], kind)[1] != 0
+
+
+_WITH_FILE_CALLS = _KindsWithFileCalls()
+
+
 @dataclass(eq=False)
-class ProgramSearch(Search):
+class ProgramSearch(PlannedSearch):
     """Takes the cases of one instance in turn, up to the first failure."""
 
     stage: ClassVar[CampaignStage]
@@ -65,12 +76,12 @@ class ProgramSearch(Search):
         )
 
     @abstractmethod
-    def _cases(self, sampler: CasePlanner) -> Iterator[OverlapCase]:
-        """The cases, the most promising first."""
+    def _take_plan(self, planner: CasePlanner, amount: Amount) -> None:
+        """Take the cases, the most promising first."""
 
     @abstractmethod
     def _failure(self, case: OverlapCase, *, counts: bool) -> Failure | None:
-        """Run a case, and update `tested` if it `counts`."""
+        """Run a case, and update `tested` if it `counts`. Raises LeftWay."""
 
     @property
     def _is_futile(self) -> bool:
@@ -79,77 +90,38 @@ class ProgramSearch(Search):
 
     def run(self) -> None:
         """See `Search`."""
-        for case in self._planned():
-            self.is_late = self.work.deadline.is_over
-            if self._is_futile or self.is_late:
-                break
-            self.work.options.progress(f"{self.tested:,} of {counted(self.amount, 'run')}")
-            if case and (failure := self._failure(case, counts=True)):
-                self._conclude(failure)
-                break
-            if self.tested >= self.amount:
-                break
-
-    def _planned(self) -> Iterator[OverlapCase | None]:
-        """The cases at the ends of shortest ways, in turn with those along random runs.
-
-        None stands for a piece of preparation, after which the time limit can end the search.
-        """
-        graph = self.start.graph
-        first = graph.values(0) if graph else self.start.runs[0].states[0]
+        states, amount = self._states_and_amount()
+        self._progress = amount.progress
+        start = OverlapCase(states.way(states.starts[0]).states[:1], (), ())
         try:
-            with suppress(*FAILURES), self.subjects.run(OverlapCase((first,), (), ())):
+            with suppress(LeftWay, *FAILURES), self.subjects.run(start):
                 pass
         except Unwatchable as reason:
             self.unwatched = str(reason)
-        if graph is None:
-            return self._along(self.start.runs)
-        sample = self.start.sample = self.start.sample or GraphStates(graph, self.work.options.seed)
-        chance = Random(self.work.options.seed)
-        starts = [sample.way(state).states[0] for state in sample.starts[:_WALKS]] or [first]
-        walks = ([self._walk(chance, starts) for _ in range(_WALKS)] for _ in range(_ROUNDS))
-        wandering = chain.from_iterable(map(self._along, walks))
-        return chain.from_iterable(zip_longest(self._cases(self._sampler(sample)), wandering))
+        planner = CasePlanner(
+            states,
+            self.work.options.seed,
+            self.subjects.trusted,
+            concurrent=self.subjects.adapter.concurrent,
+            known=amount.progress.done,
+        )
+        self._take_plan(planner, amount)
 
-    def _sampler(self, states: SampledStates) -> CasePlanner:
-        seed = self.work.options.seed
-        concurrent = self.subjects.adapter.concurrent
-        return CasePlanner(states, seed, self.subjects.trusted, concurrent=concurrent)
-
-    def _walk(self, chance: Random, starts: Sequence[State]) -> SpecRun:
-        """A random run, in which each action is as likely as another. Only crashes are rare."""
-        states = [chance.choice(starts)]
-        labels = []
-        for _ in range(chance.randint(*_WALK_LENGTHS)):
-            if not (steps := self.subjects.paths.successors(states[-1])):
-                break
-            times = Counter(label.action for label, _ in steps)
-            weights = [(0.2 if x.kind is Kind.CRASH else 1) / times[x.action] for x, _ in steps]
-            label, state = chance.choices(steps, weights)[0]
-            labels.append(label)
-            states.append(state)
-        return SpecRun(tuple(states), tuple(labels))
-
-    def _along(self, runs: Sequence[SpecRun]) -> Iterator[OverlapCase | None]:
-        """The cases in the states of some runs, sampled by what the next step does to the files."""
-        calls = []
-        for run in runs:
-            calls.append(self._calls_in(run))
-            yield None
-        assumptions = Assumptions.of(self.work.adapter)
-        states = RunStates(self.start.instance, runs, calls, self.work.options.seed, assumptions)
-        yield from self._cases(self._sampler(states))
-
-    def _calls_in(self, run: SpecRun) -> list[frozenset[Hashable]]:
-        """The kinds of file call in each step of a run, and of the changes that stay unsynced."""
-        found: list[frozenset[Hashable]] = []
-        start = OverlapCase(run.states[:1], (), ())
-        with suppress(*FAILURES), self.subjects.run(start, watched=not self.unwatched) as taken:
-            for step in self.subjects.paths.steps(*run):
-                kinds = Counter[object](point.call.effect for point in taken.follow(step))
-                kinds.update(set(map(type, taken.unsynced)))
-                found.append(frozenset((x, at) for x in kinds for at in range(kinds[x])))
-        return found
+    def _take(self, cases: list[OverlapCase]) -> int | None:
+        """See `Taker`."""
+        earlier = self.tested
+        for case in cases:
+            self.is_late = self.work.deadline.is_over
+            if self._is_futile or self.is_late or self.finding:
+                return None
+            self.work.options.progress(counted(self.tested, "run"))
+            try:
+                if failure := self._failure(case, counts=True):
+                    self._conclude(failure)
+            except LeftWay:
+                note_omission(OTHER_WAYS)
+            self._progress.done |= self._progress.planned & {case.kinds}
+        return self.tested - earlier
 
     def _conclude(self, failure: Failure) -> None:
         """Make the finding, and then one with a shorter way to its case."""
@@ -161,7 +133,10 @@ class ProgramSearch(Search):
             moved = self.subjects.paths.after(failure.case, labels)
             if moved is None or next(attempts) >= _SHRINKING or self.work.deadline.is_over:
                 return None
-            if (found := self._failure(moved, counts=False)) is None:
+            found = None
+            with suppress(LeftWay):
+                found = self._failure(moved, counts=False)
+            if found is None:
                 return None
             self.finding = self.found(self.stage, group_of(self.subjects, found))
             return moved.labels
@@ -183,17 +158,17 @@ class ProgramCrashSearch(ProgramSearch):
 
     @property
     def _is_futile(self) -> bool:
-        has_no_files = self.record.cases.total() >= _WITHOUT_FILES and not self.record.has_files
-        return bool(self.unwatched) or has_no_files
+        is_done = self.record.cases.total() >= max(_WITHOUT_FILES, len(self._progress.planned))
+        return bool(self.unwatched) or (is_done and not self.record.has_files)
 
-    def _cases(self, sampler: CasePlanner) -> Iterator[OverlapCase]:
-        alone = list(islice(chain(*sampler.crashes()), self.part.amount))
-        beside = []
+    def _take_plan(self, planner: CasePlanner, amount: Amount) -> None:
+        units = amount.units
+        amount.take(planner.crashes(), units, self._take)
         if self.subjects.adapter.concurrent:
-            beside = list(sampler.crashes_after_reads(self.subjects.sways))
-            beside += islice(sampler.crashes_in_overlaps(), self.part.amount // 8)
-        note_limit(OmissionKind.UNJUDGED_STATE, (x.actions for x in sampler.forced_crashes()))
-        yield from in_turn([alone[::2], alone[1::2], beside])
+            after_reads = planner.crashes_after_reads(self.subjects.sways, _WITH_FILE_CALLS)
+            work_through(after_reads, units // 3, self._take)
+            work_through(planner.crashes_in_overlaps(_WITH_FILE_CALLS), units // 3, self._take)
+        note_limit(OmissionKind.UNJUDGED_STATE, (x.actions for x in planner.forced_crashes()))
 
     def _failure(self, case: OverlapCase, *, counts: bool) -> Failure | None:
         found = CrashCase(self.subjects, case, self.record if counts else CrashRecord()).failure()
@@ -206,7 +181,12 @@ class ProgramCrashSearch(ProgramSearch):
     ) -> Conformance:
         """See `Search`."""
         points = sum((search.record.points for search in searches), Counter[str]())
-        faults = replace(result.faults, crashes=points.total(), crash_points=dict(points))
+        faults = replace(
+            result.faults,
+            crashes=points.total(),
+            crash_points=dict(points),
+            cases=work.planned(Work.CRASHES),
+        )
         omissions = [omission for search in searches for omission in search.record.omissions]
         omissions += cls._limits(work, searches)
         omissions += _never_struck([search.record for search in searches])
@@ -217,7 +197,7 @@ class ProgramCrashSearch(ProgramSearch):
         instance = work.small[0].instance
         records = [search.record for search in searches]
         if all(action.kind is not Kind.CRASH for action in instance.ir.actions):
-            yield from [OmissionKind.NO_CRASH_KIND.of()] if instance.spec is None else []
+            yield from without_crash(instance)
         elif unwatched := next((x.unwatched for x in searches if x.unwatched), ""):
             why = f"the program's files cannot be watched: {unwatched}"
             doubt = OmissionKind.UNJUDGED_FAULT.of("any step", why)
@@ -258,18 +238,23 @@ class ProgramOverlapSearch(ProgramSearch):
     stage = CampaignStage.OVERLAPS
     record: OverlapRecord = field(default_factory=OverlapRecord)
 
-    def _cases(self, sampler: CasePlanner) -> Iterator[OverlapCase]:
+    def _take_plan(self, planner: CasePlanner, amount: Amount) -> None:
+        """The plan has the steps that can be held. Any others meet only by luck."""
         self.record.is_watched = not self.unwatched
-        longer = iter(sampler.longer(self.part.amount // 16))
-        pairs = (case for case in chain(*sampler.pairs()) if not case.is_of_restart)
-        for at, case in enumerate(pairs):
+        units = amount.units
+        first, further = map(self._with_queues, planner.pairs(_WITH_FILE_CALLS))
+        amount.take(Rounds(list(first), further), units // 2, self._take)
+        left = max(units - self.tested, units // 2)
+        work_through(self._with_queues(chain(*planner.pairs())), left, self._take)
+        work_through(planner.longer(units // 16), units // 8, self._take)
+
+    def _with_queues(self, pairs: Iterable[OverlapCase]) -> Iterator[OverlapCase]:
+        for case in (case for case in pairs if not case.is_of_restart):
             yield case
             is_contested = are_worth_a_queue(self.subjects.paths, case.states[-1], case.lanes)
             queued = behind_last_step(case) if is_contested else None
             if queued and self.subjects.trusted.admit(queued.states[-1], queued.lanes, case.then):
                 yield queued
-            if at % 4 == 3 and (further := next(longer, None)):
-                yield further
 
     def _failure(self, case: OverlapCase, *, counts: bool) -> Failure | None:
         record = self.record if counts else OverlapRecord(is_watched=not self.unwatched)
@@ -294,6 +279,7 @@ class ProgramOverlapSearch(ProgramSearch):
             same_node=True,
             doubts=tuple({doubt: None for record in records for doubt in record.doubts}),
             blind_actions=blind,
+            pairs=work.planned(Work.OVERLAPS),
         )
         omissions = [OmissionKind.UNJUDGED_OVERLAP.listing(blind)] if blind else []
         if unwatched := next((x.unwatched for x in searches if x.unwatched), ""):

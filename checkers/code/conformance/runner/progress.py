@@ -35,7 +35,7 @@ def stays(session: SessionRun, shown: Named) -> bool:
     """True if no timer changes the state that a session has `shown`."""
     now = 0.0
     for leap, is_watched in _firings():
-        now, deadlines, _ = session.pass_time(now + leap)
+        now, deadlines, *_ = session.pass_time(now + leap)
         if not deadlines or (is_watched and differs(shown, session.project())):
             break
     return not differs(shown, session.project())

@@ -10,7 +10,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from itertools import chain, count, takewhile, zip_longest
+from itertools import chain, count, takewhile
 from typing import Any, Self, TypeVar, cast
 
 from quorate.harness.adapter import (
@@ -86,6 +86,7 @@ from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .second_key import bring_second_key
 from .trust import TrustedSteps
 from .watching import CaseDriver, has_agreed, way_table
+from .ways import OTHER_CHOICE, OTHER_WAYS, WayFollower
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -99,7 +100,6 @@ _LOCK_OR_LINE = (
     "protect the steps with a lock; if a host takes one step at a time,"
     " write `concurrent = False` in the adapter"
 )
-_OTHER_WAYS = OmissionKind.SAMPLE.of("cases on the way to which the code has chosen otherwise")
 _SHRINKING = 120  # other ways to a case that are tried
 
 
@@ -186,11 +186,10 @@ class CaseRunner(ABC):
         self._trusted = self._subjects.trusted
         self._runner = Runner.of(self.instance, self.adapter, self.flaws, _RUN)
         self._choices = ChoiceJudge(self.instance, self.adapter)
-        self._has_several_starts = len(self._choices.starts) > 1
         self._deadline = NO_DEADLINE
         self._agreed = way_table()
         self._monitor = SessionMonitor(self._judge, {})  # of the latest run
-        self._has_left_way = False  # in the latest run, by a choice of the code
+        self._way = WayFollower(self._choices, self._paths)
         self._is_replay = False
         self.is_late = False
         """True once the deadline has left some work undone."""
@@ -249,58 +248,22 @@ class CaseRunner(ABC):
         if case.fault == CRASH:
             driver.points = CrashPoints(driver, keeps_power=self._keeps_power)
             loop.files.tries_zeros = isinstance(self.adapter, ZerosAdapter) and self.adapter.zeros
-        way = self._way(case, driver)
+        way = self._way.steps(case, lambda: projected(driver.session))  # It shifts no schedule.
 
         async def there() -> None:
             driver.is_on_way = False
-            if self._has_left_way:
+            if self._way.has_left:
+                if driver.background:
+                    driver.monitor.see_end(projected(driver.session))
                 if self._is_replay:
-                    not_controlled(loop, "the code makes another choice on the way to the case")
-                note_omission(_OTHER_WAYS)
+                    not_controlled(loop, OTHER_CHOICE)
+                note_omission(OTHER_WAYS)
                 return
             if case.second_key:
                 await bring_second_key(case, driver, self._paths)
             await driver.concluded(work)
 
         await self._runner.take_on_loop(driver, initial, way, there, has_fault=bool(case.fault))
-
-    def _way(self, case: OverlapCase, driver: CaseDriver) -> Iterator[OverlappingStep]:
-        """Yield the steps to a case, unless the code leaves that way by a choice of its own.
-
-        Only a state that can be read at once is looked at, so that no schedule is shifted.
-        """
-        judge = self._choices
-        first = case.states[0]
-        self._has_left_way = False
-        if judge.background:
-            yield from self._way_with_background(case, driver)
-            return
-        if self._has_several_starts:
-            starts = judge.fitting_starts(first, projected(driver.session))
-            self._has_left_way = bool(starts) and first not in starts
-        for at, step in enumerate(self._paths.steps(case.states, case.labels)):
-            if self._has_left_way:
-                return
-            yield step
-            before, after = case.states[at : at + 2]
-            if judge.can_choose(before, step.label):
-                shown = projected(driver.session)
-                self._has_left_way = judge.is_other_outcome(before, step.label, after, shown)
-
-    def _way_with_background(
-        self, case: OverlapCase, driver: CaseDriver
-    ) -> Iterator[OverlappingStep]:
-        """The code may be ahead of the way, but only where background work comes next."""
-        steps = self._paths.steps(case.states, case.labels)
-        for state, step in zip_longest(case.states, steps):
-            if step is None or step.label.action not in self._choices.background:
-                shown = projected(driver.session)
-                self._has_left_way = not self._choices.shows(state, shown)
-                if self._has_left_way:
-                    driver.monitor.see_end(shown)
-            if step is None or self._has_left_way:
-                return
-            yield step
 
     def run_case(
         self, case: OverlapCase, work: Callable[[CaseDriver], Awaitable[T]], *, looks: bool = True
@@ -326,7 +289,7 @@ class CaseRunner(ABC):
         ).ending
         self._monitor.give_up()
         gc.collect(0)
-        if looks and not (found or ending or self._has_left_way):
+        if looks and not (found or ending or self._way.has_left):
             return self.run_case(case, work, looks=False)
         if ending is not None:
             self._failed[0] = True

@@ -9,6 +9,7 @@ from quorate.harness import outside
 from quorate.harness.adapter import KeyedAdapter, is_threaded
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.evidence.timing import automatic_actions
+from quorate.harness.lockstep.external import can_pass_time
 from quorate.harness.lockstep.timeouts import StopReason
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.trace import Outcome
@@ -23,6 +24,8 @@ from .timer_findings import TimerFindings
 
 _ALL = "raise `steps` in QUORATE_COUNTS, or name the instance with --instance"
 _SECOND_KEY = "crashes and overlaps with a second key, since the code makes choices"
+_TIMERS = "the program's own timers, since the glue has no clock"
+_CLOCK = "set the glue's option `clock`"
 _LONG_WAITS = "runs in which tasks wait long"
 
 
@@ -108,7 +111,7 @@ class TransitionSearch(Search):
             return
         automatic = automatic_actions(work.adapter, tester.instance.ir)
         has_work = done.timers or automatic
-        if not (has_work and work.plan.is_scheduled) or tester.instance.processes:
+        if not (has_work and can_pass_time(work.adapter)) or tester.instance.processes:
             return
         from .timers import TimerTester  # The scheduled loop takes long to import.
 
@@ -166,6 +169,8 @@ class TransitionSearch(Search):
             reasons.insert(0, "the instance has no step that could be tried")
         omissions = [doubt for tester in self.testers for doubt in tester.spec.unasked_guards()]
         omissions += *self._omissions, *unreached(self.testers)
+        if self.work.plan.is_program and not can_pass_time(self.work.adapter):
+            omissions.append(replace(OmissionKind.OUT_OF_SCOPE.of(_TIMERS), own_remedy=_CLOCK))
         if self.work.plan.code_chooses and isinstance(self.work.adapter, KeyedAdapter):
             omissions.append(OmissionKind.OUT_OF_SCOPE.of(_SECOND_KEY))
         for tester in (tester for tester in self.testers if tester.done.unguarded):

@@ -13,6 +13,7 @@ from itertools import count, islice
 
 from quorate.harness.adapter import AnyAdapter, LayeredAdapter
 from quorate.harness.coroutines.background import listed
+from quorate.harness.event_loop.schedule import duration
 from quorate.harness.event_loop.scheduler import NEVER
 from quorate.harness.event_loop.sessions import LATE
 from quorate.harness.history import History
@@ -189,7 +190,12 @@ class TimedRun:
         self.lacks_progress = True
         self.is_failure = self.is_patient or not (has_timers or self._has_leapt)
         reason = f"it does not take {step_text(label)}, which is fair and stays enabled"
-        reason += f", in {self.firings:,} firings of timers" if has_timers else "; no timer is left"
+        if self._last.is_guessed:
+            reason += f", in {duration(self._last.now)} of its clock"
+        elif has_timers:
+            reason += f", in {self.firings:,} firings of timers"
+        else:
+            reason += "; no timer is left"
         reason += f"; {self.stopped.reason}" if self.stopped else ""
         raise ReplayStopped(Outcome.STATE_MISMATCH, reason, state_differences(after, self._shown))
 

@@ -111,7 +111,7 @@ class Glue:
         """Forget later changes after more starts than the way to any case has."""
         with open(f"{self.folder}/starts", "a") as starts:
             starts.write("x")
-            if starts.tell() > 4:
+            if starts.tell() > 1:
                 self.store.put = lambda name, user: None
 
     def change(self, name, old, new):

@@ -1,0 +1,147 @@
+"""A program that makes choices, and whose timers fire when Quorate lets time pass."""
+
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+
+from quorate.tests.cli.conftest import own_imports, quorate
+from quorate.tests.harness.programs.driving import HERE as PROGRAMS
+
+__all__ = ["own_imports", "quorate"]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform != "linux", reason="only Linux has seccomp"),
+]
+
+SPEC = """
+from quorate.language import *
+
+class Outbox(Spec):
+    orders: Nodes = parameter(2)
+    pending: set[Node] = set()
+    sent: set[Node] = set()
+
+    @request
+    def place(self) -> None:
+        self.pending.add(choose(set(self.orders) - self.pending - self.sent))
+
+    @action
+    def send(self, order: Node) -> None:
+        require(order in self.pending)
+        self.pending.remove(order)
+        self.sent.add(order)
+
+    @crash
+    def reboot(self) -> None:
+        pass
+
+    sends = weak_fairness(send)
+
+    @invariant
+    def is_in_one_place(self) -> bool:
+        return not self.pending & self.sent
+"""
+CODE = """
+import os, sys, threading
+from steps_library import Refusal, serve
+
+WORDS = sys.argv[1:]
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.folder = folder + "/data"
+        os.mkdir(self.folder)
+        self.orders = constants["orders"]
+        self.lock = threading.Lock()
+        self.now, self.due = 0, 5
+
+    def apply(self, action, order=None):
+        if action == "reboot":
+            self.due = float("inf") if "stops_at_restart" in WORDS else self.now + 5
+            return
+        with self.lock:
+            if action == "send":
+                return self.send(order)
+            known = {name.partition(".")[0] for name in os.listdir(self.folder)}
+            free = [order for order in self.orders if order not in known]
+            if not free:
+                raise Refusal("none is free")
+            open(f"{self.folder}/{max(free)}.pending", "w").close()
+            os.sync()
+
+    def send(self, order):
+        path = f"{self.folder}/{order}"
+        if not os.path.exists(f"{path}.pending"):
+            raise Refusal("it is not pending")
+        if "flaky" in WORDS and os.listdir(self.folder)[1:] and not os.path.exists("once"):
+            os.mkdir("once")
+            raise Refusal("a timer of its own was quicker")
+        if "two_writes" in WORDS:
+            os.remove(f"{path}.pending")
+            open(f"{path}.sent", "w").close()
+        else:
+            os.rename(f"{path}.pending", f"{path}.sent")
+        os.sync()
+
+    def advance(self, seconds):
+        with self.lock:
+            self.now += seconds
+            if self.now >= self.due:
+                self.due = self.now + 5
+                for order in self.project()["pending"][: 1 if "one_by_one" in WORDS else None]:
+                    self.send(order)
+
+    def project(self):
+        names = [name.split(".") for name in sorted(os.listdir(self.folder))]
+        return {x: [order for order, end in names if end == x] for x in ("pending", "sent")}
+
+TIMERS = {} if "no_clock" in WORDS else {"clock": True, "background": ["send"]}
+serve(Glue, 600, plain=True, concurrent=True, **TIMERS)
+"""
+
+
+@pytest.fixture
+def run(quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=6,crashes=40,schedules=20,guard_steps=50")
+    Path("outbox.py").write_text(SPEC)
+    Path("relay.py").write_text(CODE)
+    shutil.copy(PROGRAMS / "steps_library.py", ".")
+
+    def against(words, *command):
+        command = command or ("conform", "outbox.py", "--workers", 1, "--fail-fast", "--json", "-")
+        return quorate(*command, "--against", f"exec:{sys.executable} -S relay.py {words}")
+
+    return against
+
+
+@pytest.mark.parametrize("words", ["", "one_by_one", "no_clock"])
+def test_right_code_chooses_in_every_stage(run, words):
+    ran = run(words)
+    assert (ran.status, ran.json["doubts"]) == (0, []), ran
+    assert ran.json["crash_points"]["write"]
+    assert ran.json["overlaps"]["cases"]
+    assert ("the program's own timers" in ran.out) is (words == "no_clock")
+
+
+@pytest.mark.parametrize(
+    ("mistake", "reason"),
+    [
+        ("stops_at_restart", "which is fair and stays enabled"),
+        ("two_writes", "comes in the middle of send"),
+    ],
+)
+def test_a_mistake_in_the_work_of_a_timer_is_found_and_replayed(run, mistake, reason):
+    ran = run(mistake)
+    assert ran.status == 1, ran
+    group = ran.json["groups"][0]
+    assert reason in group["reason"]
+    assert run(mistake, "replay", group["trace"]).status == 1
+    assert run("", "replay", group["trace"]).status == 0
+
+
+def test_a_failure_that_does_not_come_again_is_a_doubt(run):
+    ran = run("flaky no_clock")
+    assert (ran.status, ran.json["groups"]) == (3, []), ran
+    assert "it failed again in 0 of 3 runs" in ran.out
