@@ -1,4 +1,4 @@
-"""The place of the runs that a native test replays, and the doubts about that test's setup."""
+"""The place of the runs that a native test replays, and the doubt about outdated ones."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from quorate.language.base.kinds import Kind
 from quorate.language.roles.table import Role
 from quorate.language.roles.words import words_in
 from quorate.language.spellings.table import is_name_of_none
@@ -18,7 +17,7 @@ from quorate.support.files import from_here
 from quorate.support.installation import ROOT
 from quorate.support.omissions import Omission, OmissionKind
 
-from .catalog.manifest import ImplementationEntry, Manifest
+from .catalog.manifest import Manifest
 from .catalog.model import Model
 from .catalog.registry import from_manifest
 
@@ -59,29 +58,12 @@ def spec_files(manifest: Manifest) -> set[Path]:
 
 
 def doubts_about_native_test(model: Model, name: str) -> Iterator[Omission]:
-    """The doubts about the files that `init` has written, if an implementation has such a test."""
+    """A doubt if an implementation's native test was generated from an earlier text of the spec."""
     manifest = model.nearest
     entries = manifest.implementations if manifest else ()
     code = next((entry for entry in entries if entry.name == name and entry.language), None)
     if manifest is None or code is None:
         return
-    yield from _outdated_runs(manifest, code)
-    yield from _lone_restarts(manifest)
-
-
-def _lone_restarts(manifest: Manifest) -> Iterator[Omission]:
-    """A doubt for each restart that follows no crash, since it never cuts the power."""
-    if Kind.CRASH in manifest.kinds.values():
-        return
-    for action, kind in manifest.kinds.items():
-        if kind is Kind.RESTART:
-            doubt = OmissionKind.UNJUDGED_FAULT.of("any step", f"{action} restarts without a crash")
-            remedy = f'write `{action} = "crash"` under [kinds], or mark the action that crashes'
-            yield replace(doubt, own_remedy=remedy)
-
-
-def _outdated_runs(manifest: Manifest, code: ImplementationEntry) -> Iterator[Omission]:
-    """A doubt if the saved runs were generated from an earlier text of the spec."""
     spec = manifest.module or from_manifest(manifest).files[0]
     file = manifest.path.parent / code.folder / LIBRARY / files_name(spec) / RUNS
     saved = None

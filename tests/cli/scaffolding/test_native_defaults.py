@@ -59,8 +59,6 @@ def doubts():
 def test_a_restart_without_a_crash_is_a_crash(init):
     init(ADD + "Restart == UNCHANGED x\nNext == Add \\/ Restart")
     assert (load(MANIFEST).kinds, doubts()) == ({"Restart": Kind.CRASH}, [])
-    edit(MANIFEST, 'Restart = "crash"', 'Restart = "restart"')
-    assert ["Restart" in doubt for doubt in doubts()] == [True]
 
 
 def test_a_restart_after_a_crash_stays_one(init):

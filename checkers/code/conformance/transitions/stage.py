@@ -25,7 +25,7 @@ from .timer_findings import TimerFindings
 _ALL = "raise `steps` in QUORATE_COUNTS, or name the instance with --instance"
 _SECOND_KEY = "crashes and overlaps with a second key, since the code makes choices"
 _TIMERS = "the program's own timers, since the glue has no clock"
-_CLOCK = "set the glue's option `clock`"
+_CLOCK = "let the glue supply their ticks in steps, or give the program the option `clock`"
 _LONG_WAITS = "runs in which tasks wait long"
 
 

@@ -83,6 +83,17 @@ def test_code_that_repeated_restarts_spoil_is_a_doubt(conform):
     assert (ran.status, remedies) == (3, {"repair the code, or give each node a folder of its own"})
 
 
+@pytest.mark.slow
+def test_a_restart_without_a_crash_is_a_doubt(conform):
+    manifest = Path("manifest.toml")
+    manifest.write_text(manifest.read_text().replace('Crash = "crash"', ""))
+    ran = conform("no_sync", "transitions,crashes", "--quick")
+    assert (ran.status, "no crash comes before Recover" in " ".join(ran.out.split())) == (
+        3,
+        True,
+    ), ran
+
+
 POST = """
 from quorate.language import Spec, action, crash, drop, invariant, require
 
