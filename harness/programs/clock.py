@@ -6,6 +6,7 @@ them. So the strides grow from 10 ms, and the state is read after each.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -20,18 +21,20 @@ _PATIENCE = 5.0  # real seconds, in which a ticker fires far more often than one
 
 def strides_of_round() -> Iterator[float]:
     """Yield the strides in which background work may change the state."""
-    passed = 0.0
-    while passed < _ROUND:
-        yield (stride := round(max(passed * _GROWTH_IN_ROUND, _FIRST), 3))
-        passed += stride
+    idle = IdleTime(growth=_GROWTH_IN_ROUND)
+    while idle.passed < _ROUND and not idle.is_over:
+        began = time.monotonic()
+        yield min(idle.stride, _ROUND - idle.passed)
+        idle.note(time.monotonic() - began)
 
 
 @dataclass
 class IdleTime:
-    """The time that has `passed` since the last step, and the next `stride`."""
+    """The time that has `passed` since the last step, and the next `stride`, as a share of it."""
 
     passed: float = 0.0
     stride: float = _FIRST
+    growth: float = _GROWTH
     _spent: float = 0.0
 
     def note(self, real_seconds: float) -> None:
@@ -39,7 +42,7 @@ class IdleTime:
         self.passed += self.stride
         self._spent += real_seconds
         if real_seconds < _SLOW:
-            self.stride = round(self.passed * _GROWTH, 3)
+            self.stride = round(max(self.passed * self.growth, _FIRST), 3)
 
     @property
     def is_over(self) -> bool:

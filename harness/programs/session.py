@@ -229,7 +229,7 @@ class ProgramSession:
         if answer.get("sent"):
             self.has_sent = True
             return True
-        own = self._rounds.pop(number := answer.get("id") or 0, None)
+        own = self._rounds.pop(number := self._number_of(answer), None)
         if own is None or not answer.get("state"):
             return False
         if state_differences(own.before, self._state(answer["state"])):
@@ -239,6 +239,10 @@ class ProgramSession:
             self._channel.send(encode({"id": number, **_advance(stride)}))
         return stride is not None
 
+    def _number_of(self, answer: Mapping[str, Any]) -> int:
+        """A program that takes one step at a time need not repeat the `id`."""
+        return int(answer.get("id") or next(iter(self._launched), 0))
+
     def reply(self, seconds: float | None, until: Callable[[], bool] = bool) -> Reply | None:
         """The next answer to a launched step, as `Channel.receive` waits for it."""
         with self._failures_as_findings(""):
@@ -247,7 +251,7 @@ class ProgramSession:
                 answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
             if answer is None:
                 return None
-            number = answer.get("id") or next(iter(self._launched), 0)
+            number = self._number_of(answer)
             if number not in self._launched:
                 raise self._channel.fault("has answered a step that is not under way")
             label = self._launched.pop(number)

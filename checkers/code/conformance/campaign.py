@@ -94,9 +94,9 @@ def run_campaign(
     campaign = _Campaign(CampaignWork(instances, adapter, options, family, deadline))
     found = campaign.completed()
     if campaign.work.plan.is_program:
-        return replace(
-            found, conformance=with_repeats(campaign.work, found.instance, found.conformance)
-        )
+        with suppress(KeyboardInterrupt):  # The failure then stands.
+            repeated = with_repeats(campaign.work, found.instance, found.conformance)
+            found = replace(found, conformance=repeated)
     if not campaign.may_be_disturbed(found):
         return found
     alone = replace(options, workers=1)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from quorate.harness.event_loop.files import FILES
@@ -19,7 +20,7 @@ from quorate.traces.formatting import show, step_text
 
 from ..runner.cases import LabelFollower, Lanes, OverlapCase, OverlappingStep, orders
 from ..runner.skipped import Skipped, skipped
-from .runs import ALL, FAILURES, Failure, ProgramRun, ProgramSubjects, hold_time
+from .runs import ALL, FAILURES, Failure, LeftWay, ProgramRun, ProgramSubjects, hold_time
 
 REPEATS = 10
 """The number of times that a failed run is taken again, to say how often it fails."""
@@ -84,7 +85,10 @@ class OverlapTrials:
         """The failure, with the number of times that it comes again. One hang is enough."""
         if found.is_hang:
             return found
-        times = sum(self._trial(found.case.moment.number) is not None for _ in range(REPEATS))
+        times = 0
+        for _ in range(REPEATS):
+            with suppress(LeftWay):
+                times += self._trial(found.case.moment.number) is not None
         return found._replace(
             reason=f"{found.reason}; it failed again in {times} of {REPEATS} runs"
         )
@@ -189,6 +193,8 @@ class OverlapTrials:
                     run.observe()
             except FAILURES:
                 return self._skipped(order, history)
+            except LeftWay:  # Nothing excuses the failure.
+                continue
             if not judge.judge(replace(history, strict=False)):
                 return self._skipped(order, history)
             self.case = replace(case, strict=self.case.strict and bool(judge.judge(history)))

@@ -38,7 +38,12 @@ def with_repeats(work: CampaignWork, instance: Instance, result: Conformance) ->
     if steady or not doubted:
         return replace(result, groups=tuple(steady))
     return replace(
-        result, divergences=(), groups=(), failed_stage=None, doubted=(*result.doubted, doubted[0])
+        result,
+        divergences=(),
+        groups=(),
+        failed_stage=None,
+        doubted=(*result.doubted, doubted[0]),
+        reasons=(*result.reasons, "a failure that does not repeat has ended the campaign"),
     )
 
 

@@ -37,6 +37,7 @@ FAILURES = RemoteException, StepRefused
 """The exceptions by which a program fails a step."""
 ALL = -1
 """The way in which a crash loses all unsynced changes."""
+_ATTEMPTS = 8  # at the way to a case, on which a program may choose at random
 _SHORTEST_HOLD = 0.003  # seconds; after a millisecond, Go hands a lock to those who wait
 _LONGEST_HOLD = 0.2
 
@@ -81,20 +82,22 @@ class ProgramSubjects(TrialSubjects):
         """A run that has come to the state of a case. Raises FAILURES, LeftWay, Unwatchable."""
         instance = self.instance
         parameters = stored(instance.parameters)
-        session = self.adapter.start(
-            parameters, self.flaws, instance.reference(), self.seconds, watched=watched
-        )
-        try:
-            session.begin(self.paths.named(case.states[0]))
-            run = ProgramRun(self, case, session)
-            for step in self._way.steps(case, session.project):
-                run.follow(step)
-            if self._way.has_left:
-                raise LeftWay
-            yield run
-        finally:
-            with suppress(RemoteException):  # The glue need not expect what a crash has left.
-                session.close()
+        for _ in range(_ATTEMPTS):
+            session = self.adapter.start(
+                parameters, self.flaws, instance.reference(), self.seconds, watched=watched
+            )
+            try:
+                session.begin(self.paths.named(case.states[0]))
+                run = ProgramRun(self, case, session)
+                for step in self._way.steps(case, session.project):
+                    run.follow(step)
+                if not self._way.has_left:
+                    yield run
+                    return
+            finally:
+                with suppress(RemoteException):  # The glue need not expect what a crash has left.
+                    session.close()
+        raise LeftWay
 
 
 class ProgramRun:

@@ -92,6 +92,8 @@ class ProgramSearch(PlannedSearch):
         """See `Search`."""
         states, amount = self._states_and_amount()
         self._progress = amount.progress
+        if not states.starts:  # The code's state is never sure.
+            return
         start = OverlapCase(states.way(states.starts[0]).states[:1], (), ())
         try:
             with suppress(LeftWay, *FAILURES), self.subjects.run(start):
@@ -120,6 +122,7 @@ class ProgramSearch(PlannedSearch):
                     self._conclude(failure)
             except LeftWay:
                 note_omission(OTHER_WAYS)
+                continue
             self._progress.done |= self._progress.planned & {case.kinds}
         return self.tested - earlier
 
