@@ -65,6 +65,8 @@ class TransitionCoverage:
     """The time spent driving the code."""
     graph_seconds: float = 0.0
     """The time spent building the graphs."""
+    is_own_sample: bool = False
+    """True if the code makes choices, and has more transitions than the amount allows."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -52,8 +52,12 @@ def with_fair_clock(
 def _takes_fewer(still: Conformance, moving: Conformance) -> bool:
     """True if the code takes some of the spec's transitions only while the clock moves."""
     taken = still.transitions
-    is_whole = not still.groups and taken.covered >= taken.wanted
-    return is_whole and taken.driven < moving.transitions.driven
+    if still.groups or taken.covered < taken.wanted:
+        return False
+    if taken.is_own_sample:  # Two of those differ anyway.
+        moved = moving.transitions.actions.items()
+        return any(driven and not taken.actions[name][0] for name, (driven, _) in moved)
+    return taken.driven < moving.transitions.driven
 
 
 def _time_behind(

@@ -61,6 +61,7 @@ def _total_transitions(
         **_sums(parts, ("steps", "sessions", "seconds", "graph_seconds")),
         instances=tuple(instance for part in parts for instance in part.instances),
         actions=actions,
+        is_own_sample=any(part.is_own_sample for part in parts),
         min_steps=None if parts[0].min_steps is None else min_steps,
         bounds=tuple(dict.fromkeys(bounds)),
     )

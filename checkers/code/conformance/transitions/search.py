@@ -468,6 +468,7 @@ class TransitionTester:
                 seconds=self.seconds,
                 bounds=(*bounds(ir), *constraint),
                 instances=(instance,),
+                is_own_sample=self.has_chosen and self.is_sampled,
             ),
             forbidden=ForbiddenSteps(
                 attempts=done.attempts,

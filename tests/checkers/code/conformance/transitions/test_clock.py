@@ -2,9 +2,12 @@
 
 from pathlib import Path
 from textwrap import indent
+from types import SimpleNamespace
 
 import pytest
 
+from quorate.checkers.code.conformance.clock import _takes_fewer
+from quorate.checkers.code.result_parts import TransitionCoverage
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import write
@@ -274,3 +277,15 @@ def test_polls_in_the_background_break_no_guard(quorate, monkeypatch):
     ran = quorate("conform", write(Path(), "hold.py", spec), *AGAINST, *words)
     assert "lacks the guard" not in " ".join(ran.out.split()), ran
     assert MOVED in " ".join(ran.out.split())
+
+
+@pytest.mark.parametrize(
+    ("is_own_sample", "sweeps", "needs_time"), [(False, 4, True), (True, 4, False), (True, 0, True)]
+)
+def test_two_samples_are_compared_only_by_their_actions(is_own_sample, sweeps, needs_time):
+    def result(driven):
+        actions = {"sweep": (driven, 9)}
+        taken = TransitionCoverage(driven=driven, actions=actions, is_own_sample=is_own_sample)
+        return SimpleNamespace(groups=(), transitions=taken)
+
+    assert _takes_fewer(result(sweeps), result(5)) is needs_time
