@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from typing import NamedTuple
 
@@ -48,6 +48,7 @@ class Judgement:
     3. It passes only because the `excused` variables may lag, although the host may store them.
     4. It `is_undecided` if the spec does not have the path, or too many states to tell.
     5. The `broken` invariants are false in an observation that it explains all the same.
+    6. `ends` are the states of the spec in which the code may be at the end.
     """
 
     is_explained: bool
@@ -57,6 +58,7 @@ class Judgement:
     excused: tuple[str, ...] = ()
     is_undecided: bool = False
     broken: tuple[str, ...] = ()
+    ends: tuple[State, ...] = field(default=(), compare=False, repr=False)
 
     def __bool__(self) -> bool:
         return self.is_explained
@@ -262,7 +264,12 @@ class Judge:
             excused = _excused(fitting, search)
             broken = found.broken + self._broken_in(best[0], event.state)
             found = Judgement(
-                True, shortest, is_exact=best[0].is_exact, excused=excused, broken=broken
+                is_explained=True,
+                order=shortest,
+                is_exact=best[0].is_exact,
+                excused=excused,
+                broken=broken,
+                ends=tuple(dict.fromkeys(x.explanation.state for x in best)),
             )
             explanations = [self._settled(x, event.state, search) for x in best]
             last_look = at

@@ -56,7 +56,7 @@ class TimeJudge:
     Those are the `automatic` ones, which the code owes, and the `timed` ones, which it may take.
 
     Code knows no bounds. Where the spec has no state past one, the variables of that step are no
-    longer compared. Nor are those of a clock that the adapter plays, once they have fallen behind.
+    longer compared. Nor is a clock that the adapter plays, once it has fallen behind.
     """
 
     def __init__(self, instance: Instance, adapter: object) -> None:
@@ -91,12 +91,12 @@ class TimeJudge:
         self._ignored = frozenset()
         return bool(self._candidates)
 
-    def begin_in(self, state: State) -> bool:
-        """Go to a state of the instance. False if it does not fit the spec's types."""
-        own = state_like(self.spec.semantics, state)
-        self._candidates = [] if own is None else [_Candidate(own)]
+    def begin_in(self, *states: State) -> bool:
+        """Go to any of some states. False if one does not fit the spec's types."""
+        own = [state_like(self.spec.semantics, state) for state in states]
+        self._candidates = [_Candidate(state) for state in own if state is not None]
         self._ignored = frozenset()
-        return own is not None
+        return bool(own) and None not in own
 
     def is_at(self, state: Named) -> bool:
         """True if the code can be in no other state than this one."""
@@ -112,10 +112,10 @@ class TimeJudge:
         if self._follow(shown):
             return True
         known = self._ignored
-        for unknown, when in (
-            (self._past_bounds(), "the code's timers have gone past a bound"),
-            (self._played_clock(), "time has passed without the adapter's steps"),
-        ):
+        excuses = [(self._past_bounds(), "the code's timers have gone past a bound")]
+        behind = "time has passed without the adapter's steps"
+        excuses += ((frozenset([name]), behind) for name in self._played_clocks(shown))
+        for unknown, when in excuses:
             self._ignored = known | unknown
             if self._ignored != known and self._follow(shown):
                 subject = f"{', '.join(sorted(self._ignored))} once {when}"
@@ -192,8 +192,9 @@ class TimeJudge:
 
     @property
     def due(self) -> list[Label]:
-        """The fair steps that the code would owe from now on."""
-        return [label for label, _ in self._enabled(self._candidates[0].state).values()]
+        """The fair steps that the code would owe from now on, wherever it is."""
+        first, *others = (self._enabled(candidate.state) for candidate in self._candidates)
+        return [step[0] for key, step in first.items() if all(key in x for x in others)]
 
     def _note_untested(self, obligations: list[FairnessObligation], label: Label) -> None:
         self.untested.update((x.fairness.name, label.action) for x in obligations)
@@ -283,9 +284,13 @@ class TimeJudge:
             return [UnguardedStep(step.label, step.target) for step in self.spec.successors(state)]
         return [x for action in self._actions for x in semantics.unguarded_steps(action, state, ())]
 
-    def _played_clock(self) -> frozenset[str]:
-        """The variables in which the adapter notes that it has let time pass."""
-        return frozenset[str]().union(*(self._written.get(action, ()) for action in self._played))
+    def _played_clocks(self, shown: Named) -> list[str]:
+        """The variables in which the adapter may note time. They have stood still meanwhile."""
+        written = {name for action in self._played for name in self._written.get(action, ())}
+        last = self.spec.named(self._candidates[0].state)
+        return [
+            name for name in sorted(written) if not state_differences({name: last[name]}, shown)
+        ]
 
     def _past_bounds(self) -> frozenset[str]:
         """The variables of the nearby steps that would leave a variable's type."""

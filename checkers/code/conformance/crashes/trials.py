@@ -336,7 +336,7 @@ class FaultTrial:
             self._diverge(f"and {how}: {self._halves(shown, found) or text}", found, history, shown)
         return None
 
-    async def _makes_progress(self) -> bool:
+    async def _makes_progress(self, judged: Judgement) -> bool:
         """Let the code run if it owes a fair step. False if the run cannot go on after that."""
         shown = self._history.shown
 
@@ -350,9 +350,10 @@ class FaultTrial:
         def fail(complaint: str, found: Differences) -> None:
             self._diverge(f"and {complaint}", found, shown=shown)
 
-        way = self._paths.history_after(self.case, self._order)
+        if not self._paths.leads_to(self.case, self._order, shown):
+            return True
         judge = self.subjects.time_judge
-        return await makes_progress(self.driver, judge, way, shown, let_run, fail)
+        return await makes_progress(self.driver, judge, judged, shown, let_run, fail)
 
     async def _agrees_on(self, label: Label, *, is_query: bool = False) -> Judgement | None:
         """Take one more step. Return the judgement, if the code has taken it as the spec does."""
@@ -497,7 +498,7 @@ class CrashInStep(FaultTrial):
         self._order = judgement.order
         if not await self._answers_queries() or self._is_after:
             return
-        if self.driver.background and not await self._makes_progress():
+        if self.driver.background and not await self._makes_progress(judgement):
             return
         if not is_undone and self._is_between_commits:
             await self._walk_on()
@@ -676,7 +677,7 @@ class CrashInOverlap(FaultTrial):
             self.doubts.append(replace(doubt, own_remedy=remedy))
         if self.driver.background and judgement.is_exact:
             self._order = judgement.order
-            await self._makes_progress()
+            await self._makes_progress(judgement)
 
     def _complaint(self, shown: Named) -> str:
         done = self._ends(self._step.label, *self.case.then)[0]

@@ -174,6 +174,8 @@ class LaneRun:
                 await self._in_lane(step, may_be_dropped=may_be_dropped, is_last=step is steps[-1])
                 if self._time_out is not None and not self._time_out.done():
                     self._time_out.set_result(None)
+            if number and driver.background and not driver.applying:
+                self._note_state()
 
         moments = StepMoments(driver.loop, start_others)
         tasks: list[asyncio.Task[Any]] = []
@@ -189,6 +191,16 @@ class LaneRun:
             start_others(case.meeting)
         await self._finish(tasks)
         return tasks
+
+    def _note_state(self) -> None:
+        """Record the state between the last answer and the background work that is still to come.
+
+        Otherwise such work could count as having come first. The state may be half of a step.
+        """
+        if shown := projected(self.driver.session):
+            observed = self.history.then(Observation(shown))
+            if self._judge.judge(observed).is_exact:
+                self.history = observed
 
     async def _finish(self, tasks: list[asyncio.Task[Any]]) -> None:
         """Wait for the lanes, and conclude unless the run says nothing."""
@@ -412,9 +424,10 @@ class LaneRun:
             data = ClosestOrder(order, found).showing(shown)
             self.driver.loop.scheduler.end(AbortReason(AbortKind.RAISED, text, "idle", data=data))
 
-        way = self._paths.history_after(case, order)
+        if not self._paths.leads_to(case, order, shown):
+            return latest
         judge = self.subjects.time_judge
-        goes_on = await makes_progress(self.driver, judge, way, shown, let_run, fail)
+        goes_on = await makes_progress(self.driver, judge, judgement, shown, let_run, fail)
         return latest if goes_on else None
 
     async def _go_on(self, state: State, queries: Sequence[Label]) -> None:

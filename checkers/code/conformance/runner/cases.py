@@ -18,6 +18,7 @@ from quorate.language.retries import AutoCapacityEvaluator
 from quorate.language.roles.table import UNDECLARED, SpecRoles
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, Trap
+from quorate.traces.differences import state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 from quorate.traces.participants.events import SYSTEM
@@ -284,11 +285,9 @@ class LabelFollower:
         initial, *later = map(self.named, case.states)
         return History(initial, tuple(zip(case.labels, later, strict=True)), case.messages)
 
-    def history_after(self, case: OverlapCase, order: Sequence[Label]) -> History:
-        """The same, with some steps of the case added to its way."""
-        way = self.history(case)
-        steps = ((step.label, step.after) for step in self.lane(case.states[-1], order))
-        return History(way.initial, (*way.path, *steps))
+    def leads_to(self, case: OverlapCase, order: Sequence[Label], shown: Named) -> bool:
+        """True if some steps of a case end in the code's state. Past a bound, they do not."""
+        return not state_differences(self.named(self.run_of(case, order).states[-1]), shown)
 
     def lane(self, state: State, labels: Sequence[Label]) -> list[OverlappingStep]:
         """The steps of a lane, as if it ran alone."""

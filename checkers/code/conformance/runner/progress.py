@@ -10,13 +10,13 @@ from collections.abc import Awaitable, Callable, Iterator
 
 from quorate.harness.adapter import waits_for_answer
 from quorate.harness.event_loop.sessions import SessionDriver, differs
-from quorate.harness.history import History
 from quorate.harness.lockstep.session_run import SessionRun
 from quorate.language.values.labels import Label
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
 
+from ...judge import Judgement
 from ...judge.timers import LEAPS_FOR_PROGRESS, ROUNDS_FOR_PROGRESS, OwedStep, TimeJudge
 from .watching import CaseDriver
 
@@ -53,18 +53,17 @@ async def _stays_on_loop(driver: SessionDriver, shown: Named) -> bool:
 async def makes_progress(
     driver: CaseDriver,
     judge: TimeJudge,
-    way: History,
+    judgement: Judgement,
     shown: Named,
     let_run: Callable[[Label], Awaitable[Named | None]],
     fail: Callable[[str, tuple[FieldDiff, ...]], None],
 ) -> bool:
-    """Demand the fair steps of background work, in a case whose `way` has led to a state.
+    """Demand the fair steps of background work, in a state that has been judged.
 
     `let_run` asks for such a step, and returns the next state if the spec explains it. The result
     is False if the run cannot go on.
     """
-    _, end = way.path[-1] if way.path else (None, way.initial)
-    if differs(end, shown) or not judge.begin(way):  # as after steps beyond a bound
+    if not judge.begin_in(*judgement.ends):
         return True
     if not (due := [label for label in judge.due if label.action in driver.background]):
         return True

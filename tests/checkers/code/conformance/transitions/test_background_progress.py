@@ -114,6 +114,62 @@ def test_a_restart_must_find_all_that_an_overlap_has_left(conform, most, status)
         assert "Meanwhile place" in ran.json["groups"][0]["reason"]
 
 
+PAUSES = SPEC.replace("parameter(2)", "parameter(1)\n    is_paused: bool = False").replace(
+    """    @action
+    def publish(self, order: Node) -> None:
+        require(order in self.pending)
+""",
+    """    @request
+    def pause(self) -> None:
+        self.is_paused = True
+
+    @request
+    def resume(self) -> None:
+        self.is_paused = False
+
+    @action
+    def publish(self, order: Node) -> None:
+        require(order in self.pending and not self.is_paused)
+""",
+)
+WITH_PAUSES = ADAPTER.replace(
+    "self.published = set()", "self.published, self.is_paused = set(), False"
+).replace(
+    "    @background",
+    """    async def pause(self):
+        await latency()
+        self.broker.is_paused = True
+
+    async def resume(self):
+        await latency()
+        self.broker.is_paused = False
+        self.shop.placed.set()
+
+    @background""",
+)
+UNLESS_PAUSED = """        for order in batch:
+            await asyncio.sleep(0.001)
+            if not self.broker.is_paused:
+                {gap}
+                self.broker.published.add(order)
+                self.rows[order] = "sent"
+"""
+
+
+@pytest.mark.parametrize(("gap", "status"), [("pass", 0), ("await asyncio.sleep(0.01)", 1)])
+def test_a_loop_must_not_act_on_a_check_that_a_request_has_made_false(conform, gap, status):
+    adapter = WITH_PAUSES.replace("state | {", 'state | {"is_paused": self.broker.is_paused, ')
+    changes = *WOKEN, (ONE_BY_ONE, UNLESS_PAUSED.format(gap=gap))
+    ran = conform(changes, "--stages", "transitions,overlaps", spec=PAUSES, adapter=adapter)
+    assert ran.status == status, ran
+
+
+def test_no_work_is_demanded_that_another_hidden_order_forbids(conform):
+    changes = *WOKEN, (ONE_BY_ONE, UNLESS_PAUSED.format(gap="pass"))
+    ran = conform(changes, "--stages", "transitions,overlaps", spec=PAUSES, adapter=WITH_PAUSES)
+    assert ran.json["groups"] == [], ran
+
+
 def test_a_request_is_no_query_once_the_loop_has_enabled_it(conform):
     archives = """
     @request
