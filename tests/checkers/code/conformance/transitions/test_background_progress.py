@@ -1,11 +1,14 @@
 """Fair background work is demanded after crashes, but not of a loop that waits for an answer."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from quorate.checkers.code.conformance.runner.background import BackgroundFollower
 from quorate.checkers.code.judge import Judge
 from quorate.checkers.code.judge.background import BackgroundJudge
-from quorate.language import Spec, action, invariant, require, step_property
+from quorate.checkers.code.judge.timers import TimeJudge
+from quorate.language import Spec, action, invariant, require, step_property, weak_fairness
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.observable import observable
 from quorate.tests.checkers.code.conformance.transitions.test_background import (
@@ -164,10 +167,24 @@ def test_a_loop_must_not_act_on_a_check_that_a_request_has_made_false(conform, g
     assert ran.status == status, ran
 
 
-def test_no_work_is_demanded_that_another_hidden_order_forbids(conform):
-    changes = *WOKEN, (ONE_BY_ONE, UNLESS_PAUSED.format(gap="pass"))
-    ran = conform(changes, "--stages", "transitions,overlaps", spec=PAUSES, adapter=WITH_PAUSES)
-    assert ran.json["groups"] == [], ran
+def test_no_work_is_due_that_another_hidden_order_forbids():
+    class Pump(Spec):
+        is_paused: bool = False
+        is_full: bool = False
+
+        @action
+        def fill(self) -> None:
+            require(not (self.is_paused or self.is_full))
+            self.is_full = True
+
+        fills = weak_fairness(fill)
+
+    judge = TimeJudge(under_cpython(Pump, {}), SimpleNamespace(automatic=("fill",)))
+    running, paused = (False, False), (True, False)
+    assert judge.begin_in(running)
+    assert [label.action for label in judge.due] == ["fill"]
+    assert judge.begin_in(running, paused)
+    assert judge.due == []
 
 
 def test_a_request_is_no_query_once_the_loop_has_enabled_it(conform):
