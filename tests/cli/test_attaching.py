@@ -42,7 +42,9 @@ def test_the_example_is_found_reproduced_and_parted_from(quorate: Quorate) -> No
     assert "in the code, but" in correct.out
 
 
-def test_the_client_of_the_example_takes_a_forbidden_step(quorate: Quorate) -> None:
+def test_without_once_the_client_of_the_example_takes_a_forbidden_step(quorate: Quorate) -> None:
+    adapter = Path("mirror_adapter.py")
+    adapter.write_text(adapter.read_text().replace('once=("write",),', ""))
     beyond = quorate("conform", *MIRROR, "--against", "mirror_adapter.py:adapter", "--beyond")
     assert beyond.status == 1
     assert "the spec does not allow write() here" in beyond.out
