@@ -5,6 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from contextlib import AbstractContextManager
+from typing import Protocol
 
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
@@ -40,6 +41,14 @@ class ExternalAdapter(ABC):
     @abstractmethod
     def longest_call(self, seconds: float) -> float:
         """The time within which each call of such a session returns or raises."""
+
+
+class HasPath(Protocol):
+    """The session of such an adapter."""
+
+    @property
+    def path(self) -> int:
+        """A number that is the same for steps which take the same path through the code."""
 
 
 def can_pass_time(adapter: AnyAdapter) -> bool:

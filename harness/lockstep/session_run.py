@@ -50,7 +50,7 @@ from ..servers import leases
 from ..servers.contract import Unschedulable
 from .calls import Call, CallExecutor, ThreadExecutor, call_text
 from .coverage import ComparedVariableCounts, misplaced_text
-from .external import ExternalAdapter, can_pass_time
+from .external import ExternalAdapter, HasPath, can_pass_time
 from .result_record import wrong_result_reason
 from .results import ResultTrail
 from .setup import SessionSetup
@@ -59,7 +59,6 @@ from .stops import ReasonParts, ReplayStopped, stop_for
 from .torn_steps import described, is_covered
 
 if TYPE_CHECKING:
-    from ..programs.session import ProgramSession
     from .scheduled import ScheduledSession
 
 P = ParamSpec("P")
@@ -284,7 +283,7 @@ class SessionRun:
             self._take(label, before, after, record)
             self.path = record.path()
             if isinstance(self._adapter, ExternalAdapter):
-                self.path = cast("ProgramSession", self._session).path
+                self.path = cast(HasPath, self._session).path
             if not forbidden:
                 record.note_allowed(before, after, self.result)
         except ReplayStopped as stopped:

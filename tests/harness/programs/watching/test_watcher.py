@@ -136,7 +136,8 @@ os.fsync(outside)"""
     assert "it writes state outside its folder" in str(state)
 
 
-NOTHING, SYNC = 0, 3  # opcodes of io_uring
+NOTHING = 0  # opcodes of io_uring
+SYNC = 3
 
 
 @pytest.mark.slow

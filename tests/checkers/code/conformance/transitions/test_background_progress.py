@@ -180,7 +180,8 @@ def test_no_work_is_due_that_another_hidden_order_forbids():
         fills = weak_fairness(fill)
 
     judge = TimeJudge(under_cpython(Pump, {}), SimpleNamespace(automatic=("fill",)))
-    running, paused = (False, False), (True, False)
+    running = False, False
+    paused = True, False
     assert judge.begin_in(running)
     assert [label.action for label in judge.due] == ["fill"]
     assert judge.begin_in(running, paused)
