@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator, Mapping
 from contextlib import contextmanager
 
 EXEC = "exec:"
@@ -35,11 +35,17 @@ def kept_for_call(key: Hashable, make: Callable[[], object]) -> object:
 
 
 def program_of(
-    command: str | tuple[str, ...], build: tuple[str, ...], folder: str, *, is_test: bool = False
+    command: str | tuple[str, ...],
+    build: tuple[str, ...],
+    folder: str,
+    options: Mapping[str, object],
+    *,
+    is_test: bool = False,
 ) -> object:
     """The `Program` of a command. Nothing runs yet. Raises UsageError."""
     from quorate.harness.programs import Program
 
     return kept_for_call(
-        (command, build, folder), lambda: Program(command, cwd=folder, build=build, is_test=is_test)
+        (command, build, folder, repr(options)),
+        lambda: Program(command, cwd=folder, build=build, options=options, is_test=is_test),
     )

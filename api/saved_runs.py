@@ -41,8 +41,9 @@ def spec_digest(manifest: Manifest, version: int = VERSION) -> str:
     """A digest of the spec's own files and of its instances, which is the same on any machine."""
     texts = sorted(file.read_bytes().splitlines() for file in spec_files(manifest))
     instances = [sorted(entry.parameters.items()) for entry in manifest.instances]
-    tests = (code for code in manifest.implementations if code.language and code.parameters)
-    instances += (sorted(code.parameters.items()) for code in tests)
+    tests = [code for code in manifest.implementations if code.language]
+    instances += (sorted(code.parameters.items()) for code in tests if code.parameters)
+    texts += ([x.encode() for x in code.background] for code in tests if code.background)
     declared = manifest.roles.declared.get(Role.NO_VALUE)
     absent = None if declared is None else sorted(declared)
     if version == 1:

@@ -494,13 +494,15 @@ class Model(abc.ABC):
     def _program(self, name: str) -> object | None:
         """The program of `exec:COMMAND`, or of an entry with a `command`."""
         if name.startswith(EXEC):
-            return program_of(name.removeprefix(EXEC), (), os.getcwd())
+            return program_of(name.removeprefix(EXEC), (), os.getcwd(), {})
         if self.nearest is not None:
             for entry in self.nearest.implementations:
                 if entry.name == name and entry.command:
                     folder = os.path.abspath(self.nearest.path.parent / entry.folder)
+                    given = {"background": entry.background, "folders": entry.folders}
+                    options = {key: value for key, value in given.items() if value}
                     is_test = bool(entry.language)
-                    return program_of(entry.command, entry.build, folder, is_test=is_test)
+                    return program_of(entry.command, entry.build, folder, options, is_test=is_test)
         return None
 
     def is_program(self, name: str) -> bool:

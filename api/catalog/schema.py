@@ -40,6 +40,7 @@ _NARROWED: dict[tuple[type, str], Schema] = {
     (manifest.InstanceEntry, "empty"): _REASONS,
     (manifest.ImplementationEntry, "expected"): {"enum": list(manifest.CODE_EXPECTED)},
     (manifest.ImplementationEntry, "mistakes"): _REASONS,
+    (manifest.ImplementationEntry, "folders"): _REASONS,
     (AcceptedDoubt, "kind"): {"enum": list(ACCEPTABLE_KINDS)},
     (AcceptedDoubt, "because"): {"pattern": r"\S"},
     (NodeOptions, "answers"): {"enum": list(ANSWERS)},

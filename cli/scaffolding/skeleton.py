@@ -13,7 +13,7 @@ from typing import get_args
 from quorate.harness.system import System
 from quorate.harness.system.plan import INTERCEPT
 from quorate.harness.system.values import values_of
-from quorate.language.base.kinds import Kind
+from quorate.language.base.kinds import Kind, with_a_crash
 from quorate.language.instance import Instance
 from quorate.language.ir.nodes import Action
 from quorate.language.observable import observable
@@ -33,18 +33,12 @@ _ONLY_HOST = "service"
 
 
 def guessed_kinds(actions: Iterable[Action]) -> dict[str, Kind]:
-    """The kinds that the names of a spec's actions suggest.
-
-    Without a crash, a restart has to be the step in which the code also loses its memory and its
-    unsynced writes. As a mere "restart" it would never cut the power.
-    """
+    """The kinds that the names of a spec's actions suggest."""
     kinds = {}
     for action in actions:
         suggested = filter(None, map(KIND_BY_WORD.get, words_in(action.name)))
         kinds[action.name] = next(suggested, Kind.INTERNAL)
-    if Kind.CRASH in kinds.values():
-        return kinds
-    return {name: Kind.CRASH if kind is Kind.RESTART else kind for name, kind in kinds.items()}
+    return with_a_crash(kinds)
 
 
 class AdapterSkeleton:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from quorate.language.ir.nodes import SpecIR
 
-from ..adapter import AutomaticAdapter, Control, LayeredAdapter, background_actions
+from ..adapter import AutomaticAdapter, LayeredAdapter, background_actions
 from ..assumptions import listed_as_automatic, played_actions
+from ..lockstep.external import ExternalAdapter
 from .record import OF_NETWORK, REBOOTS, Fact, current_record
 
 
@@ -30,8 +31,9 @@ def leaves_time_to_code(adapter: object, ir: SpecIR) -> bool:
     Any other adapter may keep a clock for the spec, or call a timer's handler in its place.
     An action that has not been taken yet may be the one that moves that clock.
     """
-    is_program = getattr(adapter, "control", None) is Control.PROCESS_NETWORK  # with a clock
-    if is_program or isinstance(adapter, AutomaticAdapter):
+    if isinstance(adapter, ExternalAdapter):
+        return adapter.has_clock
+    if isinstance(adapter, AutomaticAdapter):
         return True
     if not isinstance(adapter, LayeredAdapter) or played_actions(adapter):
         return False

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from typing import Protocol
 
+from quorate.language.ir.nodes import SpecIR
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
 from quorate.traces.trace import Setting
@@ -23,6 +24,10 @@ class ExternalAdapter(ABC):
     @abstractmethod
     def has_clock(self) -> bool:
         """True if its timers fire only when Quorate lets time pass."""
+
+    @abstractmethod
+    def require_actions(self, ir: SpecIR) -> None:
+        """Raise UsageError if its options name an action that does not fit a spec."""
 
     @abstractmethod
     def start(

@@ -59,6 +59,8 @@ class SessionSetup:
         spec = AttachedSpec(ir, semantics, bool(processes))
         if isinstance(adapter, LayeredAdapter):
             adapter.fit_to(spec)
+        if isinstance(adapter, ExternalAdapter):
+            adapter.require_actions(ir)
         return cls(
             adapter=adapter,
             patience=patience,

@@ -117,12 +117,14 @@ class Firing(NamedTuple):
 
     `raised` describes each exception that nobody has handled, with True if the code is to blame.
     A program cannot list its timers. Its one deadline `is_guessed`, and none means a long wait.
+    If that `is_cut_short`, a slower timer may still be pending.
     """
 
     now: float = 0.0
     deadlines: Sequence[float] = ()
     raised: Sequence[tuple[str, bool]] = ()
     is_guessed: bool = False
+    is_cut_short: bool = False
 
 
 class BreakOff:

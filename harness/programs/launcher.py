@@ -318,8 +318,6 @@ def _check_options(channel: Channel, mode: object, options: dict[str, Any]) -> N
             texts = [*names, *names.values()] if isinstance(names, dict) else names
             if not (isinstance(texts, list) and all(isinstance(text, str) for text in texts)):
                 raise channel.wrong_type(f'"{option}"', names, "a list of names")
-        if options.get("background") and not options.get("clock"):
-            raise channel.fault('has the option "background", which needs "clock"')
     elif mode == "nodes":
         try:
             NodeOptions().updated(without_nulls(options))

@@ -13,19 +13,23 @@ from pathlib import Path
 from typing import Self, cast
 
 from quorate.language.base.attributes import replaced
+from quorate.language.ir.nodes import SpecIR
 from quorate.language.semantics import Semantics
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.results import TestedCode
-from quorate.support.suggestions import brief
+from quorate.support.suggestions import brief, unknown
 from quorate.traces.trace import Setting
 
 from ..lockstep.external import ExternalAdapter
+from ..lockstep.steps import BY_ENVIRONMENT
 from ..nodes.events import ClusterSetup, NodeSystem
-from .channel import ProgramError
+from .channel import Channel, ProgramError
+from .clock import ProgramTimers
 from .cluster import ProgramCluster
 from .error_output import quoted_lines
+from .folders import CrashedFolders
 from .launcher import BUILD_SECONDS, Command, Launcher, without_nulls
 from .session import ProgramSession
 from .values import json_values
@@ -63,6 +67,7 @@ class Program(NodeSystem, ExternalAdapter):
         self._options = dict(options or {})
         self._cluster: ProgramCluster | None = None
         self._records_paths = False
+        self._timers = ProgramTimers()
         weakref.finalize(self, self._launcher.close)
 
     def __repr__(self) -> str:
@@ -170,24 +175,54 @@ class Program(NodeSystem, ExternalAdapter):
         flaws: tuple[str, ...],
         semantics: Semantics | None = None,
         seconds: float | None = None,
-        *,
-        watched: bool | None = None,
     ) -> ProgramSession:
-        """See `ExternalAdapter`. If its files are to be `watched`, it may raise Unwatchable."""
+        """See `ExternalAdapter`."""
+        self._require_steps()
+        channel = self._launcher.take_if_possible(watched=self._records_paths)
+        session = self._session(channel, semantics, seconds, follows_files=False)
+        session.start(parameters, flaws)
+        return session
+
+    def new_session(
+        self, semantics: Semantics | None, seconds: float | None, *, watched: bool
+    ) -> ProgramSession:
+        """A session that has yet to start. One whose files are `watched` may raise Unwatchable."""
+        self._require_steps()
+        channel = self._launcher.take(watched=watched)
+        return self._session(channel, semantics, seconds, follows_files=watched)
+
+    def _require_steps(self) -> None:
+        command = self._launcher.command
         if self.has_nodes():
-            raise UsageError(f"`{self._launcher.command}` has nodes, and takes no steps of a spec")
+            raise UsageError(f"`{command}` has nodes, and takes no steps of a spec")
+        if self._in_background() and not self.has_clock:
+            raise UsageError(f"`{command}` has actions in the `background`, but no option `clock`")
+
+    def _session(
+        self,
+        channel: Channel,
+        semantics: Semantics | None,
+        seconds: float | None,
+        *,
+        follows_files: bool,
+    ) -> ProgramSession:
         values = json_values(semantics, plain=bool(self.options().get("plain")))
-        if watched is None:
-            channel = self._launcher.take_if_possible(watched=self._records_paths)
-        else:
-            channel = self._launcher.take(watched=watched)
         session = ProgramSession(
-            self._launcher, channel, values, seconds, follows_files=bool(watched)
+            self._launcher, channel, values, self._timers, seconds, follows_files=follows_files
         )
         session.with_states = cast("Sequence[str] | None", self.options().get("with_states"))
         session.background = self._in_background()
-        session.start(parameters, flaws)
         return session
+
+    def require_actions(self, ir: SpecIR) -> None:
+        """See `ExternalAdapter`."""
+        require_own_actions(self._in_background(), ir)
+        self.folders.require_crashes(ir)
+
+    @property
+    def folders(self) -> CrashedFolders:
+        """The folders that each crash strikes."""
+        return CrashedFolders(cast(Mapping[str, str], self._options.get("folders", {})))
 
     def recording_paths(self) -> AbstractContextManager[None]:
         """See `ExternalAdapter`."""
@@ -200,6 +235,14 @@ class Program(NodeSystem, ExternalAdapter):
     def close(self) -> None:
         """End the program's processes. The next use starts it again."""
         self._launcher.close()
+
+
+def require_own_actions(background: Collection[str], ir: SpecIR) -> None:
+    """Raise UsageError for a name that is no action which code could take by itself."""
+    own = [action.name for action in ir.actions if action.kind not in BY_ENVIRONMENT]
+    for name in background:
+        if name not in own:
+            raise UsageError(f"background: {unknown('action of the code', name, own)}")
 
 
 def _words(command: CommandLine) -> tuple[str, ...]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shutil
 import tempfile
-import time
 import zlib
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
@@ -22,7 +21,7 @@ from ..adapter import StepRefused
 from ..lockstep.steps import Firing
 from ..user_errors import CodeFailed, Fate, RemoteException
 from .channel import Channel, ProgramDied, ProgramHung, Shape, encode
-from .clock import IdleTime, strides_of_round
+from .clock import IdleTime, ProgramTimers, Span
 from .error_output import quoted, quoted_lines
 from .launcher import TEMPORARY, Launcher
 from .values import JsonResult, JsonValues
@@ -54,13 +53,6 @@ class Reply(NamedTuple):
     refusal: str = ""
 
 
-class _Round(NamedTuple):
-    """Time that passes in `strides`, until the state is no longer the one `before`."""
-
-    before: Named
-    strides: Iterator[float]
-
-
 class ProgramSession:
     """A session, which has a process to itself until it is closed. Methods raise UsageError.
 
@@ -72,6 +64,7 @@ class ProgramSession:
         launcher: Launcher,
         channel: Channel,
         values: JsonValues,
+        timers: ProgramTimers,
         seconds: float | None,
         *,
         follows_files: bool,
@@ -82,8 +75,11 @@ class ProgramSession:
         """The actions that are told the spec's states, if not all are."""
         self.background: Collection[str] = ()
         """The actions that are left to the program's timers."""
-        self._rounds: dict[int, _Round] = {}  # those that were launched
-        self._idle = IdleTime()
+        self.round_seconds = 0.0
+        """The time that passes for such an action if it is launched."""
+        self._timers = timers
+        self._idle = IdleTime(timers)
+        self._at_rest: Named = {}  # the last state, unless a step has followed it
         self._launcher = launcher
         self._values = values
         self._channel = channel
@@ -120,7 +116,8 @@ class ProgramSession:
 
     def apply(self, label: Label, before: Named, after: Named) -> JsonResult:
         """See `Session`."""
-        self._idle = IdleTime()
+        self._idle = IdleTime(self._timers)
+        self._at_rest = {}
         if self._channel.watcher is not None:
             self._channel.watcher.effects.clear()
         if label.action in self.background:
@@ -147,36 +144,39 @@ class ProgramSession:
     def _let_run(self, label: Label, before: Named, after: Named) -> JsonResult:
         """Let time pass until the state changes, unless the code has gone on by itself already."""
         shown = self.project()
-        for stride in strides_of_round():
-            if state_differences(before, shown):
-                break
-            shown = self._advanced(stride)
+        if not state_differences(before, shown):
+            self.await_change(label.action if state_differences(after, shown) else "")
         self._expected = after
         return JsonResult(None, self._values, label.action)
 
-    def _advanced(self, seconds: float) -> Named:
-        self._shown = self._run(_advance(seconds), _PROJECTED).get("state")
-        return self._state(self._shown)
+    def await_change(self, expected: str = "") -> Span | None:
+        """See `ProgramTimers.change`."""
+        return self._timers.change(self.advance, expected)
+
+    def advance(self, seconds: float) -> bool:
+        """Let time pass. True if the state has changed."""
+        before = self._at_rest or self.project()
+        answer = self._run({"type": "advance", "seconds": seconds, "project": True}, _PROJECTED)
+        self._shown = answer.get("state")
+        after = self.project()
+        self._shown = answer.get("state")
+        return bool(after != before)
 
     def pass_time(self, _: float) -> Firing:
         """Take the next stride. No clock leaps, since the program fires all timers on the way."""
         idle = self._idle
-        began = time.monotonic()
-        self._advanced(idle.stride)
-        idle.note(time.monotonic() - began)
+        idle.advance(self.advance)
         deadlines = () if idle.is_over else (idle.passed + idle.stride,)
-        return Firing(idle.passed, deadlines, is_guessed=True)
+        return Firing(idle.passed, deadlines, is_guessed=True, is_cut_short=idle.is_cut_short)
 
     def project(self) -> Named:
         """See `Session`."""
         state = self._shown or self._run({"type": "project"}, _PROJECTED).get("state")
         self._shown = None
-        return self._state(state)
-
-    def _state(self, state: dict[str, Any] | None) -> Named:
         if state is None:
             raise self._channel.fault('has answered without a "state"')
-        return {name: self._read(name, item) for name, item in state.items()}
+        self._at_rest = {name: self._read(name, item) for name, item in state.items()}
+        return self._at_rest
 
     def close(self) -> None:
         """See `Session`."""
@@ -210,34 +210,24 @@ class ProgramSession:
         """True while a launched step has not answered."""
         return bool(self._launched)
 
-    def launch(self, steps: Mapping[int, Step]) -> None:
-        """Begin some steps at once, each under a number. Several need concurrent code."""
-        questions = [{"id": x, **self._first_line(x, *step)} for x, step in steps.items()]
+    def launch(self, steps: Mapping[int, Step], *, is_alone: bool = False) -> None:
+        """Begin some steps at once, each under a number. Several need concurrent code.
+
+        No other step will join one that `is_alone`.
+        """
+        questions = [{"id": x, **self._first_line(*step)} for x, step in steps.items()]
+        if is_alone:
+            questions[0]["alone"] = True
         self._shown = None
+        self._at_rest = {}
         self._launched |= {number: step[0] for number, step in steps.items()}
         together = {"type": "overlap", "steps": questions}
         self._channel.send(encode(together if questions[1:] else questions[0]))
 
-    def _first_line(self, number: int, label: Label, before: Named, after: Named) -> dict[str, Any]:
-        if label.action not in self.background:
-            return self._question(label, before, after)
-        self._rounds[number] = _Round(before, strides := strides_of_round())
-        return _advance(next(strides))
-
-    def _goes_on(self, answer: dict[str, Any]) -> bool:
-        """True for a line that does not end a launched step. A round gets its next stride."""
-        if answer.get("sent"):
-            self.has_sent = True
-            return True
-        own = self._rounds.pop(number := self._number_of(answer), None)
-        if own is None or not answer.get("state"):
-            return False
-        if state_differences(own.before, self._state(answer["state"])):
-            return False
-        if (stride := next(own.strides, None)) is not None:
-            self._rounds[number] = own
-            self._channel.send(encode({"id": number, **_advance(stride)}))
-        return stride is not None
+    def _first_line(self, label: Label, before: Named, after: Named) -> dict[str, Any]:
+        if label.action in self.background:
+            return {"type": "advance", "seconds": self.round_seconds}
+        return self._question(label, before, after)
 
     def _number_of(self, answer: Mapping[str, Any]) -> int:
         """A program that takes one step at a time need not repeat the `id`."""
@@ -247,7 +237,8 @@ class ProgramSession:
         """The next answer to a launched step, as `Channel.receive` waits for it."""
         with self._failures_as_findings(""):
             answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
-            while answer is not None and self._goes_on(answer):
+            while answer is not None and answer.get("sent"):
+                self.has_sent = True
                 answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
             if answer is None:
                 return None
@@ -333,7 +324,3 @@ class ProgramSession:
             else:
                 return
         raise self._failure
-
-
-def _advance(seconds: float) -> dict[str, Any]:
-    return {"type": "advance", "seconds": seconds}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum
 
@@ -56,6 +57,13 @@ class Kind(Enum):
     def is_fault(self) -> bool:
         """True for a crash, a loss, a duplication or a partition."""
         return self in (Kind.CRASH, Kind.DROP, Kind.DUPLICATE, Kind.PARTITION)
+
+
+def with_a_crash(kinds: Mapping[str, Kind]) -> dict[str, Kind]:
+    """The kinds of some actions. Without a crash, a restart is the step that loses the memory."""
+    if Kind.CRASH in kinds.values():
+        return dict(kinds)
+    return {name: Kind.CRASH if kind is Kind.RESTART else kind for name, kind in kinds.items()}
 
 
 class Durability(Enum):

@@ -118,6 +118,10 @@ class ImplementationEntry:
     """The instances to test beside `instance`, in place of the small ones that resemble it."""
     beyond: bool = False
     """If true, the code is asked for every step that the spec forbids, as with `--beyond`."""
+    background: tuple[str, ...] = ()
+    """The actions that a program takes by itself, when a timer fires or a worker wakes."""
+    folders: Mapping[str, Setting] = dataclasses.field(default_factory=dict)
+    """The folders of a program that each crash strikes, as `{ Crash = "{n}, {n}-log" }`."""
 
     def validate(self) -> None:
         """Raise ManifestError unless the invariants hold."""
@@ -125,9 +129,11 @@ class ImplementationEntry:
             raise ManifestError("`other_instances` needs an `instance`")
         if self.command and (self.adapter != ADAPTER or self.package):
             raise ManifestError("`command` cannot be combined with `adapter` or `package`")
-        for key in "build", "folder", "language":
+        for key in "build", "folder", "language", "background", "folders":
             if getattr(self, key) and not self.command:
                 raise ManifestError(f"`{key}` needs the `command` that runs the program")
+        if not all(isinstance(names, str) and names.strip() for names in self.folders.values()):
+            raise ManifestError('folders: give each crash its names, as in `Crash = "{n}, logs"`')
         if self.language:
             _require_among("language", self.language, TEST_LANGUAGES)
         _require_among("expected", self.expected, CODE_EXPECTED)

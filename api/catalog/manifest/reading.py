@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate.harness.nodes.options import OPTION_NAMES, NodeOptions
-from quorate.language.base.kinds import Kind
+from quorate.language.base.kinds import Kind, with_a_crash
 from quorate.language.roles.table import Role, SpecRoles
 from quorate.support import toml
 from quorate.support.omissions.acceptances import ACCEPTED_DOUBTS, AcceptedDoubt, require_subjects
@@ -255,7 +255,7 @@ def _kinds(table: toml.TomlTable) -> dict[str, Kind]:
         if entry.value not in allowed:
             raise entry.error(unknown("kind of step", str(entry.value), allowed))
         kinds[action] = Kind(entry.value)
-    return kinds
+    return with_a_crash(kinds)
 
 
 def _roles(table: toml.TomlTable) -> SpecRoles:

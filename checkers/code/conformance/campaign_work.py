@@ -213,14 +213,10 @@ def unsent_messages(work: CampaignWork) -> Iterator[Omission]:
 
 
 def without_crash(instance: Instance) -> list[Omission]:
-    """Say so if a module has no crash. If it has a restart, that is most likely a mistake."""
+    """Say so if a module has no crash."""
     actions = instance.ir.actions
     if instance.spec is not None or any(action.kind is Kind.CRASH for action in actions):
         return []
-    if restarts := ", ".join(action.name for action in actions if action.kind is Kind.RESTART):
-        doubt = OmissionKind.UNJUDGED_FAULT.of("any step", f"no crash comes before {restarts}")
-        remedy = 'give an action that both crashes and restarts the kind "crash" under [kinds]'
-        return [replace(doubt, own_remedy=remedy)]
     return [OmissionKind.NO_CRASH_KIND.of()]
 
 

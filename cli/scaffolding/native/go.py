@@ -21,6 +21,11 @@ _KEYWORDS = """
     if import int interface map package quorate range return select spec string struct switch type
     var glue nil ready
 """
+_WITH_BUBBLES = 25
+_CLOCK = (
+    "With Clock, timers fire only when Quorate lets time pass. A crash must stop the goroutines."
+)
+_NO_CLOCK = "To have the code's timers tested, require Go 1.25 in go.mod, and set Clock to true."
 
 
 def _local(name: str) -> str:
@@ -37,7 +42,7 @@ def _exported(name: str) -> str:
 class Go(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library = "lines.go", "steps.go", "saved.go"
+    library = "lines.go", "steps.go", "saved.go", "clock.go", "bubbles.go", "no_bubbles.go"
     tool = "go"
     scalars: ClassVar = {
         ShapeKind.BOOLEAN: "bool",
@@ -54,16 +59,27 @@ class Go(NativeLanguage):
     type_style = staticmethod(_exported)
 
     @cached_property
+    def _root(self) -> Path | None:
+        folder = self.folder.resolve()
+        return next((x for x in (folder, *folder.parents) if (x / "go.mod").is_file()), None)
+
+    def _in_module_file(self, pattern: str) -> re.Match[str] | None:
+        text = read_text(self._root / "go.mod", keep_stray=True) if self._root else ""
+        return re.search(pattern, text, re.MULTILINE)
+
+    @cached_property
     def _library_path(self) -> str:
         """The path by which the library is imported."""
-        folder = self.folder.resolve()
-        root = next((x for x in (folder, *folder.parents) if (x / "go.mod").is_file()), None)
-        module = root and re.search(
-            r'^module\s+"?([^\s"]+)', read_text(root / "go.mod", keep_stray=True), re.MULTILINE
-        )
-        if not (root and module):
+        module = self._in_module_file(r'^module\s+"?([^\s"]+)')
+        if not (self._root and module):
             raise UsageError("nothing was written: run this in a package of a Go module")
-        return Path(module[1], folder.relative_to(root), LIBRARY).as_posix()
+        return Path(module[1], self.folder.resolve().relative_to(self._root), LIBRARY).as_posix()
+
+    @property
+    def _has_bubbles(self) -> bool:
+        """True if every toolchain that builds the module has `testing/synctest`."""
+        version = self._in_module_file(r"^go\s+1\.(\d+)")
+        return version is not None and int(version[1]) >= _WITH_BUBBLES
 
     def implementation(self) -> dict[str, list[str]]:
         """See `NativeLanguage`."""
@@ -103,6 +119,8 @@ class Go(NativeLanguage):
             spec=self.spec.name,
             glue=glue,
             test=self._test,
+            has_clock=str(self._has_bubbles).lower(),
+            clock_note=_CLOCK if self._has_bubbles else _NO_CLOCK,
             methods="\n\n".join(methods),
             variables=_aligned(rows, "\t\t"),
         )

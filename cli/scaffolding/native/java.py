@@ -24,6 +24,7 @@ _KEYWORDS = """
 """
 _INHERITED = """
     apply begin field flaws folder initial project quorate read require sent spec start stop trusted
+    timers
 """
 _TESTS = "src/test/java"
 _GSON = "com.google.code.gson", "gson", "2.10"
@@ -43,7 +44,7 @@ _DEPENDENCY = """\
 class Java(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library = "Lines.java", "Steps.java", "Player.java", "SavedRuns.java"
+    library = "Lines.java", "Steps.java", "Player.java", "SavedRuns.java", "Timers.java"
     library_folder = f"{_TESTS}/quorate"
     tool = "java"
     scalars: ClassVar = {
@@ -55,7 +56,7 @@ class Java(NativeLanguage):
     collections: ClassVar = {ShapeKind.LIST: "List<{}>", ShapeKind.MAP: "java.util.Map<String, {}>"}
     optional = "{}"
     keywords = frozenset(_KEYWORDS.split())
-    taken_types = "JsonObject", "Options", "TypeToken", "SavedRuns"
+    taken_types = "JsonObject", "Options", "TypeToken", "SavedRuns", "Timers"
     taken_methods = keywords.union(_INHERITED.split())
 
     @property

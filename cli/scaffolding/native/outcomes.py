@@ -15,18 +15,24 @@ so a state that fits none of them ends the run too.
 
 If the glue is told the spec's states in a step, the line has those of the planned run. Its list
 `told` has the keys that replace them, for each outcome of the previous line.
+
+Code with background work may go on by itself after any line, so the states to which that work leads
+are outcomes too. For a step of that work, the line only lets time pass.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from itertools import islice
 from typing import Any
 
 from quorate.checkers.code.conformance.runner.cases import LabelFollower
+from quorate.harness.designs import state_like
 from quorate.harness.programs.channel import encode
 from quorate.harness.programs.values import json_values
 from quorate.language.instance import Instance
-from quorate.language.observable import observable
+from quorate.language.instance_bounds import InstanceBounds
+from quorate.language.observable import observable, unguarded
 from quorate.language.semantics import is_untyped
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label, call_of
@@ -35,6 +41,7 @@ from .patterns import Patterns, either
 
 # The file is committed, so these keep it small. Beyond them, runs of choosing code end earlier.
 _MOST_OUTCOMES = 32
+_MOST_LATER = 8  # states to which background work leads from one outcome
 _MOST_CHARACTERS = 3000  # of a line's outcomes, up to which unplanned states are followed
 
 _Outcomes = dict[tuple[State, str], dict[str, Any]]
@@ -44,7 +51,12 @@ _Outcomes = dict[tuple[State, str], dict[str, Any]]
 class RunOutcomes:
     """Gives the keys of one run's lines, in their order."""
 
-    def __init__(self, instance: Instance) -> None:
+    def __init__(self, instance: Instance, background: Collection[str] = ()) -> None:
+        self._background = background
+        self._unguarded = (
+            unguarded(instance, InstanceBounds(instance).limits) if background else None
+        )
+        self._has_more = False  # That work can lead to states that the line does not list.
         self.values = json_values(instance.reference(), plain=True)
         self._patterns = Patterns(is_untyped(instance.reference()))
         self._names = [variable.name for variable in instance.ir.variables]
@@ -63,15 +75,17 @@ class RunOutcomes:
 
     def at_start(self, planned: State) -> dict[str, Any]:
         """The keys of the line `begin`."""
-        every = list(dict.fromkeys([planned, *self._paths.starts()]))
-        self._states = every[:_MOST_OUTCOMES]
-        if len(every) == 1:
+        starts = {state: state for state in (planned, *self._paths.starts())}
+        for first in list(starts)[:_MOST_OUTCOMES]:
+            starts |= {state: first for state in self._later(first) if state not in starts}
+        self._states = list(starts)[:_MOST_OUTCOMES]
+        if len(starts) == 1 and not self._has_more:
             return {}
         outcomes = [
-            {"from": [0], "state": self.written(state), "differs": self.changes(planned, state)}
-            for state in self._states
+            {"from": [0], "state": self.written(starts[x]), "differs": self.changes(planned, x)}
+            for x in self._states
         ]
-        return {"outcomes": outcomes, "more": len(every) > _MOST_OUTCOMES}
+        return {"outcomes": outcomes, "more": self._has_more or len(starts) > _MOST_OUTCOMES}
 
     def told(self, label: Label, before: State, after: State) -> dict[str, Any]:
         """The keys with which the glue learns what a step chooses."""
@@ -80,6 +94,7 @@ class RunOutcomes:
 
     def of_step(self, label: Label, planned: State, *, is_told: bool) -> dict[str, Any]:
         """The keys of the line that takes a step."""
+        self._has_more = False
         own = list(self._after(0, label, planned).items())
         own.sort(key=lambda item: item[0][0] != planned)
         outcomes = dict(own[:_MOST_OUTCOMES])
@@ -94,9 +109,9 @@ class RunOutcomes:
             told.append(its_own)
         self._states = [state for state, _ in outcomes]
         first, *others = outcomes.values()
-        if not others and first["from"] == [0]:
+        if not (others or self._has_more) and first["from"] == [0]:
             return {"result": first["result"]} if "result" in first else {}
-        keys = {"outcomes": [first, *others], "more": len(own) > _MOST_OUTCOMES}
+        keys = {"outcomes": [first, *others], "more": self._has_more or len(own) > _MOST_OUTCOMES}
         return {**keys, "told": told} if any(told) else keys
 
     def _steps(self, before: State, label: Label) -> list[tuple[Label, State]]:
@@ -106,15 +121,38 @@ class RunOutcomes:
     def _after(self, source: int, label: Label, planned: State) -> _Outcomes:
         """The outcomes of a step from one outcome of the previous line."""
         outcomes = {}
-        for state, result in self._targets(self._states[source], label):
-            outcome = {"from": [source], "differs": self.changes(planned, state), **result}
-            outcomes[state, encode(result)] = outcome
+        for target, result in self._targets(self._states[source], label):
+            for state in self._later(target):
+                outcome = {"from": [source], "differs": self.changes(planned, state), **result}
+                outcomes[state, encode(result)] = outcome
         return outcomes
+
+    def _later(self, state: State) -> list[State]:
+        """A state, and the nearest of those to which background work leads from it."""
+        found = [state]
+        for known in islice(found, _MOST_LATER) if self._background else ():
+            steps = (x for x in self._paths.successors(known) if x[0].action in self._background)
+            found += dict.fromkeys(target for _, target in steps if target not in found)
+            self._has_more |= self._may_pass_bound(known)
+        self._has_more |= len(found) > _MOST_LATER
+        return found[:_MOST_LATER]
+
+    def _may_pass_bound(self, state: State) -> bool:
+        """True if only a bound forbids some of that work, since the code knows no bounds."""
+        semantics = self._unguarded
+        if semantics is None or (own := state_like(semantics, state)) is None:
+            return True
+        steps = [x for name in self._background for x in semantics.unguarded_steps(name, own, ())]
+        is_cut = len(list(semantics.unbounded_steps(own, self._background))) > len(steps)
+        return is_cut or any(step.dropped for step in steps)
 
     def _targets(self, before: State, label: Label) -> Iterator[tuple[State, dict[str, Any]]]:
         """Each state to which a call can lead, with the key for its results if it has any."""
+        is_own = label.action in self._background
+        if is_own:
+            yield before, {}
         for target in dict.fromkeys(state for _, state in self._steps(before, label)):
-            if not self._semantics.returns(label.action):
+            if is_own or not self._semantics.returns(label.action):
                 yield target, {}
                 continue
             every = self._semantics.outcomes(before, label)

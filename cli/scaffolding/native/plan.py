@@ -43,6 +43,12 @@ LANGUAGES: dict[str, type[NativeLanguage]] = {
     "java": Java,
     "typescript": TypeScript,
 }
+_FURTHER_KEYS = """\
+# List the actions that the code takes by itself, when a timer fires or a worker wakes. Then run
+# `quorate init --renew`, and remove them from the glue. The fair ones among them are demanded.
+# background = ["Expire"]
+# With several nodes, say which of the glue's folders each crash strikes.
+# folders = { Crash = "{n}, {n}-log" }"""
 _TRACES = "traces"
 
 
@@ -61,6 +67,7 @@ def write_native_test(spec: Path, language: str) -> tuple[ProjectScaffold, str]:
     if not beside.samefile("."):
         keys["folder"] = Path(os.path.relpath(".", beside.resolve())).as_posix()
     entry = "\n".join(f"{key} = {quoted(value)}" for key, value in keys.items())
+    entry += f"\n{_FURTHER_KEYS}"
     if known is None:
         first = plan_manifest(spec, entry, root=Path())
     else:
@@ -119,13 +126,13 @@ def _add_generated(
     model = named.for_instance(entry, ())
     settings = resolve_settings(model, instance=entry, set_=assignments(code.parameters))
     sample = SpecSample(under_python(model.without_symmetry(), settings.parameters, ()))
-    types = sample.types()
+    types = sample.types(code.background)
     if note := note_on_size(model.without_symmetry(), settings.parameters):
         plan.notes.append(note)
     own = f"{LIBRARY}/{writer.name}"
     runs = [*_counterexamples(plan, named, f"{own}/{_TRACES}", code.name), *sample.cover()]
     inputs = verdict_inputs(manifest, plan.folder)
-    text = runs_text(runs, types.with_states, spec_digest(manifest), inputs)
+    text = runs_text(runs, types.with_states, code.background, spec_digest(manifest), inputs)
     spec = Path(os.path.relpath(writer.spec.resolve(), plan.folder.resolve())).as_posix()
     campaign = "ci", "--model", spec, "--against", code.name, "--fail-fast"
     plan.files += writer.renewed(types, [run.name for run in runs], campaign)

@@ -7,7 +7,7 @@ A run is the lines that Quorate would send, each with the changes that the answe
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from itertools import pairwise
 from random import Random
 from typing import Any, NamedTuple
@@ -24,6 +24,7 @@ from quorate.checkers.code.conformance.planning import ShortestPathTree, plan_wa
 from quorate.checkers.code.conformance.runner.cases import LabelFollower
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.programs.channel import encode
+from quorate.harness.programs.program import require_own_actions
 from quorate.harness.programs.values import json_values
 from quorate.language.instance import Instance
 from quorate.language.observable import observable
@@ -40,6 +41,7 @@ _STATES = 3000  # that are explored
 _TRANSITIONS = 400  # that are covered
 _LONGEST_EXAMPLE = 50
 _SECONDS = 10
+_WAIT = 60  # seconds of the program's clock for a step of the background
 _NEEDS_QUORATE = "Only its steps run here. Its crash, overlap or time needs `quorate ci`."
 
 
@@ -64,8 +66,9 @@ class SpecSample:
         if not len(graph.initial):
             raise UsageError(f"{instance.name} has no initial state")
 
-    def types(self) -> SpecTypes:
-        """The types that the sample shows."""
+    def types(self, background: Collection[str] = ()) -> SpecTypes:
+        """The types that the sample shows. The glue is not asked for the `background`."""
+        require_own_actions(background, self._instance.ir)
         spec = self._spec
         labels = defaultdict[str, set[Label]](set)
         choosing = set()
@@ -78,7 +81,7 @@ class SpecSample:
                     choosing.add(label.action)
         semantics = observable(self._instance)
         actions = []
-        for action in self._instance.ir.actions:
+        for action in (x for x in self._instance.ir.actions if x.name not in background):
             given = {x: list(some) for x, some in semantics.argument_values(action.name).items()}
             for label in sorted(labels[action.name], key=step_text):
                 for name, value in label.parameters:
@@ -149,12 +152,16 @@ def counterexample(name: str, loaded: replay.LoadedTrace, against: str) -> Saved
 
 
 def runs_text(
-    runs: Sequence[SavedRun], with_states: Sequence[str], digest: str, inputs: Sequence[str]
+    runs: Sequence[SavedRun],
+    with_states: Sequence[str],
+    background: Sequence[str],
+    digest: str,
+    inputs: Sequence[str],
 ) -> str:
     """The file of some runs, with a line for each step. `inputs` are for a test runner's cache."""
     texts = []
     for saved in runs:
-        lines = ",\n".join(map(encode, _lines(saved, with_states)))
+        lines = ",\n".join(map(encode, _lines(saved, with_states, background)))
         texts.append(f'{{"name":"{saved.name}","note":{encode(saved.note)},"lines":[\n{lines}]}}')
     listed = ",\n".join(texts)
     return (
@@ -162,8 +169,10 @@ def runs_text(
     )
 
 
-def _lines(saved: SavedRun, with_states: Sequence[str]) -> Iterator[dict[str, Any]]:
-    outcomes = RunOutcomes(saved.instance)
+def _lines(
+    saved: SavedRun, with_states: Sequence[str], background: Sequence[str]
+) -> Iterator[dict[str, Any]]:
+    outcomes = RunOutcomes(saved.instance, background)
     values = outcomes.values
     states, labels = saved.run
 
@@ -172,6 +181,15 @@ def _lines(saved: SavedRun, with_states: Sequence[str]) -> Iterator[dict[str, An
         line = {"text": f"{number}. {step_text(label)}\n", "type": "apply", "action": label.action}
         told = outcomes.told(label, before, after) if label.action in with_states else {}
         changes = outcomes.changes(before, after)
+        if label.action in background:
+            text = f"{number}. {_WAIT} s pass, for {step_text(label)}\n"
+            return {
+                "text": text,
+                "type": "advance",
+                "seconds": _WAIT,
+                "project": True,
+                "changes": changes,
+            }
         return {**line, "arguments": arguments, **told, "project": True, "changes": changes}
 
     yield {"type": "start", "constants": values.constants, "flaws": [], "seconds": _SECONDS}
@@ -182,7 +200,7 @@ def _lines(saved: SavedRun, with_states: Sequence[str]) -> Iterator[dict[str, An
     ):
         allowed = outcomes.of_step(label, after, is_told=label.action in with_states)
         yield applying(number, label, before, after) | allowed
-    if saved.forbidden is not None:
+    if saved.forbidden is not None and not background:
         line = applying(len(states), saved.forbidden, states[-1], states[-1])
         text = f"{line['text'].rstrip()}, which the spec forbids\n"
         yield {**line, "text": text, "forbidden": True}

@@ -19,6 +19,7 @@ _KEYWORDS = """
     static struct super trait true try type typeof unsafe unsized use virtual where while yield
 """
 _DEPENDENCIES = {"serde": '{ version = "1", features = ["derive"] }', "serde_json": '"1"'}
+_TOKIO = '{ version = "1.24", features = ["test-util"] }'
 _ROOTS = {"src/lib.rs": "--lib", "src/main.rs": "--bins"}
 _DERIVED = "Clone, Debug, PartialEq, serde::Deserialize, serde::Serialize"
 
@@ -26,7 +27,7 @@ _DERIVED = "Clone, Debug, PartialEq, serde::Deserialize, serde::Serialize"
 class Rust(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library = "lines.rs", "steps.rs", "saved.rs"
+    library = "lines.rs", "steps.rs", "saved.rs", "clock.rs"
     tool = "cargo"
     scalars: ClassVar = {
         ShapeKind.BOOLEAN: "bool",
@@ -52,6 +53,10 @@ class Rust(NativeLanguage):
             raise UsageError("nothing was written: run this beside the Cargo.toml of a crate")
         return root
 
+    @property
+    def _has_tokio(self) -> bool:
+        return "tokio" in read_table(self.folder / "Cargo.toml").get("dependencies", ())
+
     def implementation(self) -> dict[str, list[str]]:
         """See `NativeLanguage`."""
         test = f"{self.name}_quorate::spec::campaign"
@@ -74,7 +79,7 @@ class Rust(NativeLanguage):
             f"            {quoted(x)}: ignore(), // at first {first}" for x, first in shown
         )
         text = filled(
-            "native/rust/glue.rs.in",
+            f"native/rust/{'tokio_' if self._has_tokio else ''}glue.rs.in",
             name=self.name,
             spec=self.spec.name,
             methods="\n".join(arms),
@@ -90,12 +95,15 @@ class Rust(NativeLanguage):
     def _add_dependencies(self, plan: ProjectScaffold) -> None:
         manifest = read_table(self.folder / "Cargo.toml")
         present = manifest.get("dev-dependencies")
-        lines = "".join(
-            f"{x} = {y}\n" for x, y in _DEPENDENCIES.items() if x not in (present or ())
-        )
+        missing = {x: y for x, y in _DEPENDENCIES.items() if x not in (present or ())}
+        if self._has_tokio and "test-util" not in str(manifest):
+            missing["tokio"] = _TOKIO
+        lines = "".join(f"{name} = {value}\n" for name, value in missing.items())
         text = f"[dev-dependencies]\n{lines}"
         if present is None:
-            plan.files.append(ScaffoldFile("Cargo.toml", f"\n{text}", "added serde", appended=True))
+            plan.files.append(
+                ScaffoldFile("Cargo.toml", f"\n{text}", "added what the test needs", appended=True)
+            )
         elif lines:
             plan.to_paste["Cargo.toml"] = text
 

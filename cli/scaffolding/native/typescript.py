@@ -25,7 +25,7 @@ _KEYWORDS = """
 class TypeScript(NativeLanguage):
     """See `NativeLanguage`."""
 
-    library = "lines.mjs", "steps.mjs", "saved.mjs", "watchdog.mjs"
+    library = "lines.mjs", "steps.mjs", "saved.mjs", "watchdog.mjs", "clock.mjs"
     tool = "node"
     scalars: ClassVar = {
         ShapeKind.BOOLEAN: "boolean",

@@ -15,6 +15,7 @@ from quorate.harness.history import Answer, Fault, Reboot
 from quorate.harness.lockstep.crash_points import MOST
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
+from quorate.harness.programs.folders import is_named
 from quorate.harness.programs.watching.files import is_within
 from quorate.harness.programs.watching.watcher import FilePoint
 from quorate.language.roles.table import Role
@@ -29,7 +30,7 @@ from ...judge import Judgement
 from ..runner.cases import OverlapCase
 from ..runner.skipped import note_past_bound
 from .refusals import after_refusals
-from .runs import ALL, FAILURES, Failure, ProgramRun, ProgramSubjects, hold_time, is_named
+from .runs import ALL, FAILURES, LATE_CALL, Failure, ProgramRun, ProgramSubjects, hold_time
 
 _BEFORE = -1  # in place of a point: the whole step is undone
 _AFTER = 0
@@ -92,6 +93,8 @@ class CrashCase:
         self._hold = 0.0
         self._ahead: Collection[str] = ()
         self._goes_on = True
+        self._owes = False
+        self._idles = False
         self._ways = 0
         self._text = ""
 
@@ -136,12 +139,16 @@ class CrashCase:
     def _with_each_loss(self, point: int) -> Failure | None:
         self._ways = loss = 0
         while loss <= self._ways:
-            if found := self._trial(point, loss):
+            self._owes = False
+            found = self._trial(point, loss)
+            if found or (self._owes and (found := self._trial(point, loss, idles=True))):
                 return found
             loss += 1
         return None
 
-    def _trial(self, point: int, loss: int) -> Failure | None:
+    def _trial(self, point: int, loss: int, *, idles: bool = False) -> Failure | None:
+        """If the run `idles`, only time passes after the crash, since a step may wake a worker."""
+        self._idles = idles
         case = replace(self.case, moment=Moment(FILES, max(point, 0)), loss=loss)
         self._text = f"on the way to {step_text(case.steps[0])}"
         try:
@@ -157,7 +164,7 @@ class CrashCase:
 
     def _struck(self, run: ProgramRun, case: OverlapCase, point: int) -> Failure | None:
         self._text = f"{step_text(case.steps[0])} is taken"
-        self._advance(run, point, is_probe=not (point or case.loss))
+        self._advance(run, point, is_probe=not (point or case.loss or self._idles))
         is_answered = 0 not in run.open_calls
         is_visible = is_answered or (run.session.has_sent and not case.lanes[1:])
         self._text = self._moment(run, point, is_answered=is_answered)
@@ -168,12 +175,13 @@ class CrashCase:
         history = run.history.then(Fault(run.open_calls))
         if is_visible and not is_answered:
             history = run.history.then(Answer(0), Fault(()))
+        is_ahead = case.is_of_restart or not is_visible
+        is_ahead |= bool(run.session.background and run.watcher.held)  # That work will go on.
         run.watcher.cut()
         run.wait()
-        if self._action in self.record.works_late:
-            run.linger(_LINGER)
+        run.rest(_LINGER if self._action in self.record.works_late else 0)
         run.history = replace(history, events=[]) if case.is_of_restart else history
-        run.hidden = () if is_visible and not case.is_of_restart else self._ahead
+        run.hidden = self._ahead if is_ahead else ()
         try:
             run.recover(self._then, case.loss)
         finally:
@@ -189,15 +197,17 @@ class CrashCase:
         watcher.watch(stop_at=point)
         if point == _BEFORE:
             watcher.cut()
-        run.launch([self._steps[:1]])
+        run.launch([self._steps[:1]], is_alone=not self._steps[1:])
         if point == _BEFORE:
             return
         run.wait(until_held=True)
         if is_probe:
             self._probe(run)
         elif point and watcher.held is None:
-            run.linger(10 * _LINGER)
+            run.linger(LATE_CALL)
         if self._steps[1:]:
+            if watcher.held is None:  # The point must not stop the second step.
+                watcher.watch()
             run.launch([self._steps[1:]])
             run.wait(self._hold if watcher.held else None)
         elif watcher.held is not None and watcher.held.kind is PointKind.SYNC:
@@ -209,8 +219,8 @@ class CrashCase:
         self._hold = hold_time(run.seconds)
         run.watcher.look()
         known = len(run.watcher.points)
-        if self._action in record.works_late or record.cases[self._action] <= _LINGERING:
-            run.linger(_LINGER)
+        may_work = self._action in record.works_late or record.cases[self._action] <= _LINGERING
+        run.rest(_LINGER if may_work else 0)
         if any(point.text for point in run.watcher.points[known:]):
             record.works_late.add(self._action)
         hosts = run.hosts_of(self.case.then[0])
@@ -245,6 +255,8 @@ class CrashCase:
         if judgement.is_undecided:
             note_limit(OmissionKind.UNJUDGED_STATE, [self._action])
             return None
+        if self._idles and judgement:
+            return run.lack_of_progress(case, self._text, judgement)
         if point != _BEFORE and (run.watcher.files.has_any or self._ways):
             self.record.has_files = True
             self.record.points[self._points[point - 1].kind.value if point else "answer"] += 1
@@ -255,6 +267,11 @@ class CrashCase:
         self._doubt_writes(judgement.excused, _ATOMIC)
         if case.is_of_restart:
             self._judge_restart(run.session.project())
+        self._owes = point != _BEFORE and run.owes(judgement)
+        if not run.hidden and (queries := run.ask(case, judgement)):
+            self._text += f", then {', '.join(map(step_text, queries))}"
+            if not (judgement := run.observe()):
+                return self._failure_of(run, case, judgement)
         if not self._goes_on or case.lanes[1:]:
             return None
         if point > 0 or case.loss:

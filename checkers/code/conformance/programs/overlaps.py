@@ -20,7 +20,7 @@ from quorate.traces.formatting import show, step_text
 
 from ..runner.cases import LabelFollower, Lanes, OverlapCase, OverlappingStep, orders
 from ..runner.skipped import Skipped, skipped
-from .runs import ALL, FAILURES, Failure, LeftWay, ProgramRun, ProgramSubjects, hold_time
+from .runs import ALL, FAILURES, LATE_CALL, Failure, LeftWay, ProgramRun, ProgramSubjects, hold_time
 
 REPEATS = 10
 """The number of times that a failed run is taken again, to say how often it fails."""
@@ -114,8 +114,8 @@ class OverlapTrials:
             with self.subjects.run(self.case) as run:
                 run.watcher.watch()
                 run.take(self._paths.lanes(self.case)[0][0])
-                run.watcher.look()
                 self._hold = hold_time(run.seconds)
+                run.rest(0)
                 self._texts = [point.text for point in run.watcher.points]
         except FAILURES:  # The run without a point will tell.
             return []
@@ -131,8 +131,11 @@ class OverlapTrials:
                 self._overlap(run, case)
                 text = f"{' and '.join(_answers(run.history))} overlap{held}"
                 if (judgement := run.observe()) and point != _QUICKLY:
+                    text += "".join(f", then {step_text(x)}" for x in run.ask(case, judgement))
                     text += self._then(run)
                     judgement = run.observe()
+                if judgement and point != _QUICKLY:
+                    return run.lack_of_progress(case, text, judgement)
                 self._history = run.history
                 if judgement.is_undecided:
                     note_limit(OmissionKind.UNJUDGED_STATE, [case.actions])
@@ -149,6 +152,8 @@ class OverlapTrials:
             run.watcher.watch(stop_at=case.moment.number)
             run.launch([first])
             run.wait(until_held=True)
+            if run.watcher.held is None and self.subjects.adapter.has_clock:
+                run.linger(LATE_CALL)
             run.launch(others)
             run.wait(self._hold)
             with run.watcher.released():

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import NamedTuple
 
@@ -16,20 +16,20 @@ from quorate.harness.event_loop.schedule import FORGET, ZEROS, ScheduleDecision
 from quorate.harness.history import Answer, Call, CallerVariables, Observation, Refusal
 from quorate.harness.outside import note_broken
 from quorate.harness.programs import Program
+from quorate.harness.programs.clock import Span
 from quorate.harness.programs.session import ProgramSession
 from quorate.harness.programs.watching.watcher import Watcher
 from quorate.harness.user_errors import CodeFailed, Fate, RemoteException
 from quorate.language.base.kinds import Kind
-from quorate.language.roles.words import words_in
 from quorate.language.values.labels import Label
-from quorate.traces.differences import FieldDiff
-from quorate.traces.formatting import show
+from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import stored
 
 from ...judge import Judgement
 from ...judge.choices import ChoiceJudge
 from ..runner.cases import OverlapCase, OverlappingStep
+from ..runner.progress import never_taken, stays
 from ..runner.scheduled import TrialSubjects, fields_of
 from ..runner.ways import WayFollower
 
@@ -37,9 +37,13 @@ FAILURES = RemoteException, StepRefused
 """The exceptions by which a program fails a step."""
 ALL = -1
 """The way in which a crash loses all unsynced changes."""
+LATE_CALL = 0.2
+"""The seconds for which a file call is awaited that has come after its step's answer."""
 _ATTEMPTS = 8  # at the way to a case, on which a program may choose at random
 _SHORTEST_HOLD = 0.003  # seconds; after a millisecond, Go hands a lock to those who wait
 _LONGEST_HOLD = 0.2
+_PARTS = 16  # into which a span of time is cut, to find the moment of a timer
+_FINEST = 0.001  # seconds
 
 
 class LeftWay(Exception):
@@ -72,6 +76,7 @@ class ProgramSubjects(TrialSubjects):
     adapter: Program
     flaws: tuple[str, ...]
     seconds: float = 10.0
+    _delays: dict[tuple[object, ...], float] = field(default_factory=dict, compare=False)
 
     @cached_property
     def _way(self) -> WayFollower:
@@ -80,13 +85,47 @@ class ProgramSubjects(TrialSubjects):
     @contextmanager
     def run(self, case: OverlapCase, *, watched: bool = True) -> Iterator[ProgramRun]:
         """A run that has come to the state of a case. Raises FAILURES, LeftWay, Unwatchable."""
+        delay = self._delay(case)
+        with self._on_way(case, watched=watched) as run:
+            run.session.round_seconds = delay
+            yield run
+
+    def _delay(self, case: OverlapCase) -> float:
+        """The time after which a timer works in a case, at once or after its other steps.
+
+        A round that ends in that very moment has one firing, and its node still hears other steps.
+        """
+        background = self._way.choices.background
+        if not any(step.action in background for step in case.steps):
+            return 0
+        key = case.states[0], case.labels, case.steps
+        if key not in self._delays:
+            others = [step for step in case.steps if step.action not in background]
+            found = (self._moment_after(case, steps) for steps in ([], others))
+            self._delays[key] = next(filter(None, found), _FINEST)
+        return self._delays[key]
+
+    def _moment_after(self, case: OverlapCase, steps: Sequence[Label]) -> float:
+        """Narrow down when the state changes. A timer that is random ends that early."""
+        span: Span | None = None
+        while span is None or round(span.after - span.before, 3) > _FINEST:
+            finer = None
+            with suppress(*FAILURES), self._on_way(case, watched=False) as run:
+                for step in self.paths.lane(case.states[-1], steps):
+                    run.take(step)
+                finer = _narrowed(run.session, span) if span else run.session.await_change()
+            if finer is None:
+                break
+            span = finer
+        return span.after if span else 0
+
+    @contextmanager
+    def _on_way(self, case: OverlapCase, *, watched: bool) -> Iterator[ProgramRun]:
         instance = self.instance
-        parameters = stored(instance.parameters)
         for _ in range(_ATTEMPTS):
-            session = self.adapter.start(
-                parameters, self.flaws, instance.reference(), self.seconds, watched=watched
-            )
+            session = self.adapter.new_session(instance.reference(), self.seconds, watched=watched)
             try:
+                session.start(stored(instance.parameters), self.flaws)
                 session.begin(self.paths.named(case.states[0]))
                 run = ProgramRun(self, case, session)
                 for step in self._way.steps(case, session.project):
@@ -137,7 +176,7 @@ class ProgramRun:
             if step.label.kind is Kind.CRASH:
                 watcher.files.disk.sync(None)
 
-    def launch(self, lanes: Sequence[Sequence[OverlappingStep]]) -> None:
+    def launch(self, lanes: Sequence[Sequence[OverlappingStep]], *, is_alone: bool = False) -> None:
         """Begin the first step of each lane. The others follow as the answers come."""
         steps = {}
         for first, *later in lanes:
@@ -145,7 +184,7 @@ class ProgramRun:
             self._calls[position] = first.label
             self._lanes[position] = later
             steps[position + 1] = first
-        self.session.launch(steps)
+        self.session.launch(steps, is_alone=is_alone)
 
     def wait(self, seconds: float | None = None, *, until_held: bool = False) -> None:
         """Record answers until all have come, or for some time, or until a call is held."""
@@ -168,10 +207,52 @@ class ProgramRun:
         self.session.reply(seconds, lambda: self.watcher.held is not None)
         self.watcher.look()
 
+    def rest(self, seconds: float) -> None:
+        """Let that work end. Only a program with a clock says when it has; any other gets time."""
+        if self._subjects.adapter.has_clock:
+            self.session.project()
+        elif seconds:
+            self.linger(seconds)
+        self.watcher.look()
+
     def take(self, step: OverlappingStep) -> None:
         """Take a step by itself, and record it."""
-        self.launch([[step]])
-        self.wait()
+        if step.label.action in self.session.background and not self.session.round_seconds:
+            self.session.apply(*step)
+            self.history.add_answered(step.label)
+        else:
+            self.launch([[step]], is_alone=True)
+            self.wait()
+
+    def ask(self, case: OverlapCase, judgement: Judgement) -> list[Label]:
+        """Ask those of a case's queries that still are some after a judgement."""
+        paths = self._subjects.paths
+        order = paths.taken(case.states[-1], judgement.order) if case.queries else []
+        if not order or len(order) < len(judgement.order):
+            return []
+        queries = paths.queries_in(state := order[-1][1], case.queries)
+        for step in paths.lane(state, queries):
+            self.take(step)
+        return queries
+
+    def lack_of_progress(self, case: OverlapCase, text: str, found: Judgement) -> Failure | None:
+        """The failure of code that owes a fair step after a judgement. The run cannot go on."""
+        judge = self._subjects.time_judge
+        if not self.owes(found):
+            return None
+        shown = self.session.project()
+        judge.expect_progress()
+        owed = judge.owed(shown, has_timers=True, is_waiting=False)
+        if owed is None or not stays(self.session, shown, owed):
+            return None
+        reason = f"{text}, and the code then {never_taken(owed)}"
+        return Failure(case, reason, found.order, state_differences(owed[1], shown), shown)
+
+    def owes(self, found: Judgement) -> bool:
+        """True if a fair step of the background is enabled, wherever the code may be."""
+        judge = self._subjects.time_judge
+        is_known = self.session.background and not self.hidden and judge.begin_in(*found.ends)
+        return bool(is_known and judge.due)
 
     def observe(self) -> Judgement:
         """Record the state, and have the history judged."""
@@ -191,8 +272,10 @@ class ProgramRun:
     # -- a crash -----------------------------------------------------------------------------------
 
     def hosts_of(self, crash: Label) -> list[Inode]:
-        """The folders that a crash names."""
-        return [host for host in self.watcher.files.hosts() if is_named(host.name, crash)]
+        """The folders that a crash strikes. None stands for all files."""
+        hosts = self.watcher.files.hosts()
+        names = self._subjects.adapter.folders.struck(crash, [host.name for host in hosts])
+        return [host for host in hosts if host.name in names]
 
     def recover(self, steps: Sequence[OverlappingStep], way: int) -> None:
         """Take a crash and its restart on the files as the cut has left them.
@@ -227,10 +310,18 @@ class ProgramRun:
         return ways[way - 1] if 0 < way <= len(ways) else []
 
 
-def is_named(folder: str, step: Label) -> bool:
-    """True if a folder's name is a word of a step's action, or has an argument between dashes."""
-    arguments = (show(value).strip("\"'") for _, value in step.parameters)
-    return folder in words_in(step.action) or any(f"-{x}-" in f"-{folder}-" for x in arguments)
+def _narrowed(session: ProgramSession, span: Span) -> Span | None:
+    """The part of a span in which the state changes, if it does so there again."""
+    stride = max(round((span.after - span.before) / _PARTS, 3), _FINEST)
+    if span.before and session.advance(span.before):
+        return None
+    now = span.before
+    while now < span.after:
+        later = round(now + stride, 3)
+        if session.advance(stride):
+            return Span(now, later)
+        now = later
+    return None
 
 
 def hold_time(step_seconds: float) -> float:

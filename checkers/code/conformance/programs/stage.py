@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import chain, count
+from itertools import chain
 from typing import ClassVar, Self, cast
 
 from quorate.harness.outside import note_limit, note_omission
@@ -16,10 +16,8 @@ from quorate.harness.programs.launcher import ON_LINUX
 from quorate.harness.programs.watching.calls import Unwatchable
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
-from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
-from quorate.support.shrinking import shrink
 
 from ...interleaving import Interleaving
 from ...stages import CampaignStage, shrinking
@@ -36,13 +34,12 @@ from ..plan.cases import CasePlanner
 from ..plan.rounds import Amount, Rounds, work_through
 from ..result import Conformance, OverlapCoverage
 from ..runner.cases import OverlapCase
-from ..runner.ways import OTHER_WAYS
+from ..runner.ways import OTHER_WAYS, shortest_way
 from .crashes import CrashCase, CrashRecord
 from .findings import group_of
 from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_last_step
 from .runs import FAILURES, Failure, LeftWay, ProgramSubjects
 
-_SHRINKING = 60  # other ways to a case that are tried
 _WITHOUT_FILES = 40  # cases after which a program is taken to write none
 _OTHER_MOMENTS = (
     "a second crash during the recovery from half a step, and a crash in the first start"
@@ -106,17 +103,18 @@ class ProgramSearch(PlannedSearch):
             self.subjects.trusted,
             concurrent=self.subjects.adapter.concurrent,
             known=amount.progress.done,
+            answering=self.subjects.answering,
         )
         self._take_plan(planner, amount)
 
     def _take(self, cases: list[OverlapCase]) -> int | None:
         """See `Taker`."""
         earlier = self.tested
-        for case in cases:
+        for done, case in enumerate(cases):
             self.is_late = self.work.deadline.is_over
             if self._is_futile or self.is_late or self.finding:
                 return None
-            self.work.options.progress(counted(self.tested, "run"))
+            self.work.options.progress(f"{done:,} of {counted(len(cases), 'case')}")
             try:
                 if failure := self._failure(case, counts=True):
                     self._conclude(failure)
@@ -129,22 +127,16 @@ class ProgramSearch(PlannedSearch):
     def _conclude(self, failure: Failure) -> None:
         """Make the finding, and then one with a shorter way to its case."""
         self.finding = self.found(self.stage, group_of(self.subjects, failure))
-        attempts = count()
 
-        def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
-            self.work.options.progress(shrinking(len(labels)))
-            moved = self.subjects.paths.after(failure.case, labels)
-            if moved is None or next(attempts) >= _SHRINKING or self.work.deadline.is_over:
-                return None
-            found = None
+        def fails(moved: OverlapCase) -> bool:
+            self.work.options.progress(shrinking(len(moved.labels) + len(moved.steps)))
             with suppress(LeftWay):
-                found = self._failure(moved, counts=False)
-            if found is None:
-                return None
-            self.finding = self.found(self.stage, group_of(self.subjects, found))
-            return moved.labels
+                if not self.work.deadline.is_over and (found := self._failure(moved, counts=False)):
+                    self.finding = self.found(self.stage, group_of(self.subjects, found))
+                    return True
+            return False
 
-        shrink(failure.case.labels, tried)
+        shortest_way(self.subjects.paths, fails, failure.case)
 
 
 @dataclass(eq=False)
@@ -201,6 +193,7 @@ class ProgramCrashSearch(ProgramSearch):
         records = [search.record for search in searches]
         if all(action.kind is not Kind.CRASH for action in instance.ir.actions):
             yield from without_crash(instance)
+            yield from _lone_restarts(instance)
         elif unwatched := next((x.unwatched for x in searches if x.unwatched), ""):
             why = f"the program's files cannot be watched: {unwatched}"
             doubt = OmissionKind.UNJUDGED_FAULT.of("any step", why)
@@ -224,13 +217,21 @@ class ProgramCrashSearch(ProgramSearch):
             yield replace(doubt, own_remedy=remedy)
 
 
+def _lone_restarts(instance: Instance) -> Iterator[Omission]:
+    """A class without a `@crash` never cuts the power. In a module, such a restart is the crash."""
+    for action in instance.ir.actions:
+        if action.kind is Kind.RESTART:
+            doubt = OmissionKind.UNJUDGED_FAULT.of("any step", f"no crash precedes {action.name}")
+            yield replace(doubt, own_remedy="mark an action that does both with `@crash`")
+
+
 def _never_struck(records: Sequence[CrashRecord]) -> Iterator[Omission]:
     """Name each folder that no crash strikes. It may rightly be that of a node that never fails."""
     struck = {name for record in records for name in record.struck}
     for name in sorted({name for record in records for name in record.spared} - struck):
         is_of_a_node = any(record.spared.get(name) for record in records)
         omission = Variant.UNFOLLOWED_WRITE.of(f"no crash of the spec names {name}")
-        remedy = "put the name of its node into the name of the folder, as in `n1-log`"
+        remedy = "list it for a crash under `folders`, in the code's entry in the manifest"
         yield replace(omission, is_doubt=not is_of_a_node, own_remedy=remedy)
 
 

@@ -102,7 +102,7 @@ class BackgroundFollower(CodeFollower):
         self._timed.expect_progress()
         if (owed := self._timed.owed(shown, has_timers=True, is_waiting=False)) is None:
             return None
-        self._is_excused = not stays(session, shown)
+        self._is_excused = not stays(session, shown, owed)
         reason = f"its background work {never_taken(owed)}"
         return ReplayStopped(Outcome.STATE_MISMATCH, reason, state_differences(owed[1], shown))
 

@@ -7,11 +7,15 @@ it waits for.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator
+from typing import Protocol
 
 from quorate.harness.adapter import waits_for_answer
+from quorate.harness.event_loop.schedule import duration
 from quorate.harness.event_loop.sessions import SessionDriver, differs
-from quorate.harness.lockstep.session_run import SessionRun
+from quorate.harness.lockstep.steps import Firing
+from quorate.harness.outside import note_omission
 from quorate.language.values.labels import Label
+from quorate.support.omissions import OmissionKind
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.formatting import step_text
 from quorate.traces.partial_states import Named
@@ -31,14 +35,34 @@ def _firings() -> Iterator[tuple[float, bool]]:
         yield 2**power, True
 
 
-def stays(session: SessionRun, shown: Named) -> bool:
-    """True if no timer changes the state that a session has `shown`."""
-    now = 0.0
+class TimedSession(Protocol):
+    """A session whose timers fire on request."""
+
+    def pass_time(self, leap_to: float, /) -> Firing:
+        """See `SessionRun`."""
+
+    def project(self) -> Named:
+        """See `SessionRun`."""
+
+
+def stays(session: TimedSession, shown: Named, owed: OwedStep) -> bool:
+    """True if no timer changes the state that a session has `shown`. In doubt, that is noted."""
+    last = Firing()
     for leap, is_watched in _firings():
-        now, deadlines, *_ = session.pass_time(now + leap)
-        if not deadlines or (is_watched and differs(shown, session.project())):
+        last = session.pass_time(last.now + leap)
+        if not last.deadlines or (is_watched and differs(shown, session.project())):
             break
-    return not differs(shown, session.project())
+    if differs(shown, session.project()):
+        return False
+    if last.is_cut_short:
+        subject = f"the code's timers may never take {owed[0].action}, which is fair"
+        note_omission(OmissionKind.UNDECIDED_STEP.of(subject))
+    return not last.is_cut_short
+
+
+def too_slow(last: Firing) -> str:
+    """The words for a wait that was cut short."""
+    return f"in {duration(last.now)} of its clock; a fast timer has kept more from being simulated"
 
 
 async def _stays_on_loop(driver: SessionDriver, shown: Named) -> bool:

@@ -10,7 +10,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from itertools import chain, count, takewhile
+from itertools import chain, takewhile
 from typing import Any, Self, TypeVar, cast
 
 from quorate.harness.adapter import (
@@ -61,7 +61,6 @@ from quorate.support.omissions import OmissionKind
 from quorate.support.omissions.lists import has_interrupt
 from quorate.support.plurals import counted
 from quorate.support.processes import ForkPool, announce_finding
-from quorate.support.shrinking import shrink
 from quorate.support.system import shared_memory
 from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import IGNORE, Named
@@ -86,7 +85,7 @@ from .cases import LabelFollower, OverlapCase, OverlappingStep
 from .second_key import bring_second_key
 from .trust import TrustedSteps
 from .watching import CaseDriver, has_agreed, way_table
-from .ways import OTHER_CHOICE, OTHER_WAYS, WayFollower
+from .ways import OTHER_CHOICE, OTHER_WAYS, WayFollower, shortest_way
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -100,7 +99,6 @@ _LOCK_OR_LINE = (
     "protect the steps with a lock; if a host takes one step at a time,"
     " write `concurrent = False` in the adapter"
 )
-_SHRINKING = 120  # other ways to a case that are tried
 
 
 @dataclass(frozen=True)
@@ -377,20 +375,18 @@ class CaseRunner(ABC):
         """Leave out steps on the way to a case, for as long as it fails."""
         if self.was_interrupted:
             return case
-        attempts = count()
         steps = multiprocessing.RawValue("q", len(case.labels))
 
-        def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
-            steps.value = len(labels)
-            moved = self._paths.after(case, labels)
-            return moved.labels if moved and next(attempts) < _SHRINKING and fails(moved) else None
+        def still_fails(moved: OverlapCase) -> bool:
+            steps.value = len(moved.labels)
+            return fails(moved)
 
         def status() -> str:
             return shrinking(steps.value + len(case.steps))
 
-        work = partial(shrink, tried=tried)
+        work = partial(shortest_way, self._paths, still_fails)
         try:
-            (labels,) = self.in_workers(work, [case.labels], status=status, is_needed=True)
+            (labels,) = self.in_workers(work, [case], status=status, is_needed=True)
         except KeyboardInterrupt:
             self.was_interrupted = True
             return case

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from itertools import zip_longest
+from itertools import count, zip_longest
 
+from quorate.language.values.labels import Label
 from quorate.support.omissions import OmissionKind
+from quorate.support.shrinking import shrink
 from quorate.traces.partial_states import Named
 
 from ...judge.choices import ChoiceJudge
@@ -14,6 +16,7 @@ from .cases import LabelFollower, OverlapCase, OverlappingStep
 
 OTHER_WAYS = OmissionKind.SAMPLE.of("cases on the way to which the code has chosen otherwise")
 OTHER_CHOICE = "the code makes another choice on the way to the case"
+_SHRINKING = 120  # other ways to a case that are tried
 
 
 @dataclass
@@ -58,3 +61,16 @@ class WayFollower:
             if step is None or self.has_left:
                 return
             yield step
+
+
+def shortest_way(
+    paths: LabelFollower, fails: Callable[[OverlapCase], bool], case: OverlapCase
+) -> tuple[Label, ...]:
+    """Leave out steps on the way to a case, for as long as it fails."""
+    attempts = count()
+
+    def tried(labels: tuple[Label, ...]) -> tuple[Label, ...] | None:
+        moved = paths.after(case, labels)
+        return moved.labels if moved and next(attempts) < _SHRINKING and fails(moved) else None
+
+    return shrink(case.labels, tried)

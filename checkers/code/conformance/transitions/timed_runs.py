@@ -39,6 +39,7 @@ from ...judge.background import AskedStep, BackgroundJudge
 from ...judge.choices import ChoiceJudge
 from ...judge.steps import SpecSteps
 from ...judge.timers import LEAPS_FOR_PROGRESS, ROUNDS_FOR_PROGRESS, SEARCHED, TimeJudge
+from ..runner.progress import too_slow
 
 _ROUNDS = 12
 _STEADY = 4  # firings of each round before the clock may leap
@@ -143,7 +144,7 @@ class TimedRun:
     @property
     def is_hasty(self) -> bool:
         """True if something went wrong that a patient run may prove or refute."""
-        is_open = self.stopped is not None and not self.is_failure
+        is_open = self.stopped is not None and not (self.is_failure or self._last.is_cut_short)
         return is_open and (self._has_leapt or self.lacks_progress)
 
     @property
@@ -188,9 +189,12 @@ class TimedRun:
             return
         label, after = owed
         self.lacks_progress = True
-        self.is_failure = self.is_patient or not (has_timers or self._has_leapt)
+        is_sure = self.is_patient or not (has_timers or self._has_leapt)
+        self.is_failure = is_sure and not self._last.is_cut_short
         reason = f"it does not take {step_text(label)}, which is fair and stays enabled"
-        if self._last.is_guessed:
+        if self._last.is_cut_short:
+            reason += f", {too_slow(self._last)}"
+        elif self._last.is_guessed:
             reason += f", in {duration(self._last.now)} of its clock"
         elif has_timers:
             reason += f", in {self.firings:,} firings of timers"

@@ -49,9 +49,15 @@ def program():
         yield started
 
 
+def watched_session(program):
+    session = program.new_session(None, None, watched=True)
+    session.start({}, ())
+    return session
+
+
 def after_a_cut(program, code, lost=None):
     """The files that are left, the number of unsynced changes, and the doubts."""
-    with closing(program.start({}, (), watched=True)) as session:
+    with closing(watched_session(program)) as session:
         session.apply(Label(code, Kind.REQUEST, ()), {}, {})
         session.watcher.cut()
         files = session.watcher.files
@@ -158,7 +164,7 @@ def test_each_call_gets_the_kernels_own_answer(program, tmp_path, seed, is_cut):
     report = tmp_path / "answers.json"
     found = f"answers({seed}, '.', {str(tmp_path)!r})"
     code = f"with open({str(report)!r}, 'w') as out: json.dump({found}, out)"
-    with closing(program.start({}, (), watched=True)) as session:
+    with closing(watched_session(program)) as session:
         if is_cut:
             session.watcher.cut()
         session.apply(Label(code, Kind.REQUEST, ()), {}, {})
@@ -167,7 +173,7 @@ def test_each_call_gets_the_kernels_own_answer(program, tmp_path, seed, is_cut):
 
 def after_the_crash(program, code, read):
     """The result of reading the file `old`, once all that is unsynced is lost."""
-    with closing(program.start({}, (), watched=True)) as session:
+    with closing(watched_session(program)) as session:
         session.apply(Label(code, Kind.REQUEST, ()), {}, {})
         session.watcher.cut()
         files = session.watcher.files

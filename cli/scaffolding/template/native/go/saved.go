@@ -22,7 +22,7 @@ type Spec struct {
 // If Quorate has started this process, it takes Quorate's steps instead.
 func Test(t *testing.T, spec Spec, options Options, start Start) {
 	if os.Getenv(channelVariable) != "" {
-		serve(spec, options, start)
+		serve(t, spec, options, start)
 		return
 	}
 	type run struct {
@@ -34,9 +34,10 @@ func Test(t *testing.T, spec Spec, options Options, start Start) {
 		Runs   []run
 	}](must(os.ReadFile(spec.Runs)))
 	for _, r := range saved.Runs {
+		p := newPlayer(t, options, start) // A bubble may end after the subtest.
 		t.Run(r.Name, func(t *testing.T) {
 			t.Log(r.Note)
-			for first := 0; !replay(t, r.Lines, start, first); first++ {
+			for first := 0; !replay(t, r.Lines, p, first); first++ {
 				t.Log("The code declines a first state, and gets the next.")
 			}
 		})
@@ -124,8 +125,7 @@ const leaves = "the code may have chosen a state from which this run does not go
 
 // replay takes the code through a run. It returns false if the code declines the first state with
 // that number, and there is a further one.
-func replay(t *testing.T, lines []savedLine, start Start, first int) bool {
-	p := &player{start: start, setup: line{Seconds: 10}}
+func replay(t *testing.T, lines []savedLine, p *player, first int) bool {
 	ask := func(l line) object { return exactly[object](encode(p.answer(l, func() {}))) }
 	folder := t.TempDir()
 	planned := State{}

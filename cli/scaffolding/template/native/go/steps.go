@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 )
 
@@ -34,6 +36,9 @@ func Require(condition bool) error {
 type Options struct {
 	// Concurrent lets steps overlap, so the glue's methods must be safe for that too.
 	Concurrent bool
+	// Clock runs the glue and the code in a bubble of testing/synctest, whose time passes only when
+	// Quorate lets it. That needs Go 1.25, and code that uses no sockets.
+	Clock bool
 	// Trusted has the actions that the code need not refuse, each with the reason.
 	Trusted map[string]string
 	// KeepsPower makes a crash end only the process, so that unsynced writes survive.
@@ -51,7 +56,10 @@ type Run struct {
 
 	folder   string
 	cleanups []func()
-	sent     func()
+	player   *player
+	own      *Node // the bubble of the glue, with the option Clock
+	nodes    []*Node
+	mutex    sync.Mutex
 }
 
 // Folder returns a folder whose files survive a crash, as far as they are synced. It is empty at
@@ -63,12 +71,26 @@ func (r *Run) Folder(name string) string {
 
 // Sent says that the code has just sent a message, after which no crash may undo the step.
 func (r *Run) Sent() {
-	r.sent()
+	r.player.sent()
 }
 
 // Cleanup has a function called at the end of the run.
 func (r *Run) Cleanup(release func()) {
 	r.cleanups = append(r.cleanups, release)
+}
+
+func (r *Run) end() {
+	if r == nil {
+		return
+	}
+	r.within(func() {
+		for last := len(r.cleanups) - 1; last >= 0; last-- {
+			r.cleanups[last]()
+		}
+	})
+	for _, node := range r.liveNodes(r.own) {
+		node.Crash()
+	}
 }
 
 // Step is a step of the spec. Read After only to learn what it chooses, and never copy from it.
@@ -92,6 +114,7 @@ type line struct {
 	Step
 	Type, Folder string
 	ID           int
+	Alone        bool
 	Project      bool
 	Seconds      float64
 	Flaws        []string
@@ -102,17 +125,25 @@ type line struct {
 
 // player answers the lines of the mode "steps", from Quorate or from a saved run.
 type player struct {
+	t        *testing.T
+	hasClock bool
 	start    Start
 	send     func(any)
 	setup    line
 	run      *Run
 	session  Session
 	launched atomic.Int32 // the steps under way whose messages Quorate wants to hear of
+	mayJoin  atomic.Bool  // Further steps may begin before those have ended.
 }
 
-func serve(spec Spec, options Options, start Start) {
+func newPlayer(t *testing.T, options Options, start Start) *player {
+	return &player{t: t, hasClock: options.Clock, start: start, setup: line{Seconds: 10}}
+}
+
+func serve(t *testing.T, spec Spec, options Options, start Start) {
 	pipes := openChannel()
-	p := &player{start: start, send: pipes.send, setup: line{Seconds: 10}}
+	p := newPlayer(t, options, start)
+	p.send = pipes.send
 	var running sync.WaitGroup
 	for l := (line{}); pipes.receive(&l); l = (line{}) {
 		switch {
@@ -124,6 +155,7 @@ func serve(spec Spec, options Options, start Start) {
 			p.launch([]line{l}, &running)
 		default:
 			running.Wait()
+			p.mayJoin.Store(false)
 			pipes.send(p.answer(l, func() {}))
 		}
 	}
@@ -134,6 +166,7 @@ func greeting(spec Spec, options Options) object {
 		"plain":       true,
 		"with_states": spec.WithStates,
 		"concurrent":  options.Concurrent,
+		"clock":       options.Clock,
 		"trusted":     options.Trusted,
 		"power_loss":  !options.KeepsPower,
 		"zeros":       options.Zeros,
@@ -146,12 +179,13 @@ func (p *player) launch(steps []line, running *sync.WaitGroup) {
 	absent.Store(int32(len(steps)))
 	together := func() { // It spins, so that the steps are on different cores when they begin.
 		absent.Add(-1)
-		for spins := 0; absent.Load() > 0; spins++ {
+		for spins := 0; absent.Load() > 0 && spins < 1_100_000; spins++ {
 			if spins > 1_000_000 {
 				runtime.Gosched()
 			}
 		}
 	}
+	p.mayJoin.Store(!steps[0].Alone)
 	running.Add(len(steps))
 	p.launched.Add(int32(len(steps)))
 	for _, step := range steps {
@@ -172,7 +206,7 @@ func (p *player) answer(l line, together func()) object {
 	go func() {
 		defer func() {
 			if cause := recover(); cause != nil {
-				done <- object{"panic": describe(cause)}
+				done <- object{"panic": string(described(cause))}
 			}
 		}()
 		done <- p.handle(l, together)
@@ -187,7 +221,11 @@ func (p *player) answer(l line, together func()) object {
 		case <-ticker.C:
 		}
 	}
-	return object{"hang": fmt.Sprintf("no answer within %g s\n%s", seconds, stacks())}
+	hang := fmt.Sprintf("no answer within %g s", seconds)
+	if p.hasClock {
+		hang += ", with the option Clock, whose time stops while a goroutine waits for a socket or a mutex"
+	}
+	return object{"hang": hang + "\n" + stacks()}
 }
 
 func (p *player) handle(l line, together func()) object {
@@ -197,26 +235,32 @@ func (p *player) handle(l line, together func()) object {
 	case "start":
 		p.setup = l
 	case "begin":
-		p.run = &Run{Flaws: p.setup.Flaws, Initial: l.State, folder: p.setup.Folder, sent: p.sent}
-		p.session, err = p.start(p.run, p.setup.Constants)
+		p.run = &Run{Flaws: p.setup.Flaws, Initial: l.State, folder: p.setup.Folder, player: p}
+		if p.hasClock {
+			p.run.own = newNode(p, time.Time{})
+		}
+		p.run.within(func() { p.session, err = p.start(p.run, p.setup.Constants) })
 	case "apply":
-		var result any
-		if result, err = p.session.Apply(l.Step, together); err == nil {
-			answer["result"] = encode(plain(reflect.ValueOf(result)))
-		}
+		p.run.within(func() {
+			var result any
+			if result, err = p.session.Apply(l.Step, together); err == nil {
+				answer["result"] = encode(plain(reflect.ValueOf(result)))
+			}
+		})
+	case "advance":
+		together()
+		delay := time.Duration(math.Round(l.Seconds*1000)) * time.Millisecond
+		p.run.pass(delay, p.run.own)
 	case "close":
-		for p.run != nil && len(p.run.cleanups) > 0 {
-			last := len(p.run.cleanups) - 1
-			release := p.run.cleanups[last]
-			p.run.cleanups = p.run.cleanups[:last]
-			release()
-		}
+		p.run.end()
+		p.run = nil
 	}
 	if err != nil {
 		answer["refuse"] = err.Error()
 	}
 	if l.Type == "project" || (l.Project && err == nil) {
-		answer["state"] = encode(plain(reflect.ValueOf(p.session.Project())))
+		p.run.pass(0)
+		p.run.within(func() { answer["state"] = encode(plain(reflect.ValueOf(p.session.Project()))) })
 	}
 	return answer
 }

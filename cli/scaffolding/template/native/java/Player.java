@@ -8,6 +8,7 @@ import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Constructor;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -33,6 +34,7 @@ final class Player {
   private final Steps example;
   private final AtomicInteger launched = new AtomicInteger();
   private final AtomicReference<Throwable> uncaught = new AtomicReference<>();
+  private volatile Steps latest; // the glue, also while it starts or stops
   private Steps glue;
   private Lines lines;
 
@@ -61,6 +63,7 @@ final class Player {
     JsonObject options = object("plain", true);
     options.add("with_states", GSON.toJsonTree(example.spec().withStates()));
     options.addProperty("concurrent", example.options.concurrent());
+    options.addProperty("clock", example.options.clock());
     options.add("trusted", GSON.toJsonTree(example.trusted()));
     options.addProperty("power_loss", !example.options.keepsPower());
     options.addProperty("zeros", example.options.zeros());
@@ -108,7 +111,7 @@ final class Player {
               return handle(line, together);
             });
     try {
-      JsonObject answer = done.get(seconds, TimeUnit.SECONDS);
+      JsonObject answer = awaited(done, worker, seconds);
       Throwable error = uncaught.getAndSet(null);
       return error == null ? answer : object("panic", Lines.describe(error));
     } catch (ExecutionException failed) {
@@ -122,6 +125,25 @@ final class Player {
     }
   }
 
+  /** A step that waits may wait for a task, so that runs once as much real time has passed. */
+  private JsonObject awaited(Future<JsonObject> done, AtomicReference<Thread> worker, long seconds)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    long waited = 0; // milliseconds since it was last seen running
+    for (long round = 0; example.options.clock() && round / 1000 < seconds; round++) {
+      try {
+        return done.get(1, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException late) {
+        waited = worker.get().getState().name().endsWith("WAITING") ? waited + 1 : 0;
+        var time = Duration.ofMillis(waited);
+        Timers timers = latest == null ? null : latest.ownTimers;
+        if (timers != null && waited > 0) {
+          THREADS.execute(() -> timers.runFirstWithin(time));
+        }
+      }
+    }
+    return done.get(example.options.clock() ? 0 : seconds, TimeUnit.SECONDS);
+  }
+
   private JsonObject handle(JsonObject line, Runnable together) throws Exception {
     var answer = new JsonObject();
     String type = line.get("type").getAsString();
@@ -130,6 +152,7 @@ final class Player {
         case "start" -> setup = line;
         case "begin" -> begin(line);
         case "apply" -> answer = object("result", apply(line, together));
+        case "advance" -> advance(line.get("seconds").getAsDouble(), together);
         case "close" -> close();
         default -> {
           // Other lines only ask for the state.
@@ -142,6 +165,9 @@ final class Player {
       }
       return object("refuse", error.toString());
     }
+    if (glue != null && example.options.clock() && !line.has("id")) {
+      advance(0, () -> {});
+    }
     if (type.equals("project") || line.has("project")) {
       answer.add("state", GSON.toJsonTree(glue.project()));
     }
@@ -153,10 +179,19 @@ final class Player {
     constructor.setAccessible(true);
     Steps made = constructor.newInstance();
     made.player = this;
+    latest = made;
     initial = line.getAsJsonObject("state");
     glue = null;
     made.begin(setup.getAsJsonObject("constants"));
+    if (example.options.clock() && made.ownTimers == null) {
+      throw new IllegalStateException("give the code its timers(), or set `clock` to false");
+    }
     glue = made;
+  }
+
+  private void advance(double seconds, Runnable together) {
+    together.run();
+    glue.timers().advance(Duration.ofMillis(Math.round(1000 * seconds)));
   }
 
   private Object apply(JsonObject line, Runnable together) throws Exception {

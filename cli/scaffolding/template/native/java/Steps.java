@@ -33,6 +33,9 @@ public abstract class Steps {
     /** Lets steps overlap, so the glue's methods must be safe for that too. */
     boolean concurrent() default false;
 
+    /** Has the code's timers tested. The glue must give the code its `timers()`. */
+    boolean clock() default false;
+
     /** Makes a crash end only the process, so that unsynced writes survive. */
     boolean keepsPower() default false;
 
@@ -61,6 +64,7 @@ public abstract class Steps {
 
   final Options options = getClass().getAnnotation(Options.class);
   Player player;
+  volatile Timers ownTimers;
 
   abstract Spec spec();
 
@@ -91,6 +95,15 @@ public abstract class Steps {
     } catch (IOException error) {
       throw new UncheckedIOException(error);
     }
+  }
+
+  /** Returns the clock and the schedulers for the code. It needs the option `clock`. */
+  protected final synchronized Timers timers() {
+    if (!options.clock()) {
+      throw new IllegalStateException("timers() needs the option `clock`");
+    }
+    ownTimers = ownTimers == null ? new Timers() : ownTimers;
+    return ownTimers;
   }
 
   /** Returns the spec's first state. */

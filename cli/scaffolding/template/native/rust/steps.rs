@@ -63,6 +63,7 @@ type Task = Box<dyn FnOnce(&Run, &Value, &AtomicUsize) -> Value + Send>;
 /// The ways in which the code may be tested.
 pub struct Options<G> {
     share: Option<fn(&G) -> Task>,
+    advance: Option<fn(&G, Duration)>,
     trusted: BTreeMap<&'static str, &'static str>,
     keeps_power: bool,
     zeros: bool,
@@ -72,6 +73,7 @@ impl<G> Default for Options<G> {
     fn default() -> Self {
         Self {
             share: None,
+            advance: None,
             trusted: BTreeMap::new(),
             keeps_power: false,
             zeros: false,
@@ -89,6 +91,13 @@ impl<G: Steps> Options<G> {
             let mut glue = glue.clone();
             Box::new(move |run, line, absent| applied(&mut glue, run, line, absent))
         });
+        self
+    }
+
+    /// Has the code's timers tested. The function lets some time pass, which may be none, and
+    /// returns once their work has come to rest. `clock.rs` does that for tokio.
+    pub fn clock(mut self, advance: fn(&G, Duration)) -> Self {
+        self.advance = Some(advance);
         self
     }
 
@@ -184,12 +193,17 @@ impl<G: Steps> Player<G> {
                     Err(Refusal(reason)) => answer["refuse"] = reason.into(),
                 }
             }
-            Some("apply") => {
+            Some("apply" | "advance") => {
                 let (glue, run) = self.session.as_mut().expect("a run");
                 answer = applied(glue, run, line, &AtomicUsize::new(1));
             }
             Some("close") => self.session = None,
             _ => {}
+        }
+        let needs_rest = line["type"] != "advance" && !line["id"].is_u64();
+        let advance = G::options().advance.filter(|_| needs_rest);
+        if let (Some((glue, _)), Some(advance)) = (&self.session, advance) {
+            advance(glue, Duration::ZERO);
         }
         if line["type"] == "project" || (line["project"] == true && answer["refuse"].is_null()) {
             let (glue, run) = self.session.as_ref().expect("a run");
@@ -217,6 +231,13 @@ const OUTDATED: &str = "the spec as at the last `quorate init --renew`";
 
 /// Takes a step, once none of those that begin with it is `absent`.
 fn applied<G: Steps>(glue: &mut G, run: &Run, line: &Value, absent: &AtomicUsize) -> Value {
+    if line["type"] == "advance" {
+        let advance = G::options().advance.expect("the option `clock`");
+        let seconds = line["seconds"].as_f64().expect("a time");
+        await_others(absent);
+        advance(glue, Duration::from_millis((1000.0 * seconds).round() as u64));
+        return json!({});
+    }
     let name = line["action"].as_str().expect("an action");
     let mut fields = line["arguments"].clone();
     if WITH_STATES.contains(&name) {
@@ -224,16 +245,20 @@ fn applied<G: Steps>(glue: &mut G, run: &Run, line: &Value, absent: &AtomicUsize
     }
     fields["#action"] = name.into();
     let action = Action::deserialize(fields).expect(OUTDATED);
+    await_others(absent);
+    match glue.apply(run, action) {
+        Ok(result) => json!({ "result": result }),
+        Err(Refusal(reason)) => json!({ "refuse": reason }),
+    }
+}
+
+/// It spins, so that the steps are on different cores when they begin.
+fn await_others(absent: &AtomicUsize) {
     absent.fetch_sub(1, SeqCst);
-    // It spins, so that the steps are on different cores when they begin.
     for spins in (0_u64..).take_while(|_| absent.load(SeqCst) > 0) {
         if spins > 100_000 {
             thread::yield_now();
         }
-    }
-    match glue.apply(run, action) {
-        Ok(result) => json!({ "result": result }),
-        Err(Refusal(reason)) => json!({ "refuse": reason }),
     }
 }
 
@@ -257,6 +282,7 @@ fn greeting<G>(options: &Options<G>) -> Value {
         "plain": true,
         "with_states": WITH_STATES,
         "concurrent": options.share.is_some(),
+        "clock": options.advance.is_some(),
         "trusted": options.trusted,
         "power_loss": !options.keeps_power,
         "zeros": options.zeros,

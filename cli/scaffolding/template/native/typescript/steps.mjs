@@ -4,6 +4,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 
+import * as clock from "./clock.mjs";
 import { describe, open } from "./lines.mjs";
 import "./watchdog.mjs"; // so that the compiler copies it
 
@@ -11,6 +12,7 @@ import "./watchdog.mjs"; // so that the compiler copies it
  * @typedef {object} Options The ways in which the code may be tested.
  * @property {Function[]} [refusals] The classes of the errors by which the code refuses a step.
  * @property {boolean} [concurrent] Lets a step begin while another awaits something.
+ * @property {boolean} [clock] Fires timers only when Quorate lets time pass. Needs Node.js 20.11.
  * @property {Record<string, string>} [trusted] Actions that the code need not refuse, with reasons.
  * @property {boolean} [keepsPower] Makes a crash end only the process, and keep unsynced writes.
  * @property {boolean} [zeros] Lets a file end in zeros after a loss of power.
@@ -61,6 +63,19 @@ export class Run {
     return path;
   }
 
+  /**
+   * Lets time pass within a step, for a spec that has a step for that. Needs the option `clock`.
+   * @param {number} milliseconds
+   */
+  async advance(milliseconds) {
+    await clock.advance(milliseconds);
+  }
+
+  /** Cancels all timers, as a crash of the whole process does. Needs the option `clock`. */
+  cancelTimers() {
+    clock.cancelTimers();
+  }
+
   /** @param {() => unknown} release Is called at the end of the run. */
   cleanup(release) {
     this.cleanups.push(release);
@@ -77,6 +92,7 @@ export class Player {
   constructor(spec, start, options) {
     this.spec = spec;
     this.start = start;
+    this.hasClock = options.clock;
     this.refusals = [Refusal, ...(options.refusals ?? [])];
   }
 
@@ -88,10 +104,16 @@ export class Player {
     const late = new Promise((resolve) => {
       let ticks = 0;
       const hang = { hang: `no answer within ${seconds} s: it awaits something for ever` };
-      ticker = setInterval(() => ++ticks > 10 * seconds && resolve(hang), 100);
+      ticker = clock.real.setInterval(() => ++ticks > 10 * seconds && resolve(hang), 100);
     });
-    const done = this.#handle(line).catch((error) => ({ panic: describe(error) }));
-    return Promise.race([done, late]).finally(() => clearInterval(ticker));
+    let isOver = false;
+    const work = [this.#handle(line)];
+    if (this.hasClock) work.push(clock.serveWaiting(() => isOver));
+    const done = Promise.race(work).catch((error) => ({ panic: describe(error) }));
+    return Promise.race([done, late]).finally(() => {
+      isOver = true;
+      clock.real.clearInterval(ticker);
+    });
   }
 
   async #handle(line) {
@@ -100,10 +122,13 @@ export class Player {
       if (line.type === "start") {
         this.setup = line;
       } else if (line.type === "begin") {
+        if (this.hasClock) clock.begin();
         this.#run = new Run(this.setup, line.state, () => this.sent());
         this.#glue = await this.start(this.#run, this.setup.constants);
       } else if (line.type === "apply") {
         answer.result = plain(await this.spec.apply(this.#glue, line));
+      } else if (line.type === "advance") {
+        await clock.advance(Math.round(1000 * line.seconds));
       } else if (line.type === "close") {
         while (this.#run?.cleanups.length) await this.#run.cleanups.pop()();
       }
@@ -111,6 +136,7 @@ export class Player {
       if (this.refusals.some((kind) => error instanceof kind)) return { refuse: String(error) };
       throw error;
     }
+    if (this.hasClock && !line.id) await clock.rest();
     if (line.type === "project" || line.project) answer.state = plain(await this.#glue.project());
     return answer;
   }
@@ -145,8 +171,8 @@ export async function serve(spec, start, options) {
   }
 }
 
-function greeting(spec, { concurrent, trusted, keepsPower, zeros }) {
-  const options = { concurrent, trusted, zeros, plain: true };
+function greeting(spec, { concurrent, clock, trusted, keepsPower, zeros }) {
+  const options = { concurrent, clock, trusted, zeros, plain: true };
   const named = { with_states: spec.withStates, power_loss: !keepsPower };
   return { version: 1, mode: "steps", options: { ...options, ...named } };
 }

@@ -1,0 +1,138 @@
+// Puts the code's timers under the test's control. This file fits any spec: keep it as it is.
+//
+// The date is that of node:test. Its mock timers would not do: they ignore `refresh`, and do not
+// say when the next one is due, so the promises of one firing could not settle before the next.
+
+import { syncBuiltinESMExports } from "node:module";
+import { mock } from "node:test";
+import timers from "node:timers";
+import promises from "node:timers/promises";
+
+/** The functions that the library itself needs. */
+export const real = { setInterval, clearInterval, sleep: promises.setTimeout };
+
+const PATIENCE = 20; // real milliseconds after which a step is taken to wait for a distant timer
+const pending = new Set();
+let isInstalled = false;
+let advancing = 0;
+
+class Timer {
+  constructor(work, delay, repeats) {
+    Object.assign(this, { work, repeats, delay: delay >= 1 && delay < 2 ** 31 ? +delay : 1 });
+    this.refresh();
+  }
+
+  refresh() {
+    this.due = Date.now() + Math.trunc(this.delay);
+    pending.delete(this);
+    if (!this.isClosed) pending.add(this);
+    return this;
+  }
+
+  close() {
+    this.isClosed = true;
+    return this.refresh();
+  }
+
+  ref = () => this;
+  unref = () => this;
+  hasRef = () => true;
+}
+
+function sleep(delay, value, { signal } = {}) {
+  return new Promise((resolve, reject) => {
+    const abort = () => {
+      timer.close();
+      const error = new Error("The operation was aborted", { cause: signal.reason });
+      reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }));
+    };
+    const timer = new Timer(() => {
+      signal?.removeEventListener("abort", abort);
+      resolve(value);
+    }, delay);
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+  });
+}
+
+function abortAfter(delay) {
+  const controller = new AbortController();
+  new Timer(() => controller.abort(new DOMException("timed out", "TimeoutError")), delay);
+  return controller.signal;
+}
+
+/** Replaces the timers of this process, and cancels those of an earlier run. */
+export function begin() {
+  cancelTimers();
+  if (isInstalled) return;
+  try {
+    mock.timers.enable({ apis: ["Date"], now: Date.UTC(2000, 0) });
+  } catch (cause) {
+    throw new Error("the option `clock` needs Node.js 20.11", { cause });
+  }
+  const starter = (repeats) => {
+    return (work, delay, ...given) => new Timer(() => work(...given), delay, repeats);
+  };
+  const clear = (timer) => void timer?.close?.();
+  const own = { setTimeout: starter(false), setInterval: starter(true) };
+  own.setTimeout[Symbol.for("nodejs.util.promisify.custom")] = sleep;
+  for (const holder of [globalThis, timers]) {
+    Object.assign(holder, own, { clearTimeout: clear, clearInterval: clear });
+  }
+  promises.setTimeout = sleep;
+  promises.scheduler.wait = (delay, options) => sleep(delay, undefined, options);
+  promises.setInterval = async function* (...given) {
+    for (;;) yield await sleep(...given);
+  };
+  AbortSignal.timeout = abortAfter;
+  performance.now = () => Date.now() - Date.UTC(2000, 0);
+  syncBuiltinESMExports();
+  isInstalled = true;
+}
+
+/** Cancels all timers, so that the code which waits for them never wakes. */
+export function cancelTimers() {
+  for (const timer of pending) timer.close();
+}
+
+/** Waits until no promise can go on, and no call on a file is under way. */
+export async function rest() {
+  do await promises.setImmediate();
+  while (process.getActiveResourcesInfo().some((name) => /Req|Immediate/.test(name)));
+}
+
+/** Lets some milliseconds pass. The work of each timer comes to rest before the next one fires. */
+export async function advance(time) {
+  if (!isInstalled) throw new Error("this needs the option `clock`");
+  const end = Date.now() + time;
+  advancing++;
+  try {
+    for (await rest(); first()?.due <= end; await rest()) fire(first());
+    mock.timers.setTime(Math.max(end, Date.now()));
+  } finally {
+    advancing--;
+  }
+}
+
+/** Fires the timers for which a step waits, until `isOver` says that it has ended. */
+export async function serveWaiting(isOver) {
+  for (await rest(); !isOver(); await rest()) {
+    const timer = first();
+    await real.sleep(Math.min(timer ? timer.due - Date.now() : 1, PATIENCE));
+    await rest();
+    if (timer && timer === first() && !(advancing || isOver())) fire(timer);
+  }
+}
+
+function first() {
+  let found;
+  for (const timer of pending) if (!found || timer.due < found.due) found = timer;
+  return found;
+}
+
+function fire(timer) {
+  mock.timers.setTime(timer.due);
+  if (timer.repeats) timer.refresh();
+  else pending.delete(timer);
+  timer.work();
+}
