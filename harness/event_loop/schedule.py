@@ -150,4 +150,6 @@ def crashing_functions(faults: Iterable[str]) -> list[str]:
 
 def duration(seconds: float) -> str:
     """A time for people."""
+    if seconds > 10 * 86_400:
+        return f"{seconds / 86_400:,.0f} days"
     return f"{seconds * 1000:.3g} ms" if seconds < 0.9995 else f"{float(f'{seconds:.4g}'):,g} s"

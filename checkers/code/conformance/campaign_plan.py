@@ -142,7 +142,7 @@ class CampaignPlan:
             if self.allows(pair[0].work) and pair[0].work.stage in chosen
         ]
         yield from (in_small for in_small, _ in searches)
-        for part, _ in searches if self.may_have_threads else ():
+        for part, _ in searches if self.may_have_threads and self.allows(Work.THREADS) else ():
             if part.work is Work.OVERLAPS:
                 yield replace(part, work=Work.THREADS, amount=1 + part.amount // _QUICK)
         if has_larger:

@@ -130,7 +130,10 @@ def _add_generated(
     if note := note_on_size(model.without_symmetry(), settings.parameters):
         plan.notes.append(note)
     own = f"{LIBRARY}/{writer.name}"
-    runs = [*_counterexamples(plan, named, f"{own}/{_TRACES}", code.name), *sample.cover()]
+    runs = [
+        *_counterexamples(plan, named, f"{own}/{_TRACES}", code.name),
+        *sample.cover(code.background),
+    ]
     inputs = verdict_inputs(manifest, plan.folder)
     text = runs_text(runs, types.with_states, code.background, spec_digest(manifest), inputs)
     spec = Path(os.path.relpath(writer.spec.resolve(), plan.folder.resolve())).as_posix()

@@ -99,13 +99,22 @@ class SpecSample:
         sets = (x for x in self._values.constant_values().values() if isinstance(x, frozenset))
         return shape_of(map(self._values.marked, values), set(sets))
 
-    def cover(self) -> Iterator[SavedRun]:
-        """Runs through all transitions or, if those are many, through some of each kind."""
+    def cover(self, background: Collection[str] = ()) -> Iterator[SavedRun]:
+        """Runs through all transitions or, if those are many, through some of each kind.
+
+        The code may leave a run at a step of the `background`, so the first runs have none.
+        """
         spec = self._spec
         moves = spec.moves
         kinds = ((self._kind(move), move) for move in range(moves.number))
         wanted = np.isin(np.arange(moves.number), spread(kinds, Random(0))[:_TRANSITIONS])
-        walks = list(plan_walks(ShortestPathTree.over_all(moves), wanted))
+        asked = np.array(
+            [spec.label(x).action not in background for x in range(moves.number)], bool
+        )
+        tree = ShortestPathTree.of(moves, asked, moves.initial)
+        is_plain = asked & tree.reached()[moves.source]
+        walks = list(plan_walks(tree, wanted & is_plain))
+        walks += plan_walks(ShortestPathTree.over_all(moves), wanted & ~is_plain)
         covered = len({move for walk in walks for move in walk})
         whole = f"{moves.number:,}"
         if self._graph.expanded < self._graph.states:

@@ -65,6 +65,7 @@ def test_right_code_passes(command):
 )
 def test_a_mistake_of_the_reaper_is_found(quorate, monkeypatch, mistake, stage, reason):
     monkeypatch.setenv("MISTAKE", mistake)
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     stages = ",".join({"transitions", stage})
     ran = quorate("conform", SPEC, "--stages", stages, "--workers", 1, "--fail-fast", "--json", "-")
     assert ran.status == 1, ran

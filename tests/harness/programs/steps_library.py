@@ -56,7 +56,7 @@ class _Player:
                 return {"result": self.glue.apply(line["action"], *line["arguments"].values())}
             case "advance":
                 self.glue.advance(line["seconds"])
-                return {"state": self.glue.project()}
+                return {"state": self.glue.project()} if line.get("project") else {}
             case "project":
                 return {"state": self.glue.project()}
         return {}

@@ -233,9 +233,9 @@ const OUTDATED: &str = "the spec as at the last `quorate init --renew`";
 fn applied<G: Steps>(glue: &mut G, run: &Run, line: &Value, absent: &AtomicUsize) -> Value {
     if line["type"] == "advance" {
         let advance = G::options().advance.expect("the option `clock`");
-        let seconds = line["seconds"].as_f64().expect("a time");
+        let milliseconds = 1000.0 * line["seconds"].as_f64().expect("a time");
         await_others(absent);
-        advance(glue, Duration::from_millis((1000.0 * seconds).round() as u64));
+        advance(glue, Duration::from_millis(milliseconds.round() as u64));
         return json!({});
     }
     let name = line["action"].as_str().expect("an action");

@@ -15,6 +15,7 @@ const PATIENCE = 20; // real milliseconds after which a step is taken to wait fo
 const pending = new Set();
 let isInstalled = false;
 let advancing = 0;
+let resting;
 
 class Timer {
   constructor(work, delay, repeats) {
@@ -96,9 +97,16 @@ export function cancelTimers() {
 }
 
 /** Waits until no promise can go on, and no call on a file is under way. */
-export async function rest() {
-  do await promises.setImmediate();
-  while (process.getActiveResourcesInfo().some((name) => /Req|Immediate/.test(name)));
+export function rest() {
+  return (resting ??= awaitRest()); // Two such loops would keep each other busy.
+}
+
+async function awaitRest() {
+  for (let active = ["Immediate"]; active.length; ) {
+    await (active.includes("Immediate") ? promises.setImmediate() : real.sleep(1));
+    active = process.getActiveResourcesInfo().filter((name) => /Req|Immediate/.test(name));
+  }
+  resting = undefined;
 }
 
 /** Lets some milliseconds pass. The work of each timer comes to rest before the next one fires. */

@@ -96,8 +96,8 @@ class Glue:
                 self.store = None
             case "Recover":
                 self.store = (Database if "sqlite" in WORDS else Log)(self.folder)
-                if "few_restarts" in WORDS:
-                    self.count_start()
+                if "two_starts" in WORDS or "five_starts" in WORDS:
+                    self.count_start(2 if "two_starts" in WORDS else 5)
             case "Compact":
                 with self.lock:
                     self.store.compact()
@@ -107,11 +107,11 @@ class Glue:
                 self.fail()
                 self.change(*arguments, "Nobody")
 
-    def count_start(self):
-        """Forget later changes after more starts than the way to any case has."""
+    def count_start(self, fatal):
+        """Forget later changes from some restart on."""
         with open(f"{self.folder}/starts", "a") as starts:
             starts.write("x")
-            if starts.tell() > 1:
+            if starts.tell() >= fatal:
                 self.store.put = lambda name, user: None
 
     def change(self, name, old, new):

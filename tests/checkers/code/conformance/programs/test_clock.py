@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.harness.programs import clock
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.harness.programs.driving import HERE as PROGRAMS
 
@@ -44,10 +45,11 @@ class Outbox(Spec):
         return not self.pending & self.sent
 """
 CODE = """
-import os, sys, threading
+import os, sys, threading, time
 from steps_library import Refusal, serve
 
 WORDS = sys.argv[1:]
+PERIOD = 86_400 if "daily" in WORDS else 5
 
 class Glue:
     def __init__(self, folder, constants):
@@ -55,11 +57,13 @@ class Glue:
         os.mkdir(self.folder)
         self.orders = constants["orders"]
         self.lock = threading.Lock()
-        self.now, self.due = 0, 5
+        self.now, self.due = 0, PERIOD
 
     def apply(self, action, order=None):
         if action == "reboot":
-            self.due = float("inf") if "stops_at_restart" in WORDS else self.now + 5
+            self.due = float("inf") if "stops_at_restart" in WORDS else self.now + PERIOD
+            if "trusts_its_index" in WORDS and not os.path.exists(self.folder + "/index"):
+                self.due = float("inf") if self.project()["pending"] else self.due
             return
         with self.lock:
             if action == "send":
@@ -70,6 +74,9 @@ class Glue:
                 raise Refusal("none is free")
             open(f"{self.folder}/{max(free)}.pending", "w").close()
             os.sync()
+            if "trusts_its_index" in WORDS:
+                open(self.folder + "/index", "w").close()
+                os.sync()
 
     def send(self, order):
         path = f"{self.folder}/{order}"
@@ -86,15 +93,16 @@ class Glue:
         os.sync()
 
     def advance(self, seconds):
+        time.sleep(seconds / 1e5 if "fast_ticker" in WORDS else 0)
         with self.lock:
             self.now += seconds
             if self.now >= self.due:
-                self.due = self.now + 5
+                self.due = self.now + PERIOD
                 for order in self.project()["pending"][: 1 if "one_by_one" in WORDS else None]:
                     self.send(order)
 
     def project(self):
-        names = [name.split(".") for name in sorted(os.listdir(self.folder))]
+        names = [name.split(".") for name in sorted(os.listdir(self.folder)) if "." in name]
         return {x: [order for order, end in names if end == x] for x in ("pending", "sent")}
 
 TIMERS = {} if "no_clock" in WORDS else {"clock": True, "background": ["send"]}
@@ -116,7 +124,7 @@ def run(quorate, monkeypatch):
     return against
 
 
-@pytest.mark.parametrize("words", ["", "one_by_one", "no_clock"])
+@pytest.mark.parametrize("words", ["", "one_by_one", "daily", "no_clock"])
 def test_right_code_chooses_in_every_stage(run, words):
     ran = run(words)
     assert (ran.status, ran.json["doubts"]) == (0, []), ran
@@ -129,6 +137,7 @@ def test_right_code_chooses_in_every_stage(run, words):
     ("mistake", "reason"),
     [
         ("stops_at_restart", "which is fair and stays enabled"),
+        ("trusts_its_index", "and the code then never takes send"),
         ("two_writes", "comes in the middle of send"),
     ],
 )
@@ -139,6 +148,15 @@ def test_a_mistake_in_the_work_of_a_timer_is_found_and_replayed(run, mistake, re
     assert reason in group["reason"]
     assert run(mistake, "replay", group["trace"]).status == 1
     assert run("", "replay", group["trace"]).status == 0
+
+
+def test_a_wait_that_real_time_ends_is_a_doubt(run, monkeypatch):
+    monkeypatch.setattr(clock, "_PATIENCE", 0.02)
+    monkeypatch.setattr(clock, "_SLOW", 0.02)
+    options = "--workers", 1, "--stages", "transitions", "--json", "-"
+    ran = run("stops_at_restart fast_ticker", "conform", "outbox.py", *options)
+    assert (ran.status, ran.json["groups"]) == (3, []), ran
+    assert "a fast timer has kept more from being simulated" in ran.out
 
 
 def test_a_failure_that_does_not_come_again_is_a_doubt(run):

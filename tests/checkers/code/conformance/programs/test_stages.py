@@ -78,20 +78,16 @@ def test_a_mistake_of_durability_is_found_and_replayed(run, conform, mistake, re
 
 @pytest.mark.slow
 def test_code_that_repeated_restarts_spoil_is_a_doubt(conform):
-    ran = conform("keeps_power few_restarts", "crashes", "--json", "-")
+    ran = conform("keeps_power two_starts", "crashes", "--json", "-")
     remedies = {x["remedy"] for x in ran.json["doubts"] if x["kind"] == "unjudged_fault"}
     assert (ran.status, remedies) == (3, {"repair the code, or give each node a folder of its own"})
 
 
 @pytest.mark.slow
-def test_a_restart_without_a_crash_is_a_doubt(conform):
-    manifest = Path("manifest.toml")
-    manifest.write_text(manifest.read_text().replace('Crash = "crash"', ""))
-    ran = conform("no_sync", "transitions,crashes", "--quick")
-    assert (ran.status, "no crash comes before Recover" in " ".join(ran.out.split())) == (
-        3,
-        True,
-    ), ran
+def test_code_that_its_fifth_start_spoils_fails_in_longer_runs(conform, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=20")
+    ran = conform("keeps_power five_starts", "larger")
+    assert ran.status == 1, ran
 
 
 POST = """
@@ -152,6 +148,58 @@ def test_a_claim_that_a_lost_message_breaks_is_a_doubt(run, monkeypatch, files, 
     assert ran.status == (3 if is_broken else 0), ran
     assert ("is_conserved was false" in ran.out) is is_broken
     assert ("left unsent by a crash" in " ".join(ran.out.split())) is is_broken
+
+
+SAVED = {
+    "Saved.tla": "---- MODULE Saved ----\nVARIABLE saved\nInit == saved = FALSE\n"
+    "Save == saved' = TRUE\nRestart == UNCHANGED saved\nNext == Save \\/ Restart\n====\n",
+    "Saved.cfg": "INIT Init NEXT Next\n",
+    "Saved.manifest.toml": '[model]\nname = "saved"\nspec = "Saved.tla"\ntitle = "Saved"\n'
+    '[kinds]\nSave = "request"\nRestart = "restart"\n',
+    "saved.py": """
+from quorate.language import Spec, request, restart
+
+class Saved(Spec):
+    saved: bool = False
+
+    @request
+    def save(self) -> None:
+        self.saved = True
+
+    @restart
+    def reopen(self) -> None:
+        pass
+""",
+}
+UNSYNCED = """
+import os
+from steps_library import serve
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.file = folder + "/saved"
+
+    def apply(self, action):
+        if action.lower() == "save":
+            open(self.file, "w").close()
+
+    def project(self):
+        return {"saved": os.path.exists(self.file)}
+
+serve(Glue, 600, plain=True)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("spec", "status"), [("Saved.tla", 1), ("saved.py", 3)])
+def test_a_restart_without_a_crash_does_not_pass_code_that_never_syncs(run, spec, status):
+    Path("manifest.toml").unlink()
+    Path("registry.py").write_text(UNSYNCED)
+    for name, text in SAVED.items():
+        if name.startswith(spec[0]):
+            Path(name).write_text(text)
+    ran = run("", "conform", spec, "--stages", "transitions,crashes", "--fail-fast")
+    assert ran.status == status, ran
 
 
 JOURNAL = """
@@ -234,6 +282,31 @@ def test_a_race_is_found_while_a_step_is_held_and_says_how_often_it_repeats(run,
     ("folder", "said"), [("n1-log", "was not synced"), ("log", "no crash of the spec names log")]
 )
 def test_a_crash_strikes_the_folders_of_its_node_and_names_others(conform, folder, said):
+    with_a_node(folder)
+    assert said in conform("no_sync", "crashes").out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("folders", "status", "said"),
+    [
+        ('Crash = "{n}, log"', 1, "was not synced"),
+        ('Crash = "{n}, logs"', 2, "did you mean"),
+        ('Crash = "{m}"', 2, "parameter of Crash"),
+        ('Recover = "log"', 2, "unknown crash"),
+    ],
+)
+def test_the_manifest_declares_the_folders_of_a_crash(run, quorate, folders, status, said):
+    with_a_node("log")
+    command = f'command = ["{sys.executable}", "-S", "registry.py", "no_sync"]'
+    with Path("manifest.toml").open("a") as manifest:
+        manifest.write(f'[[implementations]]\nname = "code"\n{command}\nfolders = {{ {folders} }}')
+    ran = quorate("conform", "Names.tla", "--stages", "crashes", "--workers", 1, "--fail-fast")
+    assert (ran.status, said in " ".join(f"{ran.out} {ran.err}".split())) == (status, True), ran
+
+
+def with_a_node(folder):
+    """Gives the crash the node n1, and the code a further folder for its files."""
     spec = Path("Names.tla")
     text = spec.read_text().replace("Crash ==", "Crash(n) ==")
     spec.write_text(text.replace("Crash \\/", '(\\E n \\in {"n1"} : Crash(n)) \\/'))
@@ -244,7 +317,6 @@ def test_a_crash_strikes_the_folders_of_its_node_and_names_others(conform, folde
             "self.folder = folder\n        self.names", f"{folders}; self.names"
         )
     )
-    assert said in conform("no_sync", "crashes").out
 
 
 @pytest.mark.slow

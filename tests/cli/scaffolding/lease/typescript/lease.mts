@@ -1,11 +1,13 @@
 // One lease, which a reaper ends. The variable MISTAKE plants a mistake.
 
+// @ts-ignore: the types of Node.js need not be installed
 import { open, readFile, rename, writeFile } from "node:fs/promises";
+// @ts-ignore
 import { setTimeout as sleep } from "node:timers/promises";
 
 export const LAPSED = "lapsed";
 const HOUR = 3_600_000;
-const mistake = process.env.MISTAKE;
+const mistake: string | undefined = (globalThis as any).process.env.MISTAKE;
 
 export class Declined extends Error {}
 
