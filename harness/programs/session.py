@@ -158,9 +158,7 @@ class ProgramSession:
         before = self._at_rest or self.project()
         answer = self._run({"type": "advance", "seconds": seconds, "project": True}, _PROJECTED)
         self._shown = answer.get("state")
-        after = self.project()
-        self._shown = answer.get("state")
-        return bool(after != before)
+        return self._noted(self._shown) != before
 
     def pass_time(self, _: float) -> Firing:
         """Take the next stride. No clock leaps, since the program fires all timers on the way."""
@@ -173,6 +171,9 @@ class ProgramSession:
         """See `Session`."""
         state = self._shown or self._run({"type": "project"}, _PROJECTED).get("state")
         self._shown = None
+        return self._noted(state)
+
+    def _noted(self, state: dict[str, Any] | None) -> Named:
         if state is None:
             raise self._channel.fault('has answered without a "state"')
         self._at_rest = {name: self._read(name, item) for name, item in state.items()}

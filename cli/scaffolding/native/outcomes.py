@@ -22,8 +22,8 @@ are outcomes too. For a step of that work, the line only lets time pass.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Collection, Iterator
-from itertools import islice
 from typing import Any
 
 from quorate.checkers.code.conformance.runner.cases import LabelFollower
@@ -129,13 +129,17 @@ class RunOutcomes:
 
     def _later(self, state: State) -> list[State]:
         """A state, and the nearest of those to which background work leads from it."""
-        found = [state]
-        for known in islice(found, _MOST_LATER) if self._background else ():
-            steps = (x for x in self._paths.successors(known) if x[0].action in self._background)
-            found += dict.fromkeys(target for _, target in steps if target not in found)
-            self._has_more |= self._may_pass_bound(known)
-        self._has_more |= len(found) > _MOST_LATER
-        return found[:_MOST_LATER]
+        found: dict[State, None] = {}
+        waiting = deque([state])
+        while waiting and len(found) < _MOST_LATER:
+            known = waiting.popleft()
+            if self._background and known not in found:
+                steps = self._paths.successors(known)
+                waiting += (to for label, to in steps if label.action in self._background)
+                self._has_more |= self._may_pass_bound(known)
+            found[known] = None
+        self._has_more |= any(other not in found for other in waiting)
+        return list(found)
 
     def _may_pass_bound(self, state: State) -> bool:
         """True if only a bound forbids some of that work, since the code knows no bounds."""

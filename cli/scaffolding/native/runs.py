@@ -209,7 +209,7 @@ def _lines(
     ):
         allowed = outcomes.of_step(label, after, is_told=label.action in with_states)
         yield applying(number, label, before, after) | allowed
-    if saved.forbidden is not None and not background:
+    if saved.forbidden is not None and saved.forbidden.action not in background:
         line = applying(len(states), saved.forbidden, states[-1], states[-1])
         text = f"{line['text'].rstrip()}, which the spec forbids\n"
         yield {**line, "text": text, "forbidden": True}

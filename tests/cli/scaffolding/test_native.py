@@ -179,6 +179,7 @@ def shown_as(language, ran, values):
     glue = Path(re.search(r"(\S+) +the glue,", ran.out)[1])
     stub = {"go": "return nil", "rust": "Ok(()),"}.get(language, "")
     text = re.sub(r"(panic\(|todo!|throw new).*", stub, glue.read_text())
+    text = text.replace("clock = true", "clock = false")  # Java's needs code that takes its timers.
     for name, value in values.items():
         unknown = rf'({name}"?[:,] +)(quorate.Ignore|ignore\(\)|IGNORE)'
         text, count = re.subn(unknown, rf"\g<1>{value}", text)

@@ -1,4 +1,4 @@
-"""Each library puts the code's own timers under test. The folder `lease` has one service in each."""
+"""Each library puts the code's own timers under test. The folder `lease` has the services."""
 
 import os
 import re

@@ -181,6 +181,7 @@ DEBIAN_REPOSITORY = 'maven { url = uri("/usr/share/maven-repo") }'
 
 
 def finish_java_glue():
+    edit(JAVA_GLUE, "clock = true", "clock = false")
     edit(JAVA_GLUE, "  protected void start", "  boolean on;\n\n  protected void start")
     edit(JAVA_GLUE, "protected void flip", "protected synchronized void flip")
     edit(JAVA_GLUE, 'throw new UnsupportedOperationException("call the code for Flip")', "on = !on")

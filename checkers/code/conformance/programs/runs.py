@@ -96,24 +96,25 @@ class ProgramSubjects(TrialSubjects):
         A round that ends in that very moment has one firing, and its node still hears other steps.
         """
         background = self._way.choices.background
-        if not any(step.action in background for step in case.steps):
+        own = next((step.action for step in case.steps if step.action in background), None)
+        if own is None:
             return 0
         key = case.states[0], case.labels, case.steps
         if key not in self._delays:
             others = [step for step in case.steps if step.action not in background]
-            found = (self._moment_after(case, steps) for steps in ([], others))
+            found = (self._moment_after(case, own, steps) for steps in ([], others))
             self._delays[key] = next(filter(None, found), _FINEST)
         return self._delays[key]
 
-    def _moment_after(self, case: OverlapCase, steps: Sequence[Label]) -> float:
-        """Narrow down when the state changes. A timer that is random ends that early."""
+    def _moment_after(self, case: OverlapCase, own: str, steps: Sequence[Label]) -> float:
+        """Narrow down when an action changes the state. A timer that is random ends that early."""
         span: Span | None = None
         while span is None or round(span.after - span.before, 3) > _FINEST:
             finer = None
             with suppress(*FAILURES), self._on_way(case, watched=False) as run:
                 for step in self.paths.lane(case.states[-1], steps):
                     run.take(step)
-                finer = _narrowed(run.session, span) if span else run.session.await_change()
+                finer = _narrowed(run.session, span) if span else run.session.await_change(own)
             if finer is None:
                 break
             span = finer
@@ -208,10 +209,10 @@ class ProgramRun:
         self.watcher.look()
 
     def rest(self, seconds: float) -> None:
-        """Let that work end. Only a program with a clock says when it has; any other gets time."""
+        """Let that work end. A clock knows when it has, but threads of the code get some time."""
         if self._subjects.adapter.has_clock:
             self.session.project()
-        elif seconds:
+        if seconds:
             self.linger(seconds)
         self.watcher.look()
 

@@ -9,8 +9,6 @@ import (
 	"testing/synctest"
 )
 
-const hasBubbles = true
-
 func inBubble(t *testing.T, work func()) {
 	synctest.Test(t, func(*testing.T) { work() })
 }

@@ -1,6 +1,9 @@
 package quorate
 
 import (
+	"bytes"
+	"errors"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -9,59 +12,85 @@ import (
 // Node is a bubble of testing/synctest. Its timers fire only when Quorate lets time pass, or when
 // a call waits for them. Its channels and timers cannot be used from outside.
 type Node struct {
-	player    *player
+	run       *Run
 	jobs      chan job
+	rests     chan chan struct{} // Each is closed once the other goroutines are blocked.
 	isCrashed atomic.Bool
 }
 
-// job lets a delay pass in a bubble, and then does some work. It is done when that ends or,
-// if it needs rest, once all goroutines are blocked.
+// job waits until a time, and then does some work. It is done when that ends or, if it needs rest,
+// once all goroutines are blocked.
 type job struct {
-	delay     time.Duration
+	at        time.Time
 	work      func()
 	needsRest bool
 	mayJoin   bool
 	done      func()
 }
 
+// clock has the bubbles of a run.
+type clock struct {
+	own     *Node       // that of the glue
+	outside chan func() // work that must not be a part of any bubble
+	mutex   sync.Mutex
+	nodes   []*Node
+	latest  time.Time // Each bubble catches up with it before its next job.
+}
+
 // panicText is a panic's text, with the stack of the goroutine in which it began.
 type panicText string
 
-const patience = 4 // ticks for which a step waits for another to join it, before time may pass
+const patience = 2 // ticks for which a blocked step waits for another to join it, before time passes
 
-var (
-	realTicks = time.NewTicker(5 * time.Millisecond).C
-	outside   = make(chan func()) // work that must not be a part of any bubble
-)
-
-func init() {
-	go func() {
-		for work := range outside {
-			go work()
-		}
-	}()
-}
+var realTicks = time.NewTicker(2 * time.Millisecond).C
 
 // Node makes a further bubble, so that a crash can stop the code in it without a shutdown.
 // It needs the option Clock. Nodes that call each other directly must share one bubble.
 func (r *Run) Node() *Node {
 	r.requireClock()
-	node := newNode(r.player, time.Now())
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	r.nodes = append(r.nodes, node)
-	return node
+	n := &Node{run: r}
+	var failure any
+	await(func(done func()) {
+		r.clock.outside <- func() {
+			// A bubble panics if it cannot begin, and also if goroutines are left at its end.
+			defer func() {
+				if cause := recover(); n.rests == nil {
+					failure = cause
+					done()
+				}
+			}()
+			n.jobs = make(chan job)
+			inBubble(r.player.t, func() {
+				n.rests = make(chan chan struct{})
+				done()
+				n.serve()
+			})
+		}
+	})
+	if failure != nil {
+		panic(panicText("the option Clock needs `go 1.25` in go.mod"))
+	}
+	r.clock.mutex.Lock()
+	defer r.clock.mutex.Unlock()
+	r.clock.nodes = append(r.clock.nodes, n)
+	return n
 }
 
 // Advance lets time pass within a step of the glue, for a spec that has a step for that.
 func (r *Run) Advance(delay time.Duration) {
 	r.requireClock()
 	time.Sleep(delay)
-	r.pass(delay)
+	rested := make(chan struct{})
+	r.clock.own.rests <- rested
+	<-rested
+	r.clock.pass(r.clock.later(time.Now()), r.clock.own)
 }
 
 // Do calls a function in the node's bubble. Start the node's code there, and make each call there.
 func (n *Node) Do(call func() error) (err error) {
+	if n.isCrashed.Load() {
+		return errors.New("the node is down")
+	}
 	n.take(job{work: func() { err = call() }})
 	return err
 }
@@ -74,66 +103,72 @@ func (n *Node) Crash() {
 }
 
 func (r *Run) requireClock() {
-	if r.own == nil {
+	if r.clock == nil {
 		panic("this needs the option Clock")
 	}
 }
 
+func (r *Run) startClock() {
+	outside := make(chan func())
+	go func() {
+		for work := range outside {
+			go work()
+		}
+	}()
+	r.clock = &clock{outside: outside}
+	r.clock.own = r.Node()
+}
+
 // within does the glue's work, in its bubble if it has one.
 func (r *Run) within(work func()) {
-	if r.own == nil {
+	if r.clock == nil {
 		work()
 	} else {
-		r.own.take(job{work: work})
+		r.clock.own.take(job{work: work})
 	}
 }
 
-// pass lets time pass in some bubbles and in those of all nodes, until each has come to rest.
-func (r *Run) pass(delay time.Duration, first ...*Node) {
-	if delay > 0 {
-		r.requireClock()
+// later notes the time of some bubble, and returns the latest of all.
+func (c *clock) later(now time.Time) time.Time {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if now.After(c.latest) {
+		c.latest = now
 	}
-	for _, node := range r.liveNodes(first...) {
-		node.take(job{delay: delay, work: func() {}, needsRest: true})
-	}
+	return c.latest
 }
 
-func (r *Run) liveNodes(first ...*Node) (live []*Node) {
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	for _, node := range append(first, r.nodes...) {
-		if node != nil && !node.isCrashed.Load() {
-			live = append(live, node)
+// advance lets time pass in all bubbles, until each has come to rest.
+func (c *clock) advance(delay time.Duration) {
+	c.pass(c.later(time.Time{}).Add(delay), nil)
+}
+
+func (c *clock) pass(until time.Time, except *Node) {
+	c.mutex.Lock()
+	nodes := c.nodes
+	c.mutex.Unlock()
+	for _, node := range nodes {
+		if node != except && !node.isCrashed.Load() {
+			node.take(job{at: until, work: func() {}, needsRest: true})
 		}
 	}
-	return live
 }
 
-// newNode makes a bubble whose clock begins at a time, unless that is zero.
-func newNode(p *player, now time.Time) *Node {
-	if !hasBubbles {
-		panic("the option Clock needs Go 1.25")
+func (c *clock) stop() {
+	for _, node := range c.nodes {
+		node.Crash()
 	}
-	n := &Node{player: p}
-	await(func(done func()) {
-		outside <- func() {
-			// The bubble panics if goroutines are left in it. If a job is among them, that hangs.
-			defer func() { _ = recover() }()
-			n.jobs = make(chan job)
-			done()
-			inBubble(p.t, func() {
-				time.Sleep(time.Until(now))
-				n.serve()
-			})
-		}
-	})
-	return n
+	close(c.outside)
 }
 
 // take waits for a job, and hands its panic to the caller.
 func (n *Node) take(j job) {
-	j.needsRest = j.needsRest || n.player.launched.Load() == 0
-	j.mayJoin = n.player.mayJoin.Load()
+	p, c := n.run.player, n.run.clock
+	if j.at.IsZero() {
+		j.at = c.later(j.at)
+	}
+	j.needsRest = j.needsRest || p.launched.Load() == 0
+	j.mayJoin = p.mayJoin.Load()
 	var failure panicText
 	work := j.work
 	j.work = func() {
@@ -141,6 +176,7 @@ func (n *Node) take(j job) {
 			if cause := recover(); cause != nil {
 				failure = described(cause)
 			}
+			c.later(time.Now())
 		}()
 		work()
 	}
@@ -178,12 +214,13 @@ func (n *Node) serve() {
 			if !isOpen {
 				return
 			}
-			if ticksLeft = 0; j.mayJoin {
+			ticksLeft = 0
+			if j.mayJoin {
 				ticksLeft = patience
 			} else if running == 0 {
 				rest()
 			}
-			time.Sleep(j.delay)
+			time.Sleep(time.Until(j.at))
 			running++
 			go func() {
 				defer func() { ended <- j }()
@@ -191,14 +228,32 @@ func (n *Node) serve() {
 			}()
 		case <-ticks:
 			ticksLeft--
+			if ticksLeft == 0 && isBusy() {
+				ticksLeft = patience
+			}
+		case rested := <-n.rests:
+			awaitRest()
+			close(rested)
 		case j := <-ended:
-			if running--; j.needsRest {
+			running--
+			if j.needsRest {
 				resting = append(resting, j)
 			} else {
 				j.done()
 			}
 		}
 	}
+}
+
+var dumps = sync.Pool{New: func() any { return new([1 << 24]byte) }}
+
+// isBusy tells if another goroutine can run, or is in a system call at which Quorate may hold it.
+// Only a dump says so without blocking.
+func isBusy() bool {
+	buffer := dumps.Get().(*[1 << 24]byte)
+	defer dumps.Put(buffer)
+	dump := buffer[:runtime.Stack(buffer[:], true)]
+	return bytes.Contains(dump, []byte("[runnable")) || bytes.Contains(dump, []byte("[syscall, synctest"))
 }
 
 // await blocks until some work is done. Unlike a channel, a mutex belongs to no bubble.

@@ -6,8 +6,6 @@ package quorate
 
 import "testing"
 
-const hasBubbles = false
-
-func inBubble(*testing.T, func()) {}
+func inBubble(*testing.T, func()) { panic("this Go has no testing/synctest") }
 
 func awaitRest() {}

@@ -57,9 +57,7 @@ type Run struct {
 	folder   string
 	cleanups []func()
 	player   *player
-	own      *Node // the bubble of the glue, with the option Clock
-	nodes    []*Node
-	mutex    sync.Mutex
+	clock    *clock // with the option Clock
 }
 
 // Folder returns a folder whose files survive a crash, as far as they are synced. It is empty at
@@ -88,8 +86,8 @@ func (r *Run) end() {
 			r.cleanups[last]()
 		}
 	})
-	for _, node := range r.liveNodes(r.own) {
-		node.Crash()
+	if r.clock != nil {
+		r.clock.stop()
 	}
 }
 
@@ -237,7 +235,7 @@ func (p *player) handle(l line, together func()) object {
 	case "begin":
 		p.run = &Run{Flaws: p.setup.Flaws, Initial: l.State, folder: p.setup.Folder, player: p}
 		if p.hasClock {
-			p.run.own = newNode(p, time.Time{})
+			p.run.startClock()
 		}
 		p.run.within(func() { p.session, err = p.start(p.run, p.setup.Constants) })
 	case "apply":
@@ -249,8 +247,8 @@ func (p *player) handle(l line, together func()) object {
 		})
 	case "advance":
 		together()
-		delay := time.Duration(math.Round(l.Seconds*1000)) * time.Millisecond
-		p.run.pass(delay, p.run.own)
+		p.run.requireClock()
+		p.run.clock.advance(time.Duration(math.Round(l.Seconds*1000)) * time.Millisecond)
 	case "close":
 		p.run.end()
 		p.run = nil
@@ -259,7 +257,9 @@ func (p *player) handle(l line, together func()) object {
 		answer["refuse"] = err.Error()
 	}
 	if l.Type == "project" || (l.Project && err == nil) {
-		p.run.pass(0)
+		if p.hasClock {
+			p.run.clock.advance(0)
+		}
 		p.run.within(func() { answer["state"] = encode(plain(reflect.ValueOf(p.session.Project()))) })
 	}
 	return answer

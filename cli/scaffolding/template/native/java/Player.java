@@ -103,7 +103,7 @@ final class Player {
   /** Handles a line, and turns an exception or a hang into its answer. */
   private JsonObject answer(JsonObject line, ExecutorService threads, Runnable together) {
     long seconds = IS_DEBUGGED ? Long.MAX_VALUE : Math.max(1, setup.get("seconds").getAsLong());
-    var worker = new AtomicReference<>(Thread.currentThread());
+    var worker = new AtomicReference<>(new Thread());
     Future<JsonObject> done =
         threads.submit(
             () -> {
@@ -125,19 +125,18 @@ final class Player {
     }
   }
 
-  /** A step that waits may wait for a task, so that runs once as much real time has passed. */
+  /** A step may wait for a task or for a real thread, so the clock leaps only after a second. */
   private JsonObject awaited(Future<JsonObject> done, AtomicReference<Thread> worker, long seconds)
       throws ExecutionException, InterruptedException, TimeoutException {
-    long waited = 0; // milliseconds since it was last seen running
+    long waited = 0; // milliseconds
     for (long round = 0; example.options.clock() && round / 1000 < seconds; round++) {
       try {
         return done.get(1, TimeUnit.MILLISECONDS);
       } catch (TimeoutException late) {
-        waited = worker.get().getState().name().endsWith("WAITING") ? waited + 1 : 0;
-        var time = Duration.ofMillis(waited);
         Timers timers = latest == null ? null : latest.ownTimers;
-        if (timers != null && waited > 0) {
-          THREADS.execute(() -> timers.runFirstWithin(time));
+        if (timers != null && worker.get().getState().name().endsWith("WAITING")) {
+          boolean mayLeap = ++waited > 1000;
+          THREADS.execute(() -> timers.tick(mayLeap));
         }
       }
     }

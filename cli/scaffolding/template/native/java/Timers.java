@@ -53,9 +53,12 @@ public final class Timers {
     now.accumulateAndGet(end, Math::max);
   }
 
-  /** Runs the first task, if it is due within some time. */
-  void runFirstWithin(Duration time) {
-    runNext(now.get() + time.toNanos());
+  /** Runs the next task if it is due within a millisecond, or however far if the clock may leap. */
+  void tick(boolean mayLeap) {
+    long end = now.get() + TimeUnit.MILLISECONDS.toNanos(1);
+    if (!runNext(mayLeap ? Long.MAX_VALUE / 4 : end)) {
+      now.accumulateAndGet(end, Math::max);
+    }
   }
 
   private boolean runNext(long end) {

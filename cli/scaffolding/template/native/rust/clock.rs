@@ -9,12 +9,16 @@ use std::future::Future;
 use std::sync::{mpsc, Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
+use tokio::time::sleep;
 
 const SOUND: &str = "a sound lock";
+const TICK: Duration = Duration::from_millis(1);
+/// A call may wait for a real thread. So for this long, the clock is no faster than the real one.
+const PATIENCE: Duration = Duration::from_secs(1);
 
 /// A runtime whose timers fire only when Quorate lets time pass, or when a call waits for them.
 /// Clones share it. Only `tokio::time` is paused, and not `std::time`.
@@ -24,6 +28,11 @@ pub struct Node(Arc<Mutex<Runtime>>);
 impl Node {
     /// Calls the code. The call has a thread of its own, so steps can overlap as in production.
     pub fn block_on<T>(&self, call: impl Future<Output = T>) -> T {
+        self.run(call, PATIENCE)
+    }
+
+    fn run<T>(&self, call: impl Future<Output = T>, patience: Duration) -> T {
+        let began = Instant::now();
         let (sender, holds) = mpsc::channel();
         let handle = self.0.lock().expect(SOUND).handle.clone();
         let sender = Mutex::new(sender);
@@ -33,10 +42,16 @@ impl Node {
         waker.wake_by_ref();
         self.0.lock().expect(SOUND).begin_call();
         let mut call = Box::pin(call);
+        let mut tick = Box::pin(sleep(TICK));
+        let mut context = Context::from_waker(&waker);
         for _hold in holds {
-            if let Poll::Ready(result) = call.as_mut().poll(&mut Context::from_waker(&waker)) {
+            if let Poll::Ready(result) = call.as_mut().poll(&mut context) {
                 self.0.lock().expect(SOUND).end_call();
                 return result;
+            }
+            while began.elapsed() < patience && tick.as_mut().poll(&mut context).is_ready() {
+                thread::sleep(TICK);
+                tick.set(sleep(TICK));
             }
         }
         unreachable!("the waker keeps the channel open")
@@ -44,7 +59,7 @@ impl Node {
 
     /// Lets time pass until the tasks have come to rest, which takes a millisecond at least.
     pub fn advance(&self, time: Duration) {
-        self.block_on(async { tokio::time::sleep(time.max(Duration::from_millis(1))).await });
+        self.run(async { sleep(time.max(TICK)).await }, Duration::ZERO);
     }
 
     /// Drops all tasks without a shutdown. Later calls get a new runtime, with a new clock.
@@ -97,7 +112,7 @@ impl Default for Runtime {
 }
 
 impl Drop for Runtime {
-    /// The hold ends last, or else the timers would fire once more.
+    /// The runtime is told to stop before the hold ends, or else timers would fire.
     fn drop(&mut self) {
         let (stop, thread) = self.thread.take().expect("a thread");
         drop(stop);

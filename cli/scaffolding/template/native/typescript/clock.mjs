@@ -11,10 +11,12 @@ import promises from "node:timers/promises";
 /** The functions that the library itself needs. */
 export const real = { setInterval, clearInterval, sleep: promises.setTimeout };
 
-const PATIENCE = 20; // real milliseconds after which a step is taken to wait for a distant timer
+// A step may wait for a real thread. So for this many milliseconds, the clock keeps to the real one.
+const PATIENCE = 1000;
 const pending = new Set();
 let isInstalled = false;
 let advancing = 0;
+let numbers = 0;
 let resting;
 
 class Timer {
@@ -35,6 +37,8 @@ class Timer {
     return this.refresh();
   }
 
+  number = ++numbers;
+  [Symbol.toPrimitive] = () => this.number;
   ref = () => this;
   unref = () => this;
   hasRef = () => true;
@@ -74,7 +78,9 @@ export function begin() {
   const starter = (repeats) => {
     return (work, delay, ...given) => new Timer(() => work(...given), delay, repeats);
   };
-  const clear = (timer) => void timer?.close?.();
+  const clear = (timer) => {
+    (timer?.close ? timer : [...pending].find(({ number }) => number === +timer))?.close();
+  };
   const own = { setTimeout: starter(false), setInterval: starter(true) };
   own.setTimeout[Symbol.for("nodejs.util.promisify.custom")] = sleep;
   for (const holder of [globalThis, timers]) {
@@ -122,13 +128,16 @@ export async function advance(time) {
   }
 }
 
-/** Fires the timers for which a step waits, until `isOver` says that it has ended. */
+/** Fires the timers for which a step may wait, until `isOver` says that it has ended. */
 export async function serveWaiting(isOver) {
+  let waited = 0;
   for (await rest(); !isOver(); await rest()) {
-    const timer = first();
-    await real.sleep(Math.min(timer ? timer.due - Date.now() : 1, PATIENCE));
-    await rest();
-    if (timer && timer === first() && !(advancing || isOver())) fire(timer);
+    const mayLeap = waited >= PATIENCE && pending.size && !advancing;
+    if (!mayLeap) await real.sleep(1).then(rest);
+    if (advancing || isOver()) continue;
+    waited++;
+    if (first()?.due <= (mayLeap ? Infinity : Date.now() + 1)) fire(first());
+    else mock.timers.setTime(Date.now() + 1);
   }
 }
 

@@ -292,7 +292,7 @@ def test_a_crash_strikes_the_folders_of_its_node_and_names_others(conform, folde
     [
         ('Crash = "{n}, log"', 1, "was not synced"),
         ('Crash = "{n}, logs"', 2, "did you mean"),
-        ('Crash = "{m}"', 2, "parameter of Crash"),
+        ('Crash = "{m}"', 2, "unknown parameter"),
         ('Recover = "log"', 2, "unknown crash"),
     ],
 )
