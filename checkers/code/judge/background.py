@@ -18,7 +18,7 @@ from quorate.traces.differences import FieldDiff
 from quorate.traces.partial_states import IGNORE, Named
 
 from .choices import ChoiceJudge, FittingRun
-from .nearest import MOST_NODES, distance_between, nearest_first
+from .nearest import MOST_NODES, Measure, nearest_first
 
 
 class AskedStep(NamedTuple):
@@ -113,8 +113,8 @@ class BackgroundJudge:
     def _near(
         self, starts: Iterable[_Progress], shown: Named, *, is_last: bool
     ) -> Iterator[tuple[_Progress, int]]:
-        def distance(progress: _Progress) -> int:
-            far = distance_between(self._judge.named(progress.history.last), shown)
+        def distance(progress: _Progress, measure: Measure) -> int:
+            far = measure(self._judge.named(progress.history.last), shown)
             return far + (is_last and (progress.is_due or bool(progress.wrong_result)))
 
         def key(progress: _Progress) -> tuple[State, bool, bool]:

@@ -24,7 +24,7 @@ from quorate.traces.partial_states import IGNORE
 
 from .calls import CallSpan, calls_of
 from .messages import taken_by
-from .nearest import nearest_first
+from .nearest import Measure, nearest_first
 from .steps import SpecSteps
 
 _MOST_SPLIT = 6  # variables whose subsets are tried one by one
@@ -99,7 +99,7 @@ class OrderSearch:
         self,
         starts: Iterable[Explanation],
         calls: Sequence[CallSpan],
-        distance: Callable[[Explanation], int],
+        distance: Callable[[Explanation, Measure], int],
         *,
         may_leave_types: bool,
     ) -> Iterator[Explanation]:
@@ -117,7 +117,7 @@ class OrderSearch:
                     yield replace(before, is_beyond=True), ()
 
         nodes = ((start, tuple(calls)) for start in starts)
-        found = nearest_first(nodes, onward, lambda node: distance(node[0]) + len(node[1]))
+        found = nearest_first(nodes, onward, lambda node, by: distance(node[0], by) + len(node[1]))
         return (end for (end, left), _ in found if end.is_beyond or not left)
 
     def _next(self, start: Explanation, calls: Sequence[CallSpan]) -> Iterator[_Placing]:

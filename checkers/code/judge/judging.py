@@ -33,7 +33,7 @@ from .claims import broken_claims, truths
 from .explanations import Explanation, OrderSearch
 from .half_steps import finds_harm, half_of
 from .messages import only_lacks
-from .nearest import distance_between
+from .nearest import Measure
 from .processes import ProcessFollower
 from .steps import SpecSteps
 
@@ -285,10 +285,10 @@ class Judge:
         if not self._spec.background:
             return (end for start in starts for end in search.placed(start, calls))
 
-        def distance(explanation: Explanation) -> int:
+        def distance(explanation: Explanation, measure: Measure) -> int:
             wrong = self._compared(explanation, observed, search.history).wrong
             named = self._spec.named(explanation.state)
-            return distance_between({name: named[name] for name in wrong}, observed)
+            return measure({name: named[name] for name in wrong}, observed)
 
         is_typed = self.completed(self._spec.named(starts[0].state), observed, like=observed)
         return search.placed_near(starts, calls, distance, may_leave_types=not is_typed)

@@ -1,7 +1,8 @@
 """Searches for the steps of background work that lead to a state which the code has shown.
 
 A batch of ten rows can be explained in millions of orders, and any one will do. So the search goes
-on from the state that is most like the code's.
+on from the state that is most like the code's. That can mislead: a job that has the wrong worker
+looks almost right, and never becomes so. Then a second search counts only whole entries.
 """
 
 from __future__ import annotations
@@ -16,21 +17,44 @@ from quorate.traces.differences import differences, state_differences
 from quorate.traces.partial_states import Named
 
 N = TypeVar("N")
+Measure = Callable[[Named, Named], int]
+"""Tells how far a state of the spec is from one that the code has shown."""
 
 MOST_NODES = 3000  # after which a search gives up
+_BY_VALUES = 100  # nodes without a fit, after which the second search has its turn
 _FURTHER = 100  # nodes after the first that fits. Others may differ from it in hidden variables.
 
 
 def nearest_first(
     starts: Iterable[N],
     onward: Callable[[N], Iterable[N]],
-    distance: Callable[[N], int],
+    distance: Callable[[N, Measure], int],
     key: Callable[[N], Hashable] = lambda node: node,
 ) -> Iterator[tuple[N, int]]:
-    """Yield the nodes that some starts lead to, each with its distance. It fits if that is 0.
+    """Yield the nodes that some starts lead to, each with its distance. It fits if that is 0."""
+    nodes = list(starts)
 
-    Once one has fitted, only the ways are followed on which the distance has never grown.
-    """
+    def search(measure: Measure) -> Iterator[tuple[N, int]]:
+        return _search(nodes, onward, lambda node: distance(node, measure), key)
+
+    has_fit = False
+    for number, (node, far) in enumerate(search(_values_between), 1):
+        yield node, far
+        has_fit |= not far
+        if number == _BY_VALUES and not has_fit:
+            fitting = [found for found in search(_entries_between) if not found[1]]
+            yield from fitting
+            if fitting:
+                return
+
+
+def _search(
+    starts: Iterable[N],
+    onward: Callable[[N], Iterable[N]],
+    distance: Callable[[N], int],
+    key: Callable[[N], Hashable],
+) -> Iterator[tuple[N, int]]:
+    """Once a node has fitted, only the ways are followed on which the distance has never grown."""
     heap: list[tuple[int, int, int, bool, N]] = []
     seen = set()
     order = count()
@@ -54,7 +78,7 @@ def nearest_first(
             add(onward(node), depth + 1, far if is_nearing else -1)
 
 
-def distance_between(expected: Named, shown: Named) -> int:
+def _values_between(expected: Named, shown: Named) -> int:
     """The number of values in which two states differ. A queue or a log agrees from its start."""
     total = 0
     for name, ours in expected.items():
@@ -66,6 +90,13 @@ def distance_between(expected: Named, shown: Named) -> int:
         else:
             total += sum(len(x.left) + len(x.right) if x.elements else 1 for x in found)
     return total
+
+
+def _entries_between(expected: Named, shown: Named) -> int:
+    """The same with one for each entry of a map, however many of its fields differ."""
+    found = state_differences(expected, shown)
+    entries = {x.field.partition("]")[0] for x in found if not x.elements}
+    return len(entries) + sum(len(x.left) + len(x.right) for x in found if x.elements)
 
 
 def _common_start(ours: Sequence[Any], theirs: Sequence[Any]) -> int:

@@ -23,7 +23,7 @@ from quorate.traces.differences import state_differences
 from quorate.traces.partial_states import Named
 
 from ...judge.arguments import NONE_OPEN, OpenArguments
-from ...judge.nearest import distance_between, nearest_first
+from ...judge.nearest import Measure, nearest_first
 from ...judge.reactions import ASSERTION, Reaction, StepJudgement
 from ...roles.guards import GuardRule
 from ..reach import CodeChoices
@@ -214,8 +214,8 @@ class UnguardedGraph:
         def onward(steps: tuple[Edge, ...]) -> Iterator[tuple[Edge, ...]]:
             return ((*steps, step) for step in self._in_background(end(steps)))
 
-        def distance(steps: tuple[Edge, ...]) -> int:
-            return distance_between(self.named(end(steps)), shown)
+        def distance(steps: tuple[Edge, ...], measure: Measure) -> int:
+            return measure(self.named(end(steps)), shown)
 
         found = nearest_first(starts if self.background else (), onward, distance, end)
         return next((_with_steps(edge, steps) for steps, far in found if not far), None)

@@ -1,14 +1,17 @@
 """Fair background work is demanded after crashes, but not of a loop that waits for an answer."""
 
+from dataclasses import dataclass
 from types import SimpleNamespace
+from typing import Literal
 
 import pytest
 
 from quorate.checkers.code.conformance.runner.background import BackgroundFollower
 from quorate.checkers.code.judge import Judge
 from quorate.checkers.code.judge.background import BackgroundJudge
+from quorate.checkers.code.judge.choices import ChoiceJudge
 from quorate.checkers.code.judge.timers import TimeJudge
-from quorate.language import Spec, action, invariant, require, step_property, weak_fairness
+from quorate.language import Spec, action, choose, invariant, require, step_property, weak_fairness
 from quorate.language.cpython_fallback import under_cpython
 from quorate.language.observable import observable
 from quorate.tests.checkers.code.conformance.transitions.test_background import (
@@ -186,6 +189,38 @@ def test_no_work_is_due_that_another_hidden_order_forbids():
     assert [label.action for label in judge.due] == ["fill"]
     assert judge.begin_in(running, paused)
     assert judge.due == []
+
+
+@dataclass(frozen=True)
+class Job:
+    is_running: bool = True
+    worker: int | None = None
+    left: int | None = 0
+    last: int | None = None
+
+
+def test_a_round_that_gives_each_job_another_worker_is_explained():
+    """A job with the wrong worker differs less from the code's than one that waits."""
+
+    class Jobs(Spec):
+        jobs: dict[int, Job] = {number: Job(worker=number) for number in range(8)}  # noqa: RUF012
+
+        @action
+        def expire(self, job: Literal[0, 1, 2, 3, 4, 5, 6, 7]) -> None:
+            require(self.jobs[job].left == 0)
+            self.jobs[job] = Job(False, None, None, self.jobs[job].worker)
+
+        @action
+        def assign(self, job: Literal[0, 1, 2, 3, 4, 5, 6, 7]) -> None:
+            require(not self.jobs[job].is_running)
+            worker = choose(set(range(8)) - {other.worker for other in self.jobs.values()})
+            require(worker != self.jobs[job].last)
+            self.jobs[job] = Job(True, worker, 2, self.jobs[job].last)
+
+    adapter = SimpleNamespace(_in_background=lambda: ("expire", "assign"))
+    judge = ChoiceJudge(under_cpython(Jobs, {}), adapter)
+    shown = {"jobs": {job: Job(True, (3 * job + 5) % 8, 2, job) for job in range(8)}}
+    assert BackgroundJudge(judge).explains([judge.begun(judge.starts[0])], shown)
 
 
 def test_a_request_is_no_query_once_the_loop_has_enabled_it(conform):
