@@ -449,6 +449,12 @@ def background_actions(adapter: object) -> tuple[str, ...]:
     return listed()
 
 
+def has_own_clock(adapter: object) -> bool:
+    """True for code in another process whose timers fire only when Quorate lets time pass."""
+    is_apart = getattr(adapter, "control", None) is Control.PROCESS_NETWORK
+    return is_apart and bool(getattr(adapter, "has_clock", False))
+
+
 def omitted_arguments(adapter: object, ir: SpecIR) -> Mapping[str, Collection[str]]:
     """The parameters of each action that surely do not reach the code."""
     return adapter._omitted_arguments(ir) if isinstance(adapter, LayeredAdapter) else {}

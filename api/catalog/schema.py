@@ -20,7 +20,7 @@ from quorate.language.roles.table import Role
 from quorate.support.omissions.acceptances import ACCEPTABLE_KINDS, AcceptedDoubt
 from quorate.traces.trace import Outcome
 
-from . import manifest
+from .manifest import RATE_TABLES, entries
 
 Schema = dict[str, Any]
 
@@ -35,12 +35,12 @@ _PLAIN: dict[type, Schema] = {
     float: {"type": "number", "exclusiveMinimum": 0},
 }
 _NARROWED: dict[tuple[type, str], Schema] = {
-    (manifest.InstanceEntry, "expected"): {"enum": list(manifest.EXPECTED)},
-    (manifest.InstanceEntry, "replay"): {"enum": [outcome.value for outcome in Outcome]},
-    (manifest.InstanceEntry, "empty"): _REASONS,
-    (manifest.ImplementationEntry, "expected"): {"enum": list(manifest.CODE_EXPECTED)},
-    (manifest.ImplementationEntry, "mistakes"): _REASONS,
-    (manifest.ImplementationEntry, "folders"): _REASONS,
+    (entries.InstanceEntry, "expected"): {"enum": list(entries.EXPECTED)},
+    (entries.InstanceEntry, "replay"): {"enum": [outcome.value for outcome in Outcome]},
+    (entries.InstanceEntry, "empty"): _REASONS,
+    (entries.ImplementationEntry, "expected"): {"enum": list(entries.CODE_EXPECTED)},
+    (entries.ImplementationEntry, "mistakes"): _REASONS,
+    (entries.ImplementationEntry, "folders"): _REASONS,
     (AcceptedDoubt, "kind"): {"enum": list(ACCEPTABLE_KINDS)},
     (AcceptedDoubt, "because"): {"pattern": r"\S"},
     (NodeOptions, "answers"): {"enum": list(ANSWERS)},
@@ -104,10 +104,10 @@ _RATES = {
 
 def schema() -> Schema:
     """The schema. Rules that relate two keys, or a key and the spec, are left to the parser."""
-    keys = {"model": _entry(manifest.ManifestSpecEntry), "nodes": _entry(manifest.NodesEntry)}
+    keys = {"model": _entry(entries.ManifestSpecEntry), "nodes": _entry(entries.NodesEntry)}
     keys["model"]["anyOf"] = [{"required": ["spec", "title"]}, {"required": ["extends"]}]
     keys["nodes"]["properties"] |= _entry(NodeOptions)["properties"]
-    for name, kind in manifest.FAMILIES.items():
+    for name, kind in entries.FAMILIES.items():
         entry = _entry(kind)
         keys[name] = _told(entry["description"], {"type": "array", "items": entry})
     for name, about in _BY_FLAW.items():
@@ -124,7 +124,7 @@ def schema() -> Schema:
         "The names that play each role in the spec. An empty list says that none does.",
         _closed({role.value: _told(f"Each of these is {role.noun}.", _TEXTS) for role in Role}),
     )
-    keys |= {name: _RATES[name] for name in manifest.RATE_TABLES}
+    keys |= {name: _RATES[name] for name in RATE_TABLES}
     head = {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Quorate manifest"}
     about = "The instances of a model, their expected results, and its implementations."
     spec = _told("A TLA+ module.", {"pattern": r"\.[tT][lL][aA]$"})

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from quorate.language.ir.nodes import SpecIR
 
-from ..adapter import AutomaticAdapter, LayeredAdapter, background_actions
+from ..adapter import AutomaticAdapter, LayeredAdapter, background_actions, has_own_clock
 from ..assumptions import listed_as_automatic, played_actions
-from ..lockstep.external import ExternalAdapter
 from .record import OF_NETWORK, REBOOTS, Fact, current_record
 
 
@@ -31,9 +30,7 @@ def leaves_time_to_code(adapter: object, ir: SpecIR) -> bool:
     Any other adapter may keep a clock for the spec, or call a timer's handler in its place.
     An action that has not been taken yet may be the one that moves that clock.
     """
-    if isinstance(adapter, ExternalAdapter):
-        return adapter.has_clock
-    if isinstance(adapter, AutomaticAdapter):
+    if has_own_clock(adapter) or isinstance(adapter, AutomaticAdapter):
         return True
     if not isinstance(adapter, LayeredAdapter) or played_actions(adapter):
         return False

@@ -12,7 +12,7 @@ from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
 from quorate.traces.trace import Setting
 
-from ..adapter import AnyAdapter, Control, LayeredAdapter, Session
+from ..adapter import AnyAdapter, Control, LayeredAdapter, Session, has_own_clock
 
 
 class ExternalAdapter(ABC):
@@ -58,9 +58,7 @@ class HasPath(Protocol):
 
 def can_pass_time(adapter: AnyAdapter) -> bool:
     """True if the timers of an adapter's code are under Quorate's control."""
-    if isinstance(adapter, ExternalAdapter):
-        return adapter.has_clock
-    return adapter.control is Control.SCHEDULED
+    return adapter.control is Control.SCHEDULED or has_own_clock(adapter)
 
 
 def semantics_for(adapter: object, semantics: Semantics) -> Semantics | None:

@@ -50,8 +50,8 @@ def test_every_name_of_the_language_is_there_once() -> None:
 
 
 def test_every_key_of_a_manifest_is_there() -> None:
-    tables = [one for name, one in vars(manifest).items() if re.fullmatch(r".+Entry", name)]
-    tables += [NodeOptions, manifest.AcceptedDoubt]
+    tables = [one for name, one in vars(manifest.entries).items() if re.fullmatch(r".+Entry", name)]
+    tables += [NodeOptions, manifest.entries.AcceptedDoubt]
     keys = [field.name for table in tables for field in dataclasses.fields(table)]
     listed = re.findall(r"^\| `(\w+)` \|", text_of("manifest.md"), re.MULTILINE)
     assert sorted(listed) == sorted(keys) != []

@@ -180,11 +180,6 @@ def read_table(path: Path) -> dict[str, Any]:
     return dict(toml.read(path, ManifestError).value)
 
 
-def entry_of(row: Mapping[str, Any], kind: type[T], where: str) -> T:
-    """A table that comes from no file as the dataclass `kind`. Raises ManifestError."""
-    return toml.TomlEntry(dict(row), where, raises=ManifestError).decoded(kind)
-
-
 def load(path: Path) -> Manifest:
     """Read and check a manifest. Raises ManifestError."""
     return _manifest(path, toml.text_of(path, ManifestError))
