@@ -49,7 +49,7 @@ def surface(output_of):
             found[f"{name} {family}"] = {*getattr(model, family)}
         for family in ("instances", "implementations", "logs", "runs"):
             found[f"{name} {family}"] = {entry.name for entry in getattr(one, family)}
-    for name, entry in vars(manifest.entries).items():
+    for name, entry in (vars(manifest.entries) | vars(manifest.reading)).items():
         if dataclasses.is_dataclass(entry) and not name.startswith("_"):
             found[name] = {field.name for field in dataclasses.fields(entry)}
     for command in COMMANDS:
