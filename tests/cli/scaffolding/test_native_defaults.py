@@ -120,7 +120,7 @@ CHOOSING_GLUE = {
         r"panic.*Pass.*": "g.x = (g.x + 1) % 4; return nil",
         r"panic.*Jump.*": "g.x = (g.x + 3) % 4; return nil",
         "quorate.Ignore": "g.x",
-        "Concurrent: true": "",
+        "Concurrent: true": "Concurrent: false",
     },
     "rust": {
         "struct Glue.*": "struct Glue(i64);",
@@ -135,6 +135,7 @@ CHOOSING_GLUE = {
         "throw new.*Pass.*": "x = (x + 1) % 4;",
         "throw new.*Jump.*": "x = (x + 3) % 4;",
         "IGNORE": "x",
+        "clock = true": "clock = false",
     },
     "typescript": {
         "{ IGNORE }": "{ refuseUnless }",
