@@ -145,6 +145,7 @@ class ProgramSession:
         """Let time pass until the state changes, unless the code has gone on by itself already."""
         shown = self.project()
         if not state_differences(before, shown):
+            self._expected = before
             self.await_change(label.action if state_differences(after, shown) else "")
         self._expected = after
         return JsonResult(None, self._values, label.action)
@@ -158,7 +159,11 @@ class ProgramSession:
         before = self._at_rest or self.project()
         answer = self._run({"type": "advance", "seconds": seconds, "project": True}, _PROJECTED)
         self._shown = answer.get("state")
-        return self._noted(self._shown) != before
+        after = self._noted(self._shown)
+        if state_differences(self._expected, before):
+            return after != before
+        # Only the spec's value tells a set, whose list may come in any order.
+        return bool(state_differences(self._expected, after))
 
     def pass_time(self, _: float) -> Firing:
         """Take the next stride. No clock leaps, since the program fires all timers on the way."""

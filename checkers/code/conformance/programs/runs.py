@@ -273,7 +273,7 @@ class ProgramRun:
     # -- a crash -----------------------------------------------------------------------------------
 
     def hosts_of(self, crash: Label) -> list[Inode]:
-        """The folders that a crash strikes. None stands for all files."""
+        """The folders that a crash strikes. Without any, it strikes all files."""
         hosts = self.watcher.files.hosts()
         names = self._subjects.adapter.folders.struck(crash, [host.name for host in hosts])
         return [host for host in hosts if host.name in names]

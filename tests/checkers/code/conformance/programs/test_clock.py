@@ -159,6 +159,38 @@ def test_a_wait_that_real_time_ends_is_a_doubt(run, monkeypatch):
     assert "a fast timer has kept more from being simulated" in ran.out
 
 
+SWEEP = """---- MODULE Sweep ----
+VARIABLE items
+Init == items = {"a", "b"}
+Sweep == items # {} /\\ items' = {}
+Next == Sweep
+===="""
+SHUFFLING = """
+from steps_library import serve
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.now, self.items = 0, ["a", "b"]
+
+    def advance(self, seconds):
+        self.now += seconds
+
+    def project(self):
+        self.items.reverse()
+        return {"items": self.items if self.now < 30 else []}
+
+serve(Glue, 600, plain=True, clock=True, background=["Sweep"])
+"""
+
+
+def test_a_set_in_another_order_does_not_end_the_wait_for_a_timer(run):
+    Path("Sweep.tla").write_text(SWEEP)
+    Path("Sweep.cfg").write_text("INIT Init NEXT Next CHECK_DEADLOCK FALSE")
+    Path("relay.py").write_text(SHUFFLING)
+    ran = run("", "conform", "Sweep.tla", "--stages", "transitions", "--json", "-")
+    assert (ran.status, ran.json["doubts"]) == (0, []), ran
+
+
 def test_a_failure_that_does_not_come_again_is_a_doubt(run):
     ran = run("flaky no_clock")
     assert (ran.status, ran.json["groups"]) == (3, []), ran
