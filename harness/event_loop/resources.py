@@ -45,7 +45,7 @@ class RunProfile:
 
 
 COSTLY = RunProfile(cost=4)
-"""The profile of threads, and of a folder on disk."""
+"""The profile of threads, of a folder on disk, and of a separate program."""
 
 
 @dataclass(frozen=True)

@@ -3,6 +3,7 @@
 A program cannot list its timers. It only lets some seconds pass, and fires all that are due in
 them. So the strides grow from 10 ms, and the state is read after each. A fast ticker makes long
 strides slow. Real time may then end a wait, but such a wait never counts against the code.
+Most runs repeat the beginning of an earlier one, and take each of its waits in a single stride.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from typing import NamedTuple
 _FIRST = 0.01  # seconds
 _ROUND = 60.0  # seconds that background work gets at least
 _MARGIN = 4  # times the longest wait so far
-_GROWTH_IN_ROUND = 0.5  # of the time that has passed
+_GROWTH_IN_ROUND = 1.0  # of the time that has passed
 _GROWTH = 1.5
 _LONGEST = 2 * 365 * 86_400.0
 _SLOW = 0.25  # real seconds of a stride, after which the next is no longer
@@ -43,23 +44,27 @@ class ProgramTimers:
     has_run_out: bool = False
     """True once real time has ended a wait."""
     _in_vain: Counter[str] = field(default_factory=Counter)
+    _waits: dict[int, Span] = field(default_factory=dict)
 
     @property
     def round(self) -> float:
         """The seconds in which every timer that was seen so far does its work."""
         return min(max(_ROUND, _MARGIN * self.longest), _LONGEST)
 
-    def change(self, advance: Advance, expected: str = "") -> Span | None:
-        """Let a round pass, or less if the state changes.
+    def change(self, advance: Advance, history: int, expected: str = "") -> Span | None:
+        """Let a round pass, or less if the state changes. `history` is a hash of the run so far.
 
         The timer of an `expected` action may be slower than any before it, so that gets more.
         """
-        idle = IdleTime(self, growth=_GROWTH_IN_ROUND)
+        known = self._waits.get(history, Span(0, _FIRST))
+        idle = IdleTime(self, growth=_GROWTH_IN_ROUND, stride=known.after)
         is_long = bool(expected) and self._in_vain[expected] < _LONG_WAITS
         while idle.passed < self.round or (is_long and not idle.is_over):
             before = idle.passed
             if idle.advance(advance):
-                return Span(before, idle.passed)
+                self._waits[history] = Span(before or known.before, idle.passed)
+                return self._waits[history]
+        self._waits[history] = Span(0, self.round)
         self._in_vain[expected] += 1
         return None
 

@@ -22,6 +22,7 @@ from quorate.support.results import TestedCode
 from quorate.support.suggestions import brief, unknown
 from quorate.traces.trace import Setting
 
+from ..event_loop.resources import COSTLY
 from ..lockstep.external import ExternalAdapter
 from ..lockstep.steps import BY_ENVIRONMENT
 from ..nodes.events import ClusterSetup, NodeSystem
@@ -178,6 +179,7 @@ class Program(NodeSystem, ExternalAdapter):
     ) -> ProgramSession:
         """See `ExternalAdapter`."""
         self._require_steps()
+        COSTLY.note()
         channel = self._launcher.take_if_possible(watched=self._records_paths)
         session = self._session(channel, semantics, seconds, follows_files=False)
         session.start(parameters, flaws)
@@ -211,6 +213,7 @@ class Program(NodeSystem, ExternalAdapter):
             self._launcher, channel, values, self._timers, seconds, follows_files=follows_files
         )
         session.with_states = cast("Sequence[str] | None", self.options().get("with_states"))
+        session.has_clock = self.has_clock
         session.background = self._in_background()
         return session
 

@@ -73,13 +73,16 @@ class ProgramSession:
         """True once a launched step has said that others can see its effect."""
         self.with_states: Collection[str] | None = None
         """The actions that are told the spec's states, if not all are."""
+        self.has_clock = False
+        """True if the program answers at rest, so that its state holds until the next line."""
         self.background: Collection[str] = ()
         """The actions that are left to the program's timers."""
         self.round_seconds = 0.0
         """The time that passes for such an action if it is launched."""
         self._timers = timers
         self._idle = IdleTime(timers)
-        self._at_rest: Named = {}  # the last state, unless a step has followed it
+        self._has_waited = False
+        self._history = 0  # a hash of the steps and the waits so far
         self._launcher = launcher
         self._values = values
         self._channel = channel
@@ -110,6 +113,7 @@ class ProgramSession:
     def begin(self, initial: Named) -> None:
         """See `TakesInitialState`."""
         self._expected = initial
+        self._note(*initial.values())
         answer = self._prepare({"type": "begin", "state": self._written(initial.items())}, _BEGUN)
         if answer.get("refuse") is not None:
             raise StepRefused(quoted(answer["refuse"]))
@@ -117,15 +121,15 @@ class ProgramSession:
     def apply(self, label: Label, before: Named, after: Named) -> JsonResult:
         """See `Session`."""
         self._idle = IdleTime(self._timers)
-        self._at_rest = {}
         if self._channel.watcher is not None:
             self._channel.watcher.effects.clear()
-        if label.action in self.background:
+        self._has_waited = label.action in self.background
+        if self._has_waited:
             return self._let_run(label, before, after)
         question = self._question(label, before, after)
-        if self.watcher is None:  # The state is nearly always wanted, and this saves a line.
+        if self.watcher is None or self.background:  # The state is wanted, and this saves a line.
             question["project"] = True
-        self._shown = None
+        self._note(label)
         with self._timed((label, *before.values())):
             answer = self._run(question, _APPLIED)
         self._shown = answer.get("state")
@@ -134,11 +138,20 @@ class ProgramSession:
         self._expected = after
         return JsonResult(answer.get("result"), self._values, label.action)
 
+    def _note(self, *events: Hashable) -> None:
+        """Note something that may change the state."""
+        self._history = hash((self._history, *events))
+        self._shown = None
+
     @property
     def path(self) -> int:
-        """A number for the last step's file calls, without the lengths of loops. 0 is for none."""
+        """A number for the last step's file calls, without the lengths of loops. 0 is for none.
+
+        Timers may take any number of steps in one wait, so their calls are not counted at all.
+        """
         effects = self._channel.watcher.effects.items() if self._channel.watcher else ()
-        counts = sorted(f"{effect.name}{min(times, _LOOP)}" for effect, times in effects)
+        most = 1 if self._has_waited else _LOOP
+        counts = sorted(f"{effect.name}{min(times, most)}" for effect, times in effects)
         return zlib.crc32("".join(counts).encode())
 
     def _let_run(self, label: Label, before: Named, after: Named) -> JsonResult:
@@ -152,18 +165,21 @@ class ProgramSession:
 
     def await_change(self, expected: str = "") -> Span | None:
         """See `ProgramTimers.change`."""
-        return self._timers.change(self.advance, expected)
+        history = self._history
+        span = self._timers.change(self.advance, history, expected)
+        self._history = hash((history,))  # whatever the strides were
+        return span
 
     def advance(self, seconds: float) -> bool:
         """Let time pass. True if the state has changed."""
-        before = self._at_rest or self.project()
+        before = self._state()
+        self._note(seconds)
         answer = self._run({"type": "advance", "seconds": seconds, "project": True}, _PROJECTED)
         self._shown = answer.get("state")
-        after = self._noted(self._shown)
-        if state_differences(self._expected, before):
-            return after != before
+        if (after := self._state()) == before:
+            return False
         # Only the spec's value tells a set, whose list may come in any order.
-        return bool(state_differences(self._expected, after))
+        return any(state_differences(self._expected, self._named(x)) for x in (after, before))
 
     def pass_time(self, _: float) -> Firing:
         """Take the next stride. No clock leaps, since the program fires all timers on the way."""
@@ -174,15 +190,17 @@ class ProgramSession:
 
     def project(self) -> Named:
         """See `Session`."""
-        state = self._shown or self._run({"type": "project"}, _PROJECTED).get("state")
-        self._shown = None
-        return self._noted(state)
+        return self._named(self._state())
 
-    def _noted(self, state: dict[str, Any] | None) -> Named:
+    def _state(self) -> dict[str, Any]:
+        state = self._shown or self._run({"type": "project"}, _PROJECTED).get("state")
         if state is None:
             raise self._channel.fault('has answered without a "state"')
-        self._at_rest = {name: self._read(name, item) for name, item in state.items()}
-        return self._at_rest
+        self._shown = state if self.has_clock else None
+        return state
+
+    def _named(self, state: dict[str, Any]) -> Named:
+        return {name: self._read(name, item) for name, item in state.items()}
 
     def close(self) -> None:
         """See `Session`."""
@@ -224,8 +242,8 @@ class ProgramSession:
         questions = [{"id": x, **self._first_line(*step)} for x, step in steps.items()]
         if is_alone:
             questions[0]["alone"] = True
-        self._shown = None
-        self._at_rest = {}
+            ((_, _, self._expected),) = steps.values()
+        self._note(*(step[0] for step in steps.values()))
         self._launched |= {number: step[0] for number, step in steps.items()}
         together = {"type": "overlap", "steps": questions}
         self._channel.send(encode(together if questions[1:] else questions[0]))
@@ -241,6 +259,7 @@ class ProgramSession:
 
     def reply(self, seconds: float | None, until: Callable[[], bool] = bool) -> Reply | None:
         """The next answer to a launched step, as `Channel.receive` waits for it."""
+        self._shown = None
         with self._failures_as_findings(""):
             answer = self._channel.receive(_OF_LAUNCHED, seconds, until)
             while answer is not None and answer.get("sent"):

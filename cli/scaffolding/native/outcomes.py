@@ -24,6 +24,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Collection, Iterator
+from functools import cache
 from typing import Any
 
 from quorate.checkers.code.conformance.runner.cases import LabelFollower
@@ -49,7 +50,7 @@ _Outcomes = dict[tuple[State, str], dict[str, Any]]
 
 
 class RunOutcomes:
-    """Gives the keys of one run's lines, in their order."""
+    """Gives the keys of the lines of an instance's runs, in their order."""
 
     def __init__(self, instance: Instance, background: Collection[str] = ()) -> None:
         self._background = background
@@ -63,6 +64,9 @@ class RunOutcomes:
         self._paths = LabelFollower(instance)
         self._semantics = observable(instance)
         self._states: list[State] = []  # those of the previous line's outcomes
+        self._successors = cache(self._paths.successors)
+        self._is_cut = cache(self._may_pass_bound)
+        self._differs = cache(self.changes)
 
     def written(self, state: State) -> dict[str, Any]:
         """A state as the glue gets it."""
@@ -75,6 +79,7 @@ class RunOutcomes:
 
     def at_start(self, planned: State) -> dict[str, Any]:
         """The keys of the line `begin`."""
+        self._has_more = False
         starts = {state: state for state in (planned, *self._paths.starts())}
         for first in list(starts)[:_MOST_OUTCOMES]:
             starts |= {state: first for state in self._later(first) if state not in starts}
@@ -116,14 +121,14 @@ class RunOutcomes:
 
     def _steps(self, before: State, label: Label) -> list[tuple[Label, State]]:
         """The steps that make the same call, whatever they choose."""
-        return [x for x in self._paths.successors(before) if call_of(x[0]) == call_of(label)]
+        return [x for x in self._successors(before) if call_of(x[0]) == call_of(label)]
 
     def _after(self, source: int, label: Label, planned: State) -> _Outcomes:
         """The outcomes of a step from one outcome of the previous line."""
         outcomes = {}
         for target, result in self._targets(self._states[source], label):
             for state in self._later(target):
-                outcome = {"from": [source], "differs": self.changes(planned, state), **result}
+                outcome = {"from": [source], "differs": self._differs(planned, state), **result}
                 outcomes[state, encode(result)] = outcome
         return outcomes
 
@@ -134,9 +139,9 @@ class RunOutcomes:
         while waiting and len(found) < _MOST_LATER:
             known = waiting.popleft()
             if self._background and known not in found:
-                steps = self._paths.successors(known)
+                steps = self._successors(known)
                 waiting += (to for label, to in steps if label.action in self._background)
-                self._has_more |= self._may_pass_bound(known)
+                self._has_more |= self._is_cut(known)
             found[known] = None
         self._has_more |= any(other not in found for other in waiting)
         return list(found)

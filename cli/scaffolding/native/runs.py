@@ -169,8 +169,10 @@ def runs_text(
 ) -> str:
     """The file of some runs, with a line for each step. `inputs` are for a test runner's cache."""
     texts = []
-    for saved in runs:
-        lines = ",\n".join(map(encode, _lines(saved, with_states, background)))
+    for at, saved in enumerate(runs):
+        if not at or runs[at - 1].instance is not saved.instance:
+            outcomes = RunOutcomes(saved.instance, background)
+        lines = ",\n".join(map(encode, _lines(saved, outcomes, with_states, background)))
         texts.append(f'{{"name":"{saved.name}","note":{encode(saved.note)},"lines":[\n{lines}]}}')
     listed = ",\n".join(texts)
     return (
@@ -179,9 +181,8 @@ def runs_text(
 
 
 def _lines(
-    saved: SavedRun, with_states: Sequence[str], background: Sequence[str]
+    saved: SavedRun, outcomes: RunOutcomes, with_states: Sequence[str], background: Sequence[str]
 ) -> Iterator[dict[str, Any]]:
-    outcomes = RunOutcomes(saved.instance, background)
     values = outcomes.values
     states, labels = saved.run
 

@@ -53,12 +53,20 @@ def unreached(testers: Sequence[TransitionTester]) -> Iterator[Omission]:
     if starts < (initial := sum(len(tester.moves.initial) for tester in choosing)):
         subject += f", and begins in {starts:,} of the {initial:,} initial ones"
     yield OmissionKind.UNCHOSEN_OUTCOME.of(subject)
-    if any(way.is_unsure for tester in choosing for way in tester.done.reach.ways.values()):
+    if any(map(_is_unsure_at_work, choosing)):
         yield Variant.HIDDEN_CHOICE.of()
     taken, changing, able = (set().union(*x) for x in zip(*map(_actions, testers), strict=True))
     faults = {x.name for x in testers[0].instance.ir.actions if x.kind in BY_ENVIRONMENT}
     for name in sorted((taken & able) - changing - faults):
         yield replace(OmissionKind.UNDRIVEN_ACTION.of(name), own_remedy=_IDLE)
+
+
+def _is_unsure_at_work(tester: TransitionTester) -> bool:
+    """True if a hidden choice keeps a step from being tested. Code that is down has none."""
+    spec = tester.spec
+    unsure = (position for position, way in tester.done.reach.ways.items() if way.is_unsure)
+    moves = (move for position in unsure for move in spec.moves_from(position))
+    return any(spec.label(move).kind not in BY_ENVIRONMENT for move in moves)
 
 
 def recovery_actions(testers: Sequence[TransitionTester]) -> tuple[str, ...]:
