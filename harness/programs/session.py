@@ -28,6 +28,8 @@ from .values import JsonResult, JsonValues
 
 GRACE = 2.0
 """The seconds in which a program with its own pipes can report a hang itself, with the stack."""
+FAILURES = RemoteException, StepRefused
+"""The exceptions by which a program fails a step."""
 _REPEATED_HANG = 2.0  # seconds
 _LOOP = 3  # calls of one sort, from which on more make no other path
 _DONE = {"panic": str, "hang": str}

@@ -16,6 +16,7 @@ from quorate.harness.lockstep.crash_points import MOST
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
 from quorate.harness.programs.folders import is_named
+from quorate.harness.programs.session import FAILURES
 from quorate.harness.programs.watching.files import is_within
 from quorate.harness.programs.watching.watcher import FilePoint
 from quorate.language.roles.table import Role
@@ -30,7 +31,7 @@ from ...judge import Judgement
 from ..runner.cases import OverlapCase
 from ..runner.skipped import note_past_bound
 from .refusals import after_refusals
-from .runs import ALL, FAILURES, LATE_CALL, Failure, ProgramRun, ProgramSubjects, hold_time
+from .runs import ALL, LATE_CALL, Failure, ProgramRun, ProgramSubjects, hold_time
 
 _BEFORE = -1  # in place of a point: the whole step is undone
 _AFTER = 0

@@ -12,6 +12,7 @@ from quorate.harness.evidence.record import Fact, count_trial
 from quorate.harness.history import Answer, Call, History, Refusal
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
+from quorate.harness.programs.session import FAILURES
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import State
 from quorate.support.omissions import Omission, OmissionKind
@@ -20,7 +21,7 @@ from quorate.traces.formatting import show, step_text
 
 from ..runner.cases import LabelFollower, Lanes, OverlapCase, OverlappingStep, orders
 from ..runner.skipped import Skipped, skipped
-from .runs import ALL, FAILURES, LATE_CALL, Failure, LeftWay, ProgramRun, ProgramSubjects, hold_time
+from .runs import ALL, LATE_CALL, Failure, LeftWay, ProgramRun, ProgramSubjects, hold_time
 
 REPEATS = 10
 """The number of times that a failed run is taken again, to say how often it fails."""
@@ -103,7 +104,9 @@ class OverlapTrials:
         else:
             yield from points
         yield _AT_ONCE
-        if len(case.labels) <= _NEAR and are_in_conflict(self._paths, case.states[-1], case.lanes):
+        has_timer = any(step.action in self.subjects.background for step in case.steps)
+        is_cheap = len(case.labels) <= _NEAR and not has_timer
+        if is_cheap and are_in_conflict(self._paths, case.states[-1], case.lanes):
             yield from [_QUICKLY] * _QUICK_RUNS
 
     def _points(self) -> list[int]:

@@ -8,6 +8,7 @@ from contextlib import suppress
 from quorate.harness.adapter import StepRefused
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
+from quorate.harness.programs.session import FAILURES
 from quorate.harness.user_errors import RemoteException
 from quorate.language.base.kinds import Kind
 from quorate.language.values.labels import Label
@@ -15,7 +16,7 @@ from quorate.support.omissions import OmissionKind
 from quorate.traces.formatting import step_text
 
 from ..runner.cases import OverlapCase
-from .runs import FAILURES, Failure, ProgramSubjects
+from .runs import Failure, ProgramSubjects
 
 _ASKED = 2  # forbidden steps in one case
 

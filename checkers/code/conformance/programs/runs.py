@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
@@ -16,7 +16,6 @@ from quorate.harness.event_loop.schedule import FORGET, ZEROS, ScheduleDecision
 from quorate.harness.history import Answer, Call, CallerVariables, Observation, Refusal
 from quorate.harness.outside import note_broken
 from quorate.harness.programs import Program
-from quorate.harness.programs.clock import Span
 from quorate.harness.programs.session import ProgramSession
 from quorate.harness.programs.watching.watcher import Watcher
 from quorate.harness.user_errors import CodeFailed, Fate, RemoteException
@@ -32,9 +31,8 @@ from ..runner.cases import OverlapCase, OverlappingStep
 from ..runner.progress import never_taken, stays
 from ..runner.scheduled import TrialSubjects, fields_of
 from ..runner.ways import WayFollower
+from .moments import TimerMoments
 
-FAILURES = RemoteException, StepRefused
-"""The exceptions by which a program fails a step."""
 ALL = -1
 """The way in which a crash loses all unsynced changes."""
 LATE_CALL = 0.2
@@ -42,8 +40,6 @@ LATE_CALL = 0.2
 _ATTEMPTS = 8  # at the way to a case, on which a program may choose at random
 _SHORTEST_HOLD = 0.003  # seconds; after a millisecond, Go hands a lock to those who wait
 _LONGEST_HOLD = 0.2
-_PARTS = 16  # into which a span of time is cut, to find the moment of a timer
-_FINEST = 0.001  # seconds
 
 
 class LeftWay(Exception):
@@ -62,7 +58,7 @@ class Failure(NamedTuple):
 
     @classmethod
     def of(cls, case: OverlapCase, text: str, error: Exception) -> Failure:
-        """The failure for one of the `FAILURES`, which follows some text."""
+        """The failure for one of a session's `FAILURES`, which follows some text."""
         fate = error.fate if isinstance(error, CodeFailed) else None
         verb = "refuses" if isinstance(error, StepRefused) else "raises"
         reason = f"{text} the code {fate.value if fate else verb}: {error}"
@@ -76,49 +72,34 @@ class ProgramSubjects(TrialSubjects):
     adapter: Program
     flaws: tuple[str, ...]
     seconds: float = 10.0
-    _delays: dict[tuple[object, ...], float] = field(default_factory=dict, compare=False)
 
     @cached_property
     def _way(self) -> WayFollower:
         return WayFollower(ChoiceJudge(self.instance, self.adapter), self.paths)
 
+    @cached_property
+    def background(self) -> Sequence[str]:
+        """The actions that are left to the program's timers."""
+        return self._way.choices.background
+
+    @cached_property
+    def _moments(self) -> TimerMoments:
+        return TimerMoments(self._session_after, self.background)
+
     @contextmanager
     def run(self, case: OverlapCase, *, watched: bool = True) -> Iterator[ProgramRun]:
         """A run that has come to the state of a case. Raises FAILURES, LeftWay, Unwatchable."""
-        delay = self._delay(case)
+        delay = self._moments.delay(case)
         with self._on_way(case, watched=watched) as run:
             run.session.round_seconds = delay
             yield run
 
-    def _delay(self, case: OverlapCase) -> float:
-        """The time after which a timer works in a case, at once or after its other steps.
-
-        A round that ends in that very moment has one firing, and its node still hears other steps.
-        """
-        background = self._way.choices.background
-        own = next((step.action for step in case.steps if step.action in background), None)
-        if own is None:
-            return 0
-        key = case.states[0], case.labels, case.steps
-        if key not in self._delays:
-            others = [step for step in case.steps if step.action not in background]
-            found = (self._moment_after(case, own, steps) for steps in ([], others))
-            self._delays[key] = next(filter(None, found), _FINEST)
-        return self._delays[key]
-
-    def _moment_after(self, case: OverlapCase, own: str, steps: Sequence[Label]) -> float:
-        """Narrow down when an action changes the state. A timer that is random ends that early."""
-        span: Span | None = None
-        while span is None or round(span.after - span.before, 3) > _FINEST:
-            finer = None
-            with suppress(*FAILURES), self._on_way(case, watched=False) as run:
-                for step in self.paths.lane(case.states[-1], steps):
-                    run.take(step)
-                finer = _narrowed(run.session, span) if span else run.session.await_change(own)
-            if finer is None:
-                break
-            span = finer
-        return span.after if span else 0
+    @contextmanager
+    def _session_after(self, case: OverlapCase, steps: Sequence[Label]) -> Iterator[ProgramSession]:
+        with self._on_way(case, watched=False) as run:
+            for step in self.paths.lane(case.states[-1], steps):
+                run.take(step)
+            yield run.session
 
     @contextmanager
     def _on_way(self, case: OverlapCase, *, watched: bool) -> Iterator[ProgramRun]:
@@ -309,20 +290,6 @@ class ProgramRun:
         if way == ALL:
             return [ScheduleDecision(change.key, FORGET) for change in exposed]
         return ways[way - 1] if 0 < way <= len(ways) else []
-
-
-def _narrowed(session: ProgramSession, span: Span) -> Span | None:
-    """The part of a span in which the state changes, if it does so there again."""
-    stride = max(round((span.after - span.before) / _PARTS, 3), _FINEST)
-    if span.before and session.advance(span.before):
-        return None
-    now = span.before
-    while now < span.after:
-        later = round(now + stride, 3)
-        if session.advance(stride):
-            return Span(now, later)
-        now = later
-    return None
 
 
 def hold_time(step_seconds: float) -> float:

@@ -13,6 +13,7 @@ from typing import ClassVar, Self, cast
 
 from quorate.harness.outside import note_limit, note_omission
 from quorate.harness.programs.launcher import ON_LINUX
+from quorate.harness.programs.session import FAILURES
 from quorate.harness.programs.watching.calls import Unwatchable
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
@@ -38,7 +39,7 @@ from ..runner.ways import OTHER_WAYS, shortest_way
 from .crashes import CrashCase, CrashRecord
 from .findings import group_of
 from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_last_step
-from .runs import FAILURES, Failure, LeftWay, ProgramSubjects
+from .runs import Failure, LeftWay, ProgramSubjects
 
 _WITHOUT_FILES = 40  # cases after which a program is taken to write none
 _OTHER_MOMENTS = (

@@ -146,8 +146,8 @@ export class Player {
 export async function serve(spec, start, options) {
   const { lines, send } = open();
   const player = new Player(spec, start, options);
-  const watchdog = new Worker(new URL("watchdog.mjs", import.meta.url));
-  watchdog.unref();
+  const progress = new Float64Array(new SharedArrayBuffer(16));
+  new Worker(new URL("watchdog.mjs", import.meta.url), { workerData: { progress } }).unref();
   let launched = 0;
   let uncaught;
   process.on("uncaughtExceptionMonitor", (error) => (uncaught ??= { panic: describe(error) }));
@@ -156,9 +156,9 @@ export async function serve(spec, start, options) {
 
   async function respond(line) {
     launched += line.id ? 1 : 0;
-    watchdog.postMessage(player.setup.seconds);
+    progress.set([progress[0] + 1, player.setup.seconds]);
     const answer = await player.answer(line);
-    watchdog.postMessage(0);
+    progress[1] = 0;
     launched -= line.id ? 1 : 0;
     send({ ...(uncaught ?? answer), id: line.id });
     uncaught = undefined;

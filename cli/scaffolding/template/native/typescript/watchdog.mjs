@@ -3,18 +3,23 @@
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { Session } from "node:inspector";
 import { SourceMap } from "node:module";
-import { parentPort } from "node:worker_threads";
+import { workerData } from "node:worker_threads";
 
 import { CHANNEL } from "./lines.mjs";
 
-const LATER = 800; // milliseconds, so that a step which only awaits for ever is reported first
-let timer;
+const LATER = 8; // ticks, so that a step which only awaits for ever is reported first
 
-// Each message has the seconds for a step that begins, or 0 at its end.
-parentPort?.on("message", (seconds) => {
-  clearTimeout(timer);
-  if (seconds) timer = setTimeout(interrupt, 1000 * seconds + LATER, seconds);
-});
+// The shared memory has the number of lines so far, and the seconds for the last; 0 once it ends.
+if (workerData?.progress) {
+  let known;
+  let ticks = 0;
+  setInterval(() => {
+    const [number, seconds] = workerData.progress;
+    ticks = seconds && number === known ? ticks + 1 : 0;
+    known = number;
+    if (ticks === Math.ceil(10 * seconds) + LATER) interrupt(seconds);
+  }, 100);
+}
 
 function interrupt(seconds) {
   const session = new Session();
