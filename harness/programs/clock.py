@@ -19,7 +19,9 @@ _ROUND = 60.0  # seconds that background work gets at least
 _MARGIN = 4  # times the longest wait so far
 _GROWTH_IN_ROUND = 1.0  # of the time that has passed
 _GROWTH = 1.5
-_LONGEST = 2 * 365 * 86_400.0
+_DAY = 86_400.0
+_LONGEST = 2 * 365 * _DAY
+_NEVER = 1000  # times the longest wait so far
 _SLOW = 0.25  # real seconds of a stride, after which the next is no longer
 _PATIENCE = 5.0  # real seconds of a wait, until the first has ended that way
 _LONG_WAITS = 2  # that an action gets in vain
@@ -43,6 +45,8 @@ class ProgramTimers:
     """The longest wait that has ended with a change."""
     has_run_out: bool = False
     """True once real time has ended a wait."""
+    is_seen: dict[str, bool] = field(default_factory=dict)
+    """For each action of the background, True once a timer has taken it."""
     _in_vain: Counter[str] = field(default_factory=Counter)
     _waits: dict[int, Span] = field(default_factory=dict)
 
@@ -50,6 +54,13 @@ class ProgramTimers:
     def round(self) -> float:
         """The seconds in which every timer that was seen so far does its work."""
         return min(max(_ROUND, _MARGIN * self.longest), _LONGEST)
+
+    @property
+    def horizon(self) -> float:
+        """The seconds after which a timer's work is taken never to come."""
+        if not (self.is_seen and all(self.is_seen.values())):
+            return _LONGEST
+        return min(max(_DAY, _NEVER * self.longest), _LONGEST)
 
     def change(self, advance: Advance, history: int, expected: str = "") -> Span | None:
         """Let a round pass, or less if the state changes. `history` is a hash of the run so far.
@@ -96,11 +107,11 @@ class IdleTime:
         if real_seconds < _SLOW:
             self.stride = round(max(self.passed * self.growth, _FIRST), 3)
         patience = _SLOW if timers.has_run_out else _PATIENCE
-        self.is_cut_short = self._spent >= patience and timers.round <= self.passed < _LONGEST
+        self.is_cut_short = self._spent >= patience and timers.round <= self.passed < timers.horizon
         timers.has_run_out |= self.is_cut_short
         return has_changed
 
     @property
     def is_over(self) -> bool:
         """True once no timer is expected to have any work left, or none can be waited for."""
-        return self.passed >= _LONGEST or self.is_cut_short
+        return self.passed >= self.timers.horizon or self.is_cut_short

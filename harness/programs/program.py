@@ -215,6 +215,8 @@ class Program(NodeSystem, ExternalAdapter):
         session.with_states = cast("Sequence[str] | None", self.options().get("with_states"))
         session.has_clock = self.has_clock
         session.background = self._in_background()
+        for action in session.background:
+            self._timers.is_seen.setdefault(action, False)
         return session
 
     def require_actions(self, ir: SpecIR) -> None:

@@ -161,7 +161,9 @@ class ProgramSession:
         shown = self.project()
         if not state_differences(before, shown):
             self._expected = before
-            self.await_change(label.action if state_differences(after, shown) else "")
+            expected = label.action if state_differences(after, shown) else ""
+            if self.await_change(expected) and not state_differences(after, self.project()):
+                self._timers.is_seen[label.action] = True
         self._expected = after
         return JsonResult(None, self._values, label.action)
 

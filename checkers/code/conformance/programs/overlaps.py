@@ -225,11 +225,16 @@ class OverlapTrials:
 
 
 def are_in_conflict(paths: LabelFollower, state: State, lanes: Lanes) -> bool:
-    """True for two lanes of one step each, which are both possible and whose order matters."""
+    """True for two lanes of one step each, which are both possible and whose order matters.
+
+    The order of two equal steps shows in no state, but one of them may be lost.
+    """
     if list(map(len, lanes)) != [1, 1] or not all(paths.taken(state, lane) for lane in lanes):
         return False
     first, second = (paths.taken(state, order) for order in orders(lanes))
-    return len(first) < len(lanes) or len(second) < len(lanes) or first[-1][1] != second[-1][1]
+    if len(first) < len(lanes) or len(second) < len(lanes):
+        return True
+    return first[-1][1] != (first[0][1] if lanes[0] == lanes[1] else second[-1][1])
 
 
 def are_worth_a_queue(paths: LabelFollower, state: State, lanes: Lanes) -> bool:

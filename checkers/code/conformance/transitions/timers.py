@@ -13,6 +13,7 @@ from quorate.harness import outside
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.lockstep.stops import ReplayStopped
 from quorate.harness.lockstep.timeouts import StopReason
+from quorate.language.base.kinds import Kind
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Cause, OmissionKind
 from quorate.traces.spec_run import SpecRun
@@ -189,13 +190,16 @@ class TimerTester:
         """Yield ways to states in which the code rests, for each set of actions that they allow.
 
         Code may forget its work in a fault that changes no state, so some ways end with one.
+        A restart follows it if it can.
         """
         spec = self._tester.spec
         done = self._tester.done
         kinds = []
         for position, way in sorted(done.reach.ways.items(), key=itemgetter(1)):
-            taken = (move for move in spec.moves_from(position) if done.covered[move])
-            faults = [[move] for move in taken if spec.label(move).kind in BY_ENVIRONMENT]
+            faults = [
+                [move, *self._taken_from(spec.moves.target.item(move), [Kind.RESTART])[:1]]
+                for move in self._taken_from(position, BY_ENVIRONMENT)
+            ]
             for last in () if way.is_unsure else ([], *faults):
                 moves = *way.moves, *last
                 if (state := spec.state_after(way.start, moves, len(moves))) < spec.graph.expanded:
@@ -203,6 +207,12 @@ class TimerTester:
                     kind = allowed, *(spec.label(move).action for move in last)
                     kinds.append((kind, PlannedWalk(way.start, moves)))
         yield from spread(kinds, Random(0))[: max(2 * amount, len(dict(kinds)))]
+
+    def _taken_from(self, position: int, kinds: Collection[Kind]) -> list[int]:
+        """The moves of some kinds that the code has taken."""
+        spec = self._tester.spec
+        taken = (move for move in spec.moves_from(position) if self._tester.done.covered[move])
+        return [move for move in taken if spec.label(move).kind in kinds]
 
     def _random_rounds(self, amount: int) -> Iterator[PlannedWalk]:
         """Yield walks that may go round cycles, since a loop may end after its first work."""

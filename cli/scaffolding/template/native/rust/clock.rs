@@ -58,7 +58,14 @@ impl Node {
     }
 
     /// Lets time pass until the tasks have come to rest, which takes a millisecond at least.
-    pub fn advance(&self, time: Duration) {
+    /// Beside a call, which Quorate may be holding in a blocking task, the clock leaps.
+    pub fn advance(&self, mut time: Duration) {
+        let runtime = self.0.lock().expect(SOUND);
+        if runtime.calls > 0 {
+            runtime.handle.spawn(tokio::time::advance(time));
+            time = Duration::ZERO;
+        }
+        drop(runtime);
         self.run(async { sleep(time.max(TICK)).await }, Duration::ZERO);
     }
 

@@ -115,13 +115,17 @@ async function awaitRest() {
   resting = undefined;
 }
 
-/** Lets some milliseconds pass. The work of each timer comes to rest before the next one fires. */
-export async function advance(time) {
+/**
+ * Lets some milliseconds pass. The work of each timer comes to rest before the next one fires.
+ * If that `overlaps` a step, no call on a file is awaited, since Quorate may be holding it.
+ */
+export async function advance(time, overlaps = false) {
   if (!isInstalled) throw new Error("this needs the option `clock`");
   const end = Date.now() + time;
   advancing++;
   try {
-    for (await rest(); first()?.due <= end; await rest()) fire(first());
+    const pause = overlaps ? () => promises.setImmediate() : rest;
+    for (await pause(); first()?.due <= end; await pause()) fire(first());
     mock.timers.setTime(Math.max(end, Date.now()));
   } finally {
     advancing--;

@@ -128,7 +128,8 @@ export class Player {
       } else if (line.type === "apply") {
         answer.result = plain(await this.spec.apply(this.#glue, line));
       } else if (line.type === "advance") {
-        await clock.advance(Math.round(1000 * line.seconds));
+        await clock.advance(Math.round(1000 * line.seconds), line.id && !line.alone);
+        await clock.rest();
       } else if (line.type === "close") {
         while (this.#run?.cleanups.length) await this.#run.cleanups.pop()();
       }

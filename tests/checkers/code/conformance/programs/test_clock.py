@@ -191,6 +191,52 @@ def test_a_set_in_another_order_does_not_end_the_wait_for_a_timer(run):
     assert (ran.status, ran.json["doubts"]) == (0, []), ran
 
 
+NAPPING = """---- MODULE Nap ----
+VARIABLES up, asleep
+Init == up = TRUE /\\ asleep = FALSE
+Nap == up /\\ ~asleep /\\ asleep' = TRUE /\\ UNCHANGED up
+Wake == up /\\ asleep' = FALSE /\\ UNCHANGED up
+Ping == WHEN /\\ UNCHANGED <<up, asleep>>
+Crash == up /\\ up' = FALSE /\\ UNCHANGED asleep
+Restart == ~up /\\ up' = TRUE /\\ UNCHANGED asleep
+Next == Nap \\/ Wake \\/ Ping \\/ Crash \\/ Restart
+===="""
+NAP_MANIFEST = """
+model = { name = "nap", spec = "Nap.tla", title = "Nap" }
+kinds = { Crash = "crash", Restart = "restart" }
+instances = [{ name = "nap", cfg = "Nap.cfg" }]
+"""
+HIDING = """
+from steps_library import serve
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.up, self.asleep = True, False
+
+    def apply(self, action):
+        self.up = {"Crash": False, "Restart": True}.get(action, self.up)
+        self.asleep &= action != "Wake"
+
+    def advance(self, seconds):
+        self.asleep |= self.up
+
+    def project(self):
+        return {"up": True, "asleep": self.asleep} if self.up else {"up": False}
+
+serve(Glue, 600, plain=True, clock=True, background=["Nap"])
+"""
+
+
+@pytest.mark.parametrize(("when", "doubts"), [("up", []), ("TRUE", ["hidden_state"])])
+def test_a_state_that_is_hidden_while_down_is_a_doubt_only_if_steps_begin_there(run, when, doubts):
+    Path("Nap.tla").write_text(NAPPING.replace("WHEN", when))
+    Path("Nap.cfg").write_text("INIT Init NEXT Next")
+    Path("Nap.manifest.toml").write_text(NAP_MANIFEST)
+    Path("relay.py").write_text(HIDING)
+    ran = run("", "conform", "Nap.tla", "--stages", "transitions", "--json", "-")
+    assert [doubt["kind"] for doubt in ran.json["doubts"]] == doubts, ran
+
+
 def test_a_failure_that_does_not_come_again_is_a_doubt(run):
     ran = run("flaky no_clock")
     assert (ran.status, ran.json["groups"]) == (3, []), ran
