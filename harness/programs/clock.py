@@ -19,6 +19,7 @@ _ROUND = 60.0  # seconds that background work gets at least
 _MARGIN = 4  # times the longest wait so far
 _GROWTH_IN_ROUND = 1.0  # of the time that has passed
 _GROWTH = 1.5
+_BUSY_GROWTH = 1.1  # of a stride that has changed the state, so that few steps fall into one
 _DAY = 86_400.0
 _LONGEST = 2 * 365 * _DAY
 _NEVER = 1000  # times the longest wait so far
@@ -105,7 +106,8 @@ class IdleTime:
             self._has_changed = True
             timers.longest = max(timers.longest, self.passed)
         if real_seconds < _SLOW:
-            self.stride = round(max(self.passed * self.growth, _FIRST), 3)
+            longer = self.stride * (_BUSY_GROWTH if has_changed else 1 + self.growth)
+            self.stride = round(min(longer, max(self.passed * self.growth, _FIRST)), 3)
         patience = _SLOW if timers.has_run_out else _PATIENCE
         self.is_cut_short = self._spent >= patience and timers.round <= self.passed < timers.horizon
         timers.has_run_out |= self.is_cut_short

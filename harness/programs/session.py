@@ -183,7 +183,9 @@ class ProgramSession:
         if (after := self._state()) == before:
             return False
         # Only the spec's value tells a set, whose list may come in any order.
-        return any(state_differences(self._expected, self._named(x)) for x in (after, before))
+        if state_differences(self._expected, self._named(before)):
+            return _unordered(after) != _unordered(before)
+        return bool(state_differences(self._expected, self._named(after)))
 
     def pass_time(self, _: float) -> Firing:
         """Take the next stride. No clock leaps, since the program fires all timers on the way."""
@@ -353,3 +355,10 @@ class ProgramSession:
             else:
                 return
         raise self._failure
+
+
+def _unordered(item: Any) -> Any:
+    """Some JSON, with each of its lists in one fixed order."""
+    if isinstance(item, dict):
+        return {key: _unordered(item[key]) for key in sorted(item)}
+    return sorted(map(_unordered, item), key=encode) if isinstance(item, list) else item

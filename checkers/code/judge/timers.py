@@ -75,6 +75,8 @@ class TimeJudge:
         self._written: dict[str, frozenset[str]] = {}
         self._candidates: list[_Candidate] = []
         self._ignored = frozenset[str]()
+        self.is_cut = False
+        """True if the last search has ended at its limit, and so may have missed some steps."""
         self.is_conclusive = leaves_time_to_code(adapter, instance.ir)
         """False if the adapter may be to blame for a broken claim or an exception."""
         self.untested: set[tuple[str, str]] = set()
@@ -133,9 +135,9 @@ class TimeJudge:
 
         Type invariants are left out, since a bound that was not recognised would break them.
         """
-        if is_explained:
-            if not all(candidate.dropped for candidate in self._candidates):
-                return []
+        if is_explained and not all(candidate.dropped for candidate in self._candidates):
+            return []
+        if is_explained or self.is_cut:
             span = [self.spec.initial[0]]  # Several steps may lie between two states of the code.
         else:
             span = [self._candidates[0].state] * 2
@@ -241,12 +243,14 @@ class TimeJudge:
     ) -> Iterator[list[_Candidate]]:
         """Yield the candidates, and those that are one step further each time."""
         level = self._candidates
+        self.is_cut = False
         seen = {(candidate.state, candidate.owed) for candidate in level}
         while level:
             yield level
             further = []
             for found in (found for candidate in level for found in self._after(candidate)):
                 if len(seen) > self.searched:
+                    self.is_cut = True
                     break
                 if (found.state, found.owed) not in seen and is_open(found.state):
                     seen.add((found.state, found.owed))

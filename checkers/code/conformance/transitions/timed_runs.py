@@ -220,6 +220,8 @@ class TimedRun:
             self.broken_in = self._shown
             self.is_failure = self._is_conclusive
             reason = f"it breaks {', '.join(broken)}"
+        elif self.judge.is_cut:
+            reason = "the spec has too many runs to search them all for the code's state"
         else:
             reason = "no timeout or internal step of the spec leads to the code's state"
         raise ReplayStopped(Outcome.UNEXPECTED_EFFECT, self._with_cause(reason), differences)
