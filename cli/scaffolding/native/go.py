@@ -21,6 +21,8 @@ _KEYWORDS = """
     if import int interface map package quorate range return select spec string struct switch type
     var glue nil ready
 """
+# A goroutine that takes a mutex again would otherwise get it before those that wait for it.
+_YIELDS_AT_LOCKS = "-gcflags=sync=-l -d=maymorestack=runtime.mayMoreStackPreempt"
 _WITH_BUBBLES = 25
 _CLOCK = (
     "With Clock, timers fire only when Quorate lets time pass. A crash must stop the goroutines."
@@ -84,7 +86,8 @@ class Go(NativeLanguage):
     def implementation(self) -> dict[str, list[str]]:
         """See `NativeLanguage`."""
         _ = self._library_path
-        return {"command": ["go", "test", "-count=1", "-timeout=0", f"-run=^{self._test}$"]}
+        options = "-count=1", "-timeout=0", _YIELDS_AT_LOCKS
+        return {"command": ["go", "test", *options, f"-run=^{self._test}$"]}
 
     def test_command(self) -> str:
         """See `NativeLanguage`."""
