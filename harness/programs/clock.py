@@ -1,7 +1,7 @@
 """Chooses the strides in which a program's own clock advances.
 
 A program cannot list its timers. It only lets some seconds pass, and fires all that are due in
-them. So the strides grow from 10 ms, and the state is read after each. A fast ticker makes long
+them. So the strides double from 10 ms, and the state is read after each. A fast ticker makes long
 strides slow. Real time may then end a wait, but such a wait never counts against the code.
 Most runs repeat the beginning of an earlier one, and take each of its waits in a single stride.
 """
@@ -17,9 +17,10 @@ from typing import NamedTuple
 _FIRST = 0.01  # seconds
 _ROUND = 60.0  # seconds that background work gets at least
 _MARGIN = 4  # times the longest wait so far
-_GROWTH_IN_ROUND = 1.0  # of the time that has passed
-_GROWTH = 1.5
-_BUSY_GROWTH = 1.1  # of a stride that has changed the state, so that few steps fall into one
+_PAUSE = 1800.0  # seconds that pass at least at the end of a run, unless the state keeps changing
+_WAITS = 13  # that make up such a pause
+_GROWTH = 2.5  # from one of them to the next
+_MOST_CHANGES = 1000  # in a pause
 _DAY = 86_400.0
 _LONGEST = 2 * 365 * _DAY
 _NEVER = 1000  # times the longest wait so far
@@ -69,13 +70,11 @@ class ProgramTimers:
         The timer of an `expected` action may be slower than any before it, so that gets more.
         """
         known = self._waits.get(history, Span(0, _FIRST))
-        idle = IdleTime(self, growth=_GROWTH_IN_ROUND, stride=known.after)
         is_long = bool(expected) and self._in_vain[expected] < _LONG_WAITS
-        while idle.passed < self.round or (is_long and not idle.is_over):
-            before = idle.passed
-            if idle.advance(advance):
-                self._waits[history] = Span(before or known.before, idle.passed)
-                return self._waits[history]
+        idle = IdleTime(self, stride=known.after)
+        if span := idle.until(advance, _LONGEST if is_long else self.round):
+            self._waits[history] = span._replace(before=span.before or known.before)
+            return self._waits[history]
         self._waits[history] = Span(0, self.round)
         self._in_vain[expected] += 1
         return None
@@ -86,31 +85,47 @@ class IdleTime:
     """The time that has `passed` since the last step, and the next `stride`."""
 
     timers: ProgramTimers
-    growth: float = _GROWTH
     passed: float = 0.0
     stride: float = _FIRST
     is_cut_short: bool = False
-    """True if real time has run out before every timer could fire."""
-    _has_changed: bool = False
+    """True if real time, or a state that never rests, has ended it before each timer could fire."""
+    _goal: float = 0.0
+    _changes: int = 0
     _spent: float = 0.0
 
-    def advance(self, advance: Advance) -> bool:
-        """Take the next stride. True if the state has changed."""
+    def go_on(self, advance: Advance) -> None:
+        """Wait for the next change, and each time for longer than before."""
+        first = max(_PAUSE, self.timers.round) / _GROWTH**_WAITS
+        self._goal = min(max(self._goal, first) * _GROWTH, _LONGEST)
+        self.until(advance, self._goal)
+
+    def until(self, advance: Advance, goal: float) -> Span | None:
+        """Take strides until the state changes, or until a `goal` has passed."""
+        while True:
+            before = self.passed
+            if self._stride(advance, round(max(min(self.stride, goal - before), _FIRST), 3)):
+                return Span(before, self.passed)
+            if self.passed >= goal or self.is_over:
+                return None
+
+    def _stride(self, advance: Advance, seconds: float) -> bool:
+        """After a change the strides are shorter, so that few steps fall into one."""
         timers = self.timers
         began = time.monotonic()
-        has_changed = advance(self.stride)
+        has_changed = advance(seconds)
         real_seconds = time.monotonic() - began
-        self.passed = round(self.passed + self.stride, 3)
+        self.passed = round(self.passed + seconds, 3)
         self._spent += real_seconds
-        if has_changed and not self._has_changed:
-            self._has_changed = True
-            timers.longest = max(timers.longest, self.passed)
-        if real_seconds < _SLOW:
-            longer = self.stride * (_BUSY_GROWTH if has_changed else 1 + self.growth)
-            self.stride = round(min(longer, max(self.passed * self.growth, _FIRST)), 3)
+        if has_changed:
+            timers.longest = max(timers.longest, 0 if self._changes else self.passed)
+            self._changes += 1
+            self.stride = seconds / 4
+        elif real_seconds < _SLOW:
+            self.stride = min(max(self.stride, 2 * seconds), self.passed)
         patience = _SLOW if timers.has_run_out else _PATIENCE
-        self.is_cut_short = self._spent >= patience and timers.round <= self.passed < timers.horizon
-        timers.has_run_out |= self.is_cut_short
+        is_late = self._spent >= patience and timers.round <= self.passed < timers.horizon
+        timers.has_run_out |= is_late
+        self.is_cut_short = is_late or self._changes >= _MOST_CHANGES
         return has_changed
 
     @property

@@ -188,9 +188,9 @@ class ProgramSession:
         return bool(state_differences(self._expected, self._named(after)))
 
     def pass_time(self, _: float) -> Firing:
-        """Take the next stride. No clock leaps, since the program fires all timers on the way."""
+        """Wait for the next change. No clock leaps, since the program fires all timers on the way."""
         idle = self._idle
-        idle.advance(self.advance)
+        idle.go_on(self.advance)
         deadlines = () if idle.is_over else (idle.passed + idle.stride,)
         return Firing(idle.passed, deadlines, is_guessed=True, is_cut_short=idle.is_cut_short)
 
