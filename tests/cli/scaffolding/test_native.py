@@ -58,6 +58,10 @@ GO_MISTAKES = {
     "hang": (RELEASE, RELEASE + "<-make(chan int) // the hang"),
     "death": (RELEASE, RELEASE + 'go func() { panic("no release") }(); select {} // the death'),
     "race": ("r.mutex.Lock()\n\tdefer r.mutex.Unlock()\n\tif _,", "if _,"),
+    "two sections": (
+        "return r.record(name, user)",
+        "r.mutex.Unlock(); r.mutex.Lock(); return r.record(name, user)",
+    ),
     "data race": ("Compact() error {", "Compact() error { fmt.Print(len(r.owners))"),
 }
 ONLY_SAVED = "only the saved runs were tested"
@@ -292,6 +296,7 @@ def test_a_failure_has_its_cause_and_its_line(quorate, command, monkeypatch, lan
     ("language", "mistake", "stage"),
     [
         ("go", "race", "overlaps"),
+        ("go", "two sections", "overlaps"),
         *when_deep(("go", "data race", "overlaps")),
         *((language, "guard", "guards") for language in OTHERS),
         *((language, "durability", "crashes") for language in OTHERS),

@@ -61,9 +61,12 @@ def test_right_code_passes(command):
         ("no_reaper_after_restart", "transitions", "Expire"),
         ("reaper_does_not_sync", "crashes", "the file was not synced"),
         ("reaps_unlocked", "overlaps", "Expire is held"),
+        ("looks_before_its_turn", "overlaps", "Release is held"),
     ],
 )
-def test_a_mistake_of_the_reaper_is_found(quorate, monkeypatch, mistake, stage, reason):
+def test_a_mistake_of_the_reaper_is_found(quorate, monkeypatch, language, mistake, stage, reason):
+    if (language, mistake) == ("go", "looks_before_its_turn"):
+        pytest.skip("no time passes in a bubble while a step is held")
     monkeypatch.setenv("MISTAKE", mistake)
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
     stages = ",".join({"transitions", stage})

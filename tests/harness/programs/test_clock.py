@@ -1,6 +1,6 @@
 """The strides in which a program's clock advances."""
 
-from quorate.harness.programs.clock import ProgramTimers
+from quorate.harness.programs.clock import IdleTime, ProgramTimers
 
 
 def wait(timers, history, due):
@@ -33,3 +33,30 @@ def test_a_wait_in_vain_is_repeated_in_one_stride():
     timers = ProgramTimers()
     wait(timers, 1, due=1e9)
     assert wait(timers, 1, due=1e9) == ([timers.round], None)
+
+
+def test_a_pause_follows_a_busy_program_in_short_strides_and_proves_nothing():
+    idle = IdleTime(ProgramTimers())
+    ticks = []
+
+    def advance(seconds):
+        ticks.append(int(idle.passed + seconds) - int(idle.passed))
+        return bool(ticks[-1])
+
+    while not idle.is_over:
+        idle.go_on(advance)
+    assert (max(ticks), idle.is_cut_short) == (1, True)
+
+
+def test_changes_do_not_shorten_a_pause():
+    idle = IdleTime(ProgramTimers())
+    for _ in range(13):
+        idle.go_on(lambda seconds: any(idle.passed < x <= idle.passed + seconds for x in (1, 2, 9)))
+    assert idle.passed >= 1800
+
+
+def test_work_is_awaited_for_years_until_each_action_was_seen():
+    timers = ProgramTimers(longest=1, is_seen={"poll": True, "purge": False})
+    assert timers.horizon > 365 * 86_400
+    timers.is_seen["purge"] = True
+    assert timers.horizon == 86_400

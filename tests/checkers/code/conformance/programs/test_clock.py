@@ -200,6 +200,7 @@ Ping == WHEN /\\ UNCHANGED <<up, asleep>>
 Crash == up /\\ up' = FALSE /\\ UNCHANGED asleep
 Restart == ~up /\\ up' = TRUE /\\ UNCHANGED asleep
 Next == Nap \\/ Wake \\/ Ping \\/ Crash \\/ Restart
+Spec == Init /\\ [][Next]_<<up, asleep>> /\\ WF_asleep(Nap)
 ===="""
 NAP_MANIFEST = """
 model = { name = "nap", spec = "Nap.tla", title = "Nap" }
@@ -207,18 +208,20 @@ kinds = { Crash = "crash", Restart = "restart" }
 instances = [{ name = "nap", cfg = "Nap.cfg" }]
 """
 HIDING = """
+import sys
 from steps_library import serve
 
 class Glue:
     def __init__(self, folder, constants):
-        self.up, self.asleep = True, False
+        self.up, self.asleep, self.has_timer = True, False, True
 
     def apply(self, action):
         self.up = {"Crash": False, "Restart": True}.get(action, self.up)
         self.asleep &= action != "Wake"
+        self.has_timer &= action not in sys.argv
 
     def advance(self, seconds):
-        self.asleep |= self.up
+        self.asleep |= self.up and self.has_timer
 
     def project(self):
         return {"up": True, "asleep": self.asleep} if self.up else {"up": False}
@@ -227,14 +230,28 @@ serve(Glue, 600, plain=True, clock=True, background=["Nap"])
 """
 
 
+@pytest.fixture
+def nap(run):
+    def with_ping(when, words=""):
+        Path("Nap.tla").write_text(NAPPING.replace("WHEN", when))
+        Path("Nap.cfg").write_text("SPECIFICATION Spec")
+        Path("Nap.manifest.toml").write_text(NAP_MANIFEST)
+        Path("relay.py").write_text(HIDING)
+        return run(words, "conform", "Nap.tla", "--stages", "transitions", "--json", "-")
+
+    return with_ping
+
+
 @pytest.mark.parametrize(("when", "doubts"), [("up", []), ("TRUE", ["hidden_state"])])
-def test_a_state_that_is_hidden_while_down_is_a_doubt_only_if_steps_begin_there(run, when, doubts):
-    Path("Nap.tla").write_text(NAPPING.replace("WHEN", when))
-    Path("Nap.cfg").write_text("INIT Init NEXT Next")
-    Path("Nap.manifest.toml").write_text(NAP_MANIFEST)
-    Path("relay.py").write_text(HIDING)
-    ran = run("", "conform", "Nap.tla", "--stages", "transitions", "--json", "-")
-    assert [doubt["kind"] for doubt in ran.json["doubts"]] == doubts, ran
+def test_a_state_that_is_hidden_while_down_is_a_doubt_only_if_steps_begin_there(nap, when, doubts):
+    ran = nap(when)
+    assert (ran.status, [doubt["kind"] for doubt in ran.json["doubts"]]) == (0, doubts), ran
+
+
+def test_time_passes_after_a_crash_and_its_restart(nap):
+    ran = nap("up", "Restart")
+    assert ran.status == 1, ran
+    assert "fair and stays enabled" in ran.json["groups"][0]["reason"]
 
 
 def test_a_failure_that_does_not_come_again_is_a_doubt(run):

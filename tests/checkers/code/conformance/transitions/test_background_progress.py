@@ -191,6 +191,27 @@ def test_no_work_is_due_that_another_hidden_order_forbids():
     assert judge.due == []
 
 
+@pytest.mark.parametrize(("shown", "broken"), [(8, []), (-1, ["is_slow"])])
+def test_no_step_property_is_judged_across_more_steps_than_were_searched(shown, broken):
+    class Counter(Spec):
+        count: int = 0
+
+        @action
+        def tick(self) -> None:
+            require(self.count < max(shown, 2))
+            self.count += 1
+
+        @step_property
+        def is_slow(self, after) -> bool:
+            return 0 <= after.count - self.count <= 1
+
+    judge = TimeJudge(under_cpython(Counter, {}), SimpleNamespace(automatic=("tick",)))
+    judge.searched = 5
+    assert judge.begin_in((0,))
+    assert not judge.follow({"count": shown})
+    assert judge.broken({"count": shown}, is_explained=False) == broken
+
+
 @dataclass(frozen=True)
 class Job:
     is_running: bool = True

@@ -45,6 +45,9 @@ export class Lease {
   }
 
   private reap() {
+    if (mistake === "looks_before_its_turn") {
+      return this.isHeld && Date.now() >= this.deadline && this.inTurn(() => this.store(LAPSED));
+    }
     const work = async () => this.isHeld && Date.now() >= this.deadline && this.store(LAPSED);
     return mistake === "reaps_unlocked" ? work() : this.inTurn(work);
   }

@@ -1,3 +1,4 @@
+#[rustfmt::skip]
 #[path = "../quorate/clock.rs"]
 mod clock;
 #[path = "../quorate/lease/actions.rs"]

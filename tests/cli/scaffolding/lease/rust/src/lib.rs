@@ -62,8 +62,9 @@ impl Lease {
     async fn reap(self: Arc<Self>) -> io::Result<()> {
         loop {
             sleep(Duration::from_secs(60)).await;
+            let seems_held = has("looks_before_its_turn") && self.state.try_lock().is_err();
             let mut state = self.state.lock().await;
-            if !is_held(&state.0) || Instant::now() < state.1 {
+            if !(seems_held || is_held(&state.0)) || Instant::now() < state.1 {
                 continue;
             }
             if has("reaps_unlocked") {

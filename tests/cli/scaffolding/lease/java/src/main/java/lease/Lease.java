@@ -58,8 +58,9 @@ class Lease {
   }
 
   private void reap() {
+    boolean seemsHeld = MISTAKE.equals("looks_before_its_turn") && isHeld();
     synchronized (MISTAKE.equals("reaps_unlocked") ? new Object() : this) {
-      if (isHeld() && !clock.instant().isBefore(deadline)) {
+      if ((seemsHeld || isHeld()) && !clock.instant().isBefore(deadline)) {
         store(LAPSED);
       }
     }
