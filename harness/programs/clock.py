@@ -2,7 +2,7 @@
 
 A program cannot list its timers. It only lets some seconds pass, and fires all that are due in
 them. So the strides double from 10 ms, and the state is read after each. A fast ticker makes long
-strides slow. Real time may then end a wait, but such a wait never counts against the code.
+strides slow. Real time may then end a wait, which counts against the code only past a horizon.
 Most runs repeat the beginning of an earlier one, and take each of its waits in a single stride.
 """
 
@@ -16,11 +16,10 @@ from typing import NamedTuple
 
 _FIRST = 0.01  # seconds
 _ROUND = 60.0  # seconds that background work gets at least
-_MARGIN = 4  # times the longest wait so far
-_PAUSE = 1800.0  # seconds that pass at least at the end of a run, unless the state keeps changing
-_WAITS = 13  # that make up such a pause
-_GROWTH = 2.5  # from one of them to the next
-_MOST_CHANGES = 1000  # in a pause
+_MARGIN = 8  # times the longest wait so far
+_PAUSE = 1800.0  # seconds that pass at the end of a run, if that is more than a round
+_ROUNDS = 12  # of such a pause, after the first
+_GROWTH = 2.5  # from the end of one of them to that of the next
 _DAY = 86_400.0
 _LONGEST = 2 * 365 * _DAY
 _NEVER = 1000  # times the longest wait so far
@@ -44,9 +43,9 @@ class ProgramTimers:
     """What all sessions have shown of a program's timers."""
 
     longest: float = 0.0
-    """The longest wait that has ended with a change."""
+    """The longest time for which the state has stayed the same before it changed."""
     has_run_out: bool = False
-    """True once real time has ended a wait."""
+    """True once a wait was cut short."""
     is_seen: dict[str, bool] = field(default_factory=dict)
     """For each action of the background, True once a timer has taken it."""
     _in_vain: Counter[str] = field(default_factory=Counter)
@@ -59,7 +58,7 @@ class ProgramTimers:
 
     @property
     def horizon(self) -> float:
-        """The seconds after which a timer's work is taken never to come."""
+        """The seconds that a wait must last before the code is blamed for work that is left."""
         if not (self.is_seen and all(self.is_seen.values())):
             return _LONGEST
         return min(max(_DAY, _NEVER * self.longest), _LONGEST)
@@ -72,32 +71,38 @@ class ProgramTimers:
         known = self._waits.get(history, Span(0, _FIRST))
         is_long = bool(expected) and self._in_vain[expected] < _LONG_WAITS
         idle = IdleTime(self, stride=known.after)
-        if span := idle.until(advance, _LONGEST if is_long else self.round):
-            self._waits[history] = span._replace(before=span.before or known.before)
-            return self._waits[history]
-        self._waits[history] = Span(0, self.round)
-        self._in_vain[expected] += 1
-        return None
+        span = idle.until(advance, _LONGEST if is_long else self.round)
+        if span is None:
+            self._in_vain[expected] += 1
+        elif not span.before:
+            span = span._replace(before=known.before)
+        if idle.spent < _SLOW:  # One longer stride might pass for a hang.
+            self._waits[history] = span or Span(0, self.round)
+        return span
 
 
 @dataclass
 class IdleTime:
-    """The time that has `passed` since the last step, and the next `stride`."""
+    """The time that has `passed` since the last step, and the real seconds `spent` on it."""
 
     timers: ProgramTimers
-    passed: float = 0.0
     stride: float = _FIRST
-    is_cut_short: bool = False
-    """True if real time, or a state that never rests, has ended it before each timer could fire."""
+    passed: float = 0.0
+    spent: float = 0.0
     _goal: float = 0.0
-    _changes: int = 0
-    _spent: float = 0.0
+    _has_changed: bool = False
+    _is_late: bool = False
 
-    def go_on(self, advance: Advance) -> None:
-        """Wait for the next change, and each time for longer than before."""
-        first = max(_PAUSE, self.timers.round) / _GROWTH**_WAITS
-        self._goal = min(max(self._goal, first) * _GROWTH, _LONGEST)
-        self.until(advance, self._goal)
+    @property
+    def goal(self) -> float:
+        """The time at which the present round of a pause ends."""
+        return self._goal or max(_PAUSE, self.timers.round) / _GROWTH**_ROUNDS
+
+    def go_on(self, advance: Advance, *, leaps: bool) -> None:
+        """Go on with a pause: to the end of its round or, unless it `leaps`, to the next change."""
+        goal = self.goal
+        self.until((lambda seconds: advance(seconds) and False) if leaps else advance, goal)
+        self._goal = goal if self.passed < goal else min(goal * _GROWTH, _LONGEST)
 
     def until(self, advance: Advance, goal: float) -> Span | None:
         """Take strides until the state changes, or until a `goal` has passed."""
@@ -114,21 +119,27 @@ class IdleTime:
         began = time.monotonic()
         has_changed = advance(seconds)
         real_seconds = time.monotonic() - began
+        if has_changed and not self._has_changed:
+            self._has_changed = True
+            timers.longest = max(timers.longest, self.passed)
         self.passed = round(self.passed + seconds, 3)
-        self._spent += real_seconds
+        self.spent += real_seconds
         if has_changed:
-            timers.longest = max(timers.longest, 0 if self._changes else self.passed)
-            self._changes += 1
             self.stride = seconds / 4
         elif real_seconds < _SLOW:
             self.stride = min(max(self.stride, 2 * seconds), self.passed)
-        patience = _SLOW if timers.has_run_out else _PATIENCE
-        is_late = self._spent >= patience and timers.round <= self.passed < timers.horizon
-        timers.has_run_out |= is_late
-        self.is_cut_short = is_late or self._changes >= _MOST_CHANGES
+        is_hopeless = timers.has_run_out and self.passed < timers.horizon
+        patience = _SLOW if is_hopeless else _PATIENCE
+        self._is_late = self.spent >= patience and self.passed >= timers.round
+        timers.has_run_out |= self.is_cut_short
         return has_changed
+
+    @property
+    def is_cut_short(self) -> bool:
+        """True if real time has run out while a timer could still be expected."""
+        return self._is_late and self.passed < self.timers.horizon
 
     @property
     def is_over(self) -> bool:
         """True once no timer is expected to have any work left, or none can be waited for."""
-        return self.passed >= self.timers.horizon or self.is_cut_short
+        return self.passed >= _LONGEST or self._is_late

@@ -234,7 +234,7 @@ class Program(NodeSystem, ExternalAdapter):
         return replaced(self, "_records_paths", True)
 
     def longest_call(self, seconds: float) -> float:
-        """See `ExternalAdapter`. A call may start a process, and waits for up to two answers."""
+        """See `ExternalAdapter`. A call may start a process, which takes longest."""
         return BUILD_SECONDS + 2 * self._launcher.answer_seconds(seconds)
 
     def close(self) -> None:

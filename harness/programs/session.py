@@ -110,6 +110,7 @@ class ProgramSession:
         }
         if self._values.is_plain:
             question["constants"] = self._values.constants
+        self._note(encode(question["parameters"]))
         self._prepare(question, _DONE)
 
     def begin(self, initial: Named) -> None:
@@ -129,8 +130,8 @@ class ProgramSession:
         if self._has_waited:
             return self._let_run(label, before, after)
         question = self._question(label, before, after)
-        if self.watcher is None or self.background:  # The state is wanted, and this saves a line.
-            question["project"] = True
+        if self.watcher is None or (self.background and not self.watcher.is_cut):
+            question["project"] = True  # The state is wanted, and this saves a line.
         self._note(label)
         with self._timed((label, *before.values())):
             answer = self._run(question, _APPLIED)
@@ -149,7 +150,7 @@ class ProgramSession:
     def path(self) -> int:
         """A number for the last step's file calls, without the lengths of loops. 0 is for none.
 
-        Timers may take any number of steps in one wait, so their calls are not counted at all.
+        Timers may take any number of steps in one wait, so each sort of their calls counts once.
         """
         effects = self._channel.watcher.effects.items() if self._channel.watcher else ()
         most = 1 if self._has_waited else _LOOP
@@ -187,11 +188,12 @@ class ProgramSession:
             return _unordered(after) != _unordered(before)
         return bool(state_differences(self._expected, self._named(after)))
 
-    def pass_time(self, _: float) -> Firing:
-        """Wait for the next change. No clock leaps, since the program fires all timers on the way."""
+    def pass_time(self, leap_to: float) -> Firing:
+        """Wait for the next change. In a leap all timers fire too, but their steps come at once."""
         idle = self._idle
-        idle.go_on(self.advance)
-        deadlines = () if idle.is_over else (idle.passed + idle.stride,)
+        idle.go_on(self.advance, leaps=leap_to >= idle.goal)
+        soon = min(idle.passed + idle.stride, idle.goal)
+        deadlines = () if idle.is_over else (soon, idle.goal)
         return Firing(idle.passed, deadlines, is_guessed=True, is_cut_short=idle.is_cut_short)
 
     def project(self) -> Named:

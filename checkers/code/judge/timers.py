@@ -130,14 +130,15 @@ class TimeJudge:
         """The differences from the last state that was explained."""
         return state_differences(self.spec.named(self._candidates[0].state), self._compared(shown))
 
-    def broken(self, shown: Named, *, is_explained: bool) -> list[str]:
+    def broken(self, shown: Named, *, is_explained: bool, may_be_far: bool = False) -> list[str]:
         """The claims that are false in the code's state, although the spec keeps them.
 
         Type invariants are left out, since a bound that was not recognised would break them.
+        So are claims on steps, if the state `may_be_far` from the last one that was explained.
         """
         if is_explained and not all(candidate.dropped for candidate in self._candidates):
             return []
-        if is_explained or self.is_cut:
+        if is_explained or may_be_far:
             span = [self.spec.initial[0]]  # Several steps may lie between two states of the code.
         else:
             span = [self._candidates[0].state] * 2

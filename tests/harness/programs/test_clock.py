@@ -1,5 +1,11 @@
 """The strides in which a program's clock advances."""
 
+from itertools import count
+from types import SimpleNamespace
+
+import pytest
+
+from quorate.harness.programs import clock
 from quorate.harness.programs.clock import IdleTime, ProgramTimers
 
 
@@ -35,7 +41,21 @@ def test_a_wait_in_vain_is_repeated_in_one_stride():
     assert wait(timers, 1, due=1e9) == ([timers.round], None)
 
 
-def test_a_pause_follows_a_busy_program_in_short_strides_and_proves_nothing():
+def test_a_wait_that_was_slow_is_not_repeated_in_one_stride(monkeypatch):
+    monkeypatch.setattr(clock, "time", SimpleNamespace(monotonic=count(step=0.1).__next__))
+    timers = ProgramTimers()
+    assert wait(timers, 1, due=30) == wait(timers, 1, due=30)
+
+
+def test_a_timer_that_works_only_in_some_runs_lengthens_no_round():
+    timers = ProgramTimers()
+    for due in (1e9, 1) * 5:
+        wait(timers, 1, due)
+    assert timers.round == ProgramTimers().round
+
+
+@pytest.mark.parametrize("leaps", [False, True])
+def test_a_pause_takes_few_ticks_at_once_unless_it_leaps(leaps):
     idle = IdleTime(ProgramTimers())
     ticks = []
 
@@ -43,16 +63,9 @@ def test_a_pause_follows_a_busy_program_in_short_strides_and_proves_nothing():
         ticks.append(int(idle.passed + seconds) - int(idle.passed))
         return bool(ticks[-1])
 
-    while not idle.is_over:
-        idle.go_on(advance)
-    assert (max(ticks), idle.is_cut_short) == (1, True)
-
-
-def test_changes_do_not_shorten_a_pause():
-    idle = IdleTime(ProgramTimers())
-    for _ in range(13):
-        idle.go_on(lambda seconds: any(idle.passed < x <= idle.passed + seconds for x in (1, 2, 9)))
-    assert idle.passed >= 1800
+    while idle.passed < 100:
+        idle.go_on(advance, leaps=leaps)
+    assert (max(ticks) > 2) is leaps
 
 
 def test_work_is_awaited_for_years_until_each_action_was_seen():

@@ -11,7 +11,7 @@ from random import Random
 from quorate.harness.event_loop.files import FILES
 from quorate.harness.event_loop.resources import Moment, PointKind
 from quorate.harness.evidence.record import Fact, count_trial
-from quorate.harness.history import Answer, Fault, Reboot
+from quorate.harness.history import Answer, Fault, Observation, Reboot
 from quorate.harness.lockstep.crash_points import MOST
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
 from quorate.harness.outside import note_limit
@@ -346,7 +346,8 @@ class CrashCase:
             return
         undone = min(self._ends(*case.then), key=lambda end: len(_differing(end, shown)))
         done = self._ends(case.steps[0], *case.then)[0]
-        run.hidden = self._ahead = ahead = _differing(undone, shown)
+        ahead = set() if self._is_work_after_restart(shown) else _differing(undone, shown)
+        run.hidden = self._ahead = ahead
         if lasting := _differing(undone, done):
             is_seen = bool((lasting - ahead) & visible_variables(undone, shown))
             self.record.is_seen[self._action] |= is_seen
@@ -362,6 +363,14 @@ class CrashCase:
             why = "it sends a message, and Quorate cannot see if that comes before its sync"
             doubt = OmissionKind.UNJUDGED_FAULT.of(self._action, why)
             self.record.doubt(doubt, "let the glue say when the code has sent, with `sent`")
+
+    def _is_work_after_restart(self, shown: Named) -> bool:
+        """True if background work explains a state, as when a restart redoes what is overdue."""
+        history = self._paths.history(self.case)
+        for label in self.case.then:
+            history.add_answered(label)
+        judge = self.subjects.judge
+        return bool(self.subjects.background and judge.judge(history.then(Observation(shown))))
 
     def _ends(self, *labels: Label) -> list[Named]:
         return self._paths.ends(self._start, labels)

@@ -36,7 +36,7 @@ class TimerMoments:
         return self._after(case, own, []) or self._after(case, own, others) or _FINEST
 
     def _after(self, case: OverlapCase, own: str, steps: Sequence[Label]) -> float:
-        key = case.states[0], case.labels, *steps
+        key = case.states[0], case.labels, own, *steps
         if key not in self._known:
             self._known[key] = self._searched(case, own, steps)
         return self._known[key]

@@ -8,6 +8,7 @@ from dataclasses import replace
 import numpy as np
 
 from quorate.harness.lockstep.steps import BY_ENVIRONMENT
+from quorate.language.base.kinds import Kind
 from quorate.support.omissions import Omission, OmissionKind, Variant
 from quorate.support.plurals import counted
 
@@ -65,8 +66,8 @@ def _is_unsure_at_work(tester: TransitionTester) -> bool:
     """True if a hidden choice keeps a step from being tested. Code that is down has none."""
     spec = tester.spec
     unsure = (position for position, way in tester.done.reach.ways.items() if way.is_unsure)
-    moves = (move for position in unsure for move in spec.moves_from(position))
-    return any(spec.label(move).kind not in BY_ENVIRONMENT for move in moves)
+    kinds = ({spec.label(move).kind for move in spec.moves_from(position)} for position in unsure)
+    return not all(Kind.RESTART in own and own.issubset(BY_ENVIRONMENT) for own in kinds)
 
 
 def recovery_actions(testers: Sequence[TransitionTester]) -> tuple[str, ...]:

@@ -212,7 +212,11 @@ class TimedRun:
             if self._is_explained or min(self._last.deadlines, default=limit) >= limit:
                 break
             self._fire_and_follow(0)
-        broken = self.judge.broken(self._shown, is_explained=self._is_explained)
+        takes_many_steps = self._last.is_guessed or bool(self.runner.setup.background)
+        may_be_far = takes_many_steps and self.judge.is_cut
+        broken = self.judge.broken(
+            self._shown, is_explained=self._is_explained, may_be_far=may_be_far
+        )
         if self._is_explained and not broken:
             return
         differences = self.judge.differences(self._shown)
@@ -220,7 +224,7 @@ class TimedRun:
             self.broken_in = self._shown
             self.is_failure = self._is_conclusive
             reason = f"it breaks {', '.join(broken)}"
-        elif self.judge.is_cut:
+        elif may_be_far:
             reason = "the spec has too many runs to search them all for the code's state"
         else:
             reason = "no timeout or internal step of the spec leads to the code's state"

@@ -117,14 +117,19 @@ async function awaitRest() {
 
 /**
  * Lets some milliseconds pass. The work of each timer comes to rest before the next one fires.
- * If that `overlaps` a step, no call on a file is awaited, since Quorate may be holding it.
+ * If that `overlaps` a step, its calls on files are not awaited, since Quorate may be holding one.
  */
 export async function advance(time, overlaps = false) {
   if (!isInstalled) throw new Error("this needs the option `clock`");
   const end = Date.now() + time;
   advancing++;
   try {
-    const pause = overlaps ? () => promises.setImmediate() : rest;
+    let held = overlaps ? requests() : 0;
+    const pause = async () => {
+      if (!held) return rest();
+      for (await promises.setImmediate(); requests() > held; ) await real.sleep(1);
+      held = requests();
+    };
     for (await pause(); first()?.due <= end; await pause()) fire(first());
     mock.timers.setTime(Math.max(end, Date.now()));
   } finally {
@@ -143,6 +148,10 @@ export async function serveWaiting(isOver) {
     if (first()?.due <= (mayLeap ? Infinity : Date.now() + 1)) fire(first());
     else mock.timers.setTime(Date.now() + 1);
   }
+}
+
+function requests() {
+  return process.getActiveResourcesInfo().filter((name) => /Req/.test(name)).length;
 }
 
 function first() {

@@ -60,6 +60,9 @@ class Glue:
         self.now, self.due = 0, PERIOD
 
     def apply(self, action, order=None):
+        if action == "reboot" and "catches_up" in WORDS and self.now:
+            self.due = self.now
+            return self.advance(0)
         if action == "reboot":
             self.due = float("inf") if "stops_at_restart" in WORDS else self.now + PERIOD
             if "trusts_its_index" in WORDS and not os.path.exists(self.folder + "/index"):
@@ -124,7 +127,7 @@ def run(quorate, monkeypatch):
     return against
 
 
-@pytest.mark.parametrize("words", ["", "one_by_one", "daily", "no_clock"])
+@pytest.mark.parametrize("words", ["", "one_by_one", "daily", "catches_up", "no_clock"])
 def test_right_code_chooses_in_every_stage(run, words):
     ran = run(words)
     assert (ran.status, ran.json["doubts"]) == (0, []), ran
@@ -189,6 +192,39 @@ def test_a_set_in_another_order_does_not_end_the_wait_for_a_timer(run):
     Path("relay.py").write_text(SHUFFLING)
     ran = run("", "conform", "Sweep.tla", "--stages", "transitions", "--json", "-")
     assert (ran.status, ran.json["doubts"]) == (0, []), ran
+
+
+BEAT = """---- MODULE Beat ----
+EXTENDS Naturals
+VARIABLES beat, is_sound
+Init == beat = 0 /\\ is_sound = TRUE
+Beat == beat' = (beat + 1) % 7 /\\ UNCHANGED is_sound
+Next == Beat
+Sound == is_sound
+===="""
+BEATING = """
+from steps_library import serve
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.now = 0
+
+    def advance(self, seconds):
+        self.now += seconds
+
+    def project(self):
+        return {"beat": int(self.now) % 7, "is_sound": self.now < 300}
+
+serve(Glue, 600, plain=True, clock=True, background=["Beat"])
+"""
+
+
+def test_a_heartbeat_does_not_hide_a_slow_timer(run):
+    Path("Beat.tla").write_text(BEAT)
+    Path("Beat.cfg").write_text("INIT Init NEXT Next INVARIANT Sound")
+    Path("relay.py").write_text(BEATING)
+    ran = run("", "conform", "Beat.tla", "--stages", "transitions")
+    assert (ran.status, "breaks Sound" in ran.out) == (1, True), ran
 
 
 NAPPING = """---- MODULE Nap ----

@@ -209,7 +209,7 @@ def test_no_step_property_is_judged_across_more_steps_than_were_searched(shown, 
     judge.searched = 5
     assert judge.begin_in((0,))
     assert not judge.follow({"count": shown})
-    assert judge.broken({"count": shown}, is_explained=False) == broken
+    assert judge.broken({"count": shown}, is_explained=False, may_be_far=judge.is_cut) == broken
 
 
 @dataclass(frozen=True)
