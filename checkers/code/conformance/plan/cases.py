@@ -124,11 +124,12 @@ class CasePlanner:
         made: Callable[[_Choice], OverlapCase],
         is_fit: Callable[[OverlapCase], bool] = lambda _: True,
         further: Iterable[_Choice] | None = None,
+        rivalry: Callable[[_Choice], Hashable] = lambda _: None,
     ) -> Rounds:
         """For each case that no earlier instance has had, its first choice that `is_fit`.
 
         A pair gets one within a node and one between two, since a lock of a node protects only one.
-        The others follow in their order, or in that of `further`.
+        Each `rivalry` gets one too. The others follow in their order, or in that of `further`.
         """
         cases: dict[Hashable, list[_Choice]] = {}
         for choice in choices:
@@ -138,6 +139,11 @@ class CasePlanner:
             next((x for x in own[:_TRIED] if is_fit(self._case(x))), own[-1])
             for own in cases.values()
         ]
+        had = {None, *map(rivalry, first)}
+        for choice in chain(*cases.values()):
+            if (key := rivalry(choice)) not in had:
+                had.add(key)
+                first.append(choice)
         first.sort(key=lambda x: (x.kinds[0] != x.kinds[1], not x.is_between_nodes))
         taken = set(map(id, first))
         others = (x for x in (choices if further is None else further) if id(x) not in taken)
@@ -190,11 +196,14 @@ class CasePlanner:
         waits: Container[Hashable] | None = None,
         is_fit: Callable[[OverlapCase], bool] = lambda _: True,
         most: int = _PAIRS,
+        *,
+        with_rivals: bool = False,
     ) -> Rounds:
         """Cases of a step whose kind `waits`, and another that is possible before it or after it.
 
         If that other step lets time pass, a third may follow it, on which the time has an effect.
         A case begins in a state in which it `is_fit`. At `most` so many pairs are looked at.
+        `with_rivals`, the first round also has each way in which one step disables another.
         """
         tiers: list[dict[Hashable, list[tuple[Hashable, _Choice]]]] = [{}, {}, {}]
         found = islice(self._pairs(waits), most)
@@ -204,7 +213,16 @@ class CasePlanner:
         ordered = [list(in_turn(map(self._mixed, tier.values()))) for tier in tiers]
         first, second, third = map(iter, ordered)
         mixed = (x for some in zip_longest(*[first] * 5, *[second] * 2, third) for x in some if x)
-        return self._rounds([*chain(*ordered)], self._followed, is_fit, further=mixed)
+        rivalry = self._rivalry if with_rivals else lambda _: None
+        return self._rounds([*chain(*ordered)], self._followed, is_fit, mixed, rivalry)
+
+    def _rivalry(self, choice: _Choice) -> Hashable:
+        """The actions and the shared arguments of two steps, if the first disables the second."""
+        (first,), (second, *later) = choice.lanes
+        between = self._after([choice.state], first)
+        if later or not between or self._after(between, second):
+            return None
+        return first.action, second.action, _shared_arguments(choice.lanes)
 
     def lone(self) -> Iterator[OverlapCase]:
         """Cases of one step, two for each kind and effect. They show whether that kind waits."""

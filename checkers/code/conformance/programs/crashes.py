@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from random import Random
@@ -94,7 +94,7 @@ class CrashCase:
         self._hold = 0.0
         self._ahead: Collection[str] = ()
         self._goes_on = True
-        self._owes = False
+        self._owing: set[Hashable] = set()  # each point, with a state in which work is due after it
         self._idles = False
         self._ways = 0
         self._text = ""
@@ -140,9 +140,11 @@ class CrashCase:
     def _with_each_loss(self, point: int) -> Failure | None:
         self._ways = loss = 0
         while loss <= self._ways:
-            self._owes = False
+            known = len(self._owing)
             found = self._trial(point, loss)
-            if found or (self._owes and (found := self._trial(point, loss, idles=True))):
+            if not found and len(self._owing) > known:
+                found = self._trial(point, loss, idles=True)
+            if found:
                 return found
             loss += 1
         return None
@@ -268,7 +270,8 @@ class CrashCase:
         self._doubt_writes(judgement.excused, _ATOMIC)
         if case.is_of_restart:
             self._judge_restart(run.session.project())
-        self._owes = point != _BEFORE and run.owes(judgement)
+        if point != _BEFORE and run.owes(judgement):
+            self._owing.add((point, *judgement.ends))
         if not run.hidden and (queries := run.ask(case, judgement)):
             self._text += f", then {', '.join(map(step_text, queries))}"
             if not (judgement := run.observe()):

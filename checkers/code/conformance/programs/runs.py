@@ -225,7 +225,7 @@ class ProgramRun:
         shown = self.session.project()
         judge.expect_progress()
         owed = judge.owed(shown, has_timers=True, is_waiting=False)
-        if owed is None or not stays(self.session, shown, owed):
+        if owed is None or self.session.await_change() or not stays(self.session, shown, owed):
             return None
         reason = f"{text}, and the code then {never_taken(owed)}"
         return Failure(case, reason, found.order, state_differences(owed[1], shown), shown)

@@ -247,7 +247,8 @@ class ProgramOverlapSearch(ProgramSearch):
         """The plan has the steps that can be held. Any others meet only by luck."""
         self.record.is_watched = not self.unwatched
         units = amount.units
-        first, further = map(self._with_queues, planner.pairs(_WITH_FILE_CALLS))
+        pairs = planner.pairs(_WITH_FILE_CALLS, with_rivals=True)
+        first, further = map(self._with_queues, pairs)
         amount.take(Rounds(list(first), further), units // 2, self._take)
         left = max(units - self.tested, units // 2)
         work_through(self._with_queues(chain(*planner.pairs())), left, self._take)
