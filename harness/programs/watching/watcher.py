@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from pathlib import Path
 
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Omission, Variant
@@ -156,6 +157,15 @@ class Watcher:
         if self.held is not None:
             self._perform(self.held)
         self.held = None
+
+    def has_running_thread(self) -> bool:
+        """True if the process whose call is held is at work, or waits for a core."""
+        process = _process_of(self.held.call.thread) if self.held else 0
+        for status in Path(f"/proc/{process}/task").glob("*/stat"):
+            with suppress(OSError):  # It has ended.
+                if status.read_bytes().rpartition(b") ")[2].startswith(b"R"):
+                    return True
+        return False
 
     @contextmanager
     def released(self) -> Iterator[None]:

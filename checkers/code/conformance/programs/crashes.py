@@ -212,7 +212,10 @@ class CrashCase:
             if watcher.held is None:  # The point must not stop the second step.
                 watcher.watch()
             run.launch([self._steps[1:]])
-            run.wait(self._hold if watcher.held else None)
+            if watcher.held is None:
+                run.wait()
+            else:
+                run.hold(self._hold)
         elif watcher.held is not None and watcher.held.kind is PointKind.SYNC:
             run.wait(self._hold)  # Its answer may not wait for the sync.
 

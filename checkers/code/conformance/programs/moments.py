@@ -17,6 +17,7 @@ from ..runner.cases import OverlapCase
 
 _PARTS = 16  # into which a span of time is cut
 _FINEST = 0.001  # seconds
+_MARGIN = 0.05  # seconds; the steps of some programs take a little of their clock's time
 
 
 @dataclass
@@ -34,6 +35,11 @@ class TimerMoments:
             return 0
         others = [step for step in case.steps if step.action not in self.background]
         return self._after(case, own, []) or self._after(case, own, others) or _FINEST
+
+    def lead(self, case: OverlapCase) -> float:
+        """The seconds that can pass before a case, with its timer's work still to come."""
+        own = next((step.action for step in case.steps if step.action in self.background), None)
+        return max(round(self._after(case, own, []) - _MARGIN, 3), 0) if own else 0
 
     def _after(self, case: OverlapCase, own: str, steps: Sequence[Label]) -> float:
         key = case.states[0], case.labels, own, *steps

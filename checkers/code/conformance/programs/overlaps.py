@@ -27,6 +27,7 @@ REPEATS = 10
 """The number of times that a failed run is taken again, to say how often it fails."""
 _AT_ONCE = 0  # in place of a point: the steps begin together
 _QUICKLY = -1  # the same without a watcher, which is cheap enough to be repeated
+_JUST_BEFORE = -2  # the other steps come just before a timer's work shows, which may have begun
 _QUICK_RUNS = 12
 _QUEUES = 4  # runs in which two steps wait behind a third
 _NEAR = 6  # steps of a way
@@ -58,6 +59,7 @@ class OverlapTrials:
         self._paths = self.subjects.paths
         self._texts: list[str] = []
         self._hold = 0.0
+        self._point = _AT_ONCE  # of the last run
         self._history: History | None = None  # of the last run, if that has come to its end
 
     def failure(self, rounds: int = 1) -> Failure | None:
@@ -89,7 +91,7 @@ class OverlapTrials:
         times = 0
         for _ in range(REPEATS):
             with suppress(LeftWay):
-                times += self._trial(found.case.moment.number) is not None
+                times += self._trial(self._point) is not None
         return found._replace(
             reason=f"{found.reason}; it failed again in {times} of {REPEATS} runs"
         )
@@ -104,6 +106,8 @@ class OverlapTrials:
         else:
             yield from points
         yield _AT_ONCE
+        if self.subjects.moments.lead(case):
+            yield _JUST_BEFORE
         has_timer = any(step.action in self.subjects.background for step in case.steps)
         is_cheap = len(case.labels) <= _NEAR and not has_timer
         if is_cheap and are_in_conflict(self._paths, case.states[-1], case.lanes):
@@ -128,10 +132,14 @@ class OverlapTrials:
     def _trial(self, point: int) -> Failure | None:
         case = replace(self.case, moment=Moment(FILES, max(point, 0)))
         held = f" ({case.steps[0].action} is held {self._texts[point - 1]})" if point > 0 else ""
+        if point == _JUST_BEFORE:
+            held = " (the timer is about to end its work)"
+        self._point = point
         self._history = None
+        is_watched = self.record.is_watched and point != _QUICKLY
         try:
-            with self.subjects.run(case, watched=self.record.is_watched and point >= 0) as run:
-                self._overlap(run, case)
+            with self.subjects.run(case, watched=is_watched) as run:
+                (self._just_before if point == _JUST_BEFORE else self._overlap)(run, case)
                 text = f"{' and '.join(_answers(run.history))} overlap{held}"
                 if (judgement := run.observe()) and point != _QUICKLY:
                     text += "".join(f", then {step_text(x)}" for x in run.ask(case, judgement))
@@ -158,11 +166,22 @@ class OverlapTrials:
             if run.watcher.held is None and self.subjects.adapter.has_clock:
                 run.linger(LATE_CALL)
             run.launch(others)
-            run.wait(self._hold)
+            run.hold(self._hold)
             with run.watcher.released():
                 run.wait()
         else:
             run.launch([first, *others])
+            run.wait()
+
+    def _just_before(self, run: ProgramRun, case: OverlapCase) -> None:
+        """That finds a timer which checks, sleeps, and then acts."""
+        session = run.session
+        lead = self.subjects.moments.lead(case)
+        session.advance(lead)
+        session.round_seconds = round(session.round_seconds - lead, 3)
+        lanes = self._paths.lanes(case)
+        for lane in sorted(lanes, key=lambda lane: lane[0].label.action in session.background):
+            run.launch([lane])
             run.wait()
 
     def _then(self, run: ProgramRun) -> str:

@@ -21,6 +21,7 @@ from quorate.harness.programs.watching.watcher import Watcher
 from quorate.harness.user_errors import CodeFailed, Fate, RemoteException
 from quorate.language.base.kinds import Kind
 from quorate.language.values.labels import Label
+from quorate.support.limits import Deadline
 from quorate.traces.differences import FieldDiff, state_differences
 from quorate.traces.partial_states import IGNORE, Named
 from quorate.traces.trace import stored
@@ -83,13 +84,14 @@ class ProgramSubjects(TrialSubjects):
         return self._way.choices.background
 
     @cached_property
-    def _moments(self) -> TimerMoments:
+    def moments(self) -> TimerMoments:
+        """The times at which timers work."""
         return TimerMoments(self._session_after, self.background)
 
     @contextmanager
     def run(self, case: OverlapCase, *, watched: bool = True) -> Iterator[ProgramRun]:
         """A run that has come to the state of a case. Raises FAILURES, LeftWay, Unwatchable."""
-        delay = self._moments.delay(case)
+        delay = self.moments.delay(case)
         with self._on_way(case, watched=watched) as run:
             run.session.round_seconds = delay
             yield run
@@ -183,6 +185,16 @@ class ProgramRun:
             if later := self._lanes.pop(position):
                 self.launch([later])
         self.seconds = time.monotonic() - began
+
+    def hold(self, seconds: float) -> None:
+        """Record answers while a call is held, until the others have been still for some time."""
+        deadline = Deadline(_LONGEST_HOLD)
+        while True:
+            known = len(self.watcher.points)
+            self.wait(seconds)
+            is_busy = len(self.watcher.points) > known or self.watcher.has_running_thread()
+            if deadline.is_over or not (is_busy and self.open_calls[1:]):
+                return
 
     def linger(self, seconds: float) -> None:
         """Let work in the background go on for some time, or until one of its calls is held."""

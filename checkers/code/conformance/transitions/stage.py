@@ -25,6 +25,7 @@ from .timer_findings import TimerFindings
 _ALL = "raise `steps` in QUORATE_COUNTS, or name the instance with --instance"
 _SECOND_KEY = "crashes and overlaps with a second key, since the code makes choices"
 _TIMERS = "the program's own timers, since the glue has no clock"
+_SLOW_TIMERS = "timers outside `background` that take days, or hours beside a fast ticker"
 _CLOCK = "let the glue supply their ticks in steps, or give the program the option `clock`"
 _LONG_WAITS = "runs in which tasks wait long"
 
@@ -171,6 +172,8 @@ class TransitionSearch(Search):
         omissions += *self._omissions, *unreached(self.testers)
         if self.work.plan.is_program and not can_pass_time(self.work.adapter):
             omissions.append(replace(OmissionKind.OUT_OF_SCOPE.of(_TIMERS), own_remedy=_CLOCK))
+        elif self.work.plan.is_program:
+            omissions.append(OmissionKind.OUT_OF_SCOPE.of(_SLOW_TIMERS))
         if self.work.plan.code_chooses and isinstance(self.work.adapter, KeyedAdapter):
             omissions.append(OmissionKind.OUT_OF_SCOPE.of(_SECOND_KEY))
         for tester in (tester for tester in self.testers if tester.done.unguarded):

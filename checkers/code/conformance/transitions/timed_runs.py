@@ -29,6 +29,7 @@ from quorate.language.observable import observable
 from quorate.language.values.core import State
 from quorate.language.values.labels import Trap
 from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
 from quorate.support.omissions import OmissionKind, sentences
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import step_text
@@ -46,6 +47,8 @@ _STEADY = 4  # firings of each round before the clock may leap
 _MOST = 100  # further firings of a round, or of a step that is under way
 PATIENT_FIRINGS = 10_000  # of a patient run before the clock may leap
 _QUICK_ROUNDS_FOR_PROGRESS = 20
+_LONG_ROUNDS = 5  # that bring the half hour of a program's pause to two days
+_LONG_SECONDS = 0.1  # of real time, after which a quick run begins no more of them
 
 
 @dataclass
@@ -63,6 +66,7 @@ class TimedRun:
     trace: Trace
     is_patient: bool = False
     choices: ChoiceJudge | None = None
+    is_long: bool = False
 
     def __post_init__(self) -> None:
         """Nothing has run yet."""
@@ -135,6 +139,7 @@ class TimedRun:
             for _ in range(_ROUNDS):
                 self._round()
             self._await_progress()
+            self._await_slow_timers()
             self.fair_steps |= self.judge.fair_steps
         except ReplayStopped as stopped:
             self.stopped = stopped
@@ -171,6 +176,14 @@ class TimedRun:
             if fired == _MOST and reach < min(due):  # At this rate, patience would be in vain.
                 steady = fired
             self._fire(leap_to=min(due) if fired >= steady else 0)
+
+    def _await_slow_timers(self) -> None:
+        """A program does not tell of its distant timers, so only more time can show them."""
+        deadline = Deadline(None if self.is_patient else _LONG_SECONDS)
+        is_wanted = self._last.is_guessed and (self.is_long or self.is_patient)
+        for _ in range(_LONG_ROUNDS if is_wanted else 0):
+            if not deadline.is_over:
+                self._round()
 
     def _await_progress(self) -> None:
         """Let time pass until each fair step that is enabled now was taken or disabled."""

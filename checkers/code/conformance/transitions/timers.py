@@ -34,6 +34,7 @@ from .timed_runs import PATIENT_FIRINGS, TimedRun, with_pauses
 from .timer_findings import TimerFindings
 
 _RUNS = 40  # of an instance, unless it has more actions
+_LONG_RUNS = 24  # the first of them, which look for slow timers of a program
 _REMEDY = "repair the code, or give the spec a timeout or an internal step for what its timers do"
 
 
@@ -108,6 +109,7 @@ class TimerTester:
         # A search that finds nothing is long, so a quick run that can add little cuts it short.
         self._judge.searched = SEARCHED // 10 if self._found.doubts and not is_patient else SEARCHED
         run = TimedRun(self._runner, self._judge, trace, is_patient, self._follower.judge)
+        run.is_long = len(self._runs) < _LONG_RUNS
         self._runs.append(run)
         run.take()
         if run.stopped is not None and self._is_off_the_trace(trace, run.stopped):
@@ -150,11 +152,35 @@ class TimerTester:
     def _traces(self, amount: int) -> Iterator[Trace]:
         """Yield a trace for each walk, and one in which time also passes on the way."""
         for walk in self._walks(amount):
-            trace = trace_of(self._tester.spec, walk.start, walk.moves, "")
+            moves = *walk.moves, *self._on_to_work(walk)
+            trace = trace_of(self._tester.spec, walk.start, moves, "")
             last = len(walk.moves)
-            yield with_pauses(trace, [last])
+            yield with_pauses(trace, sorted({last, len(moves)}))
             if earlier := self._earlier_pauses(walk):
                 yield with_pauses(trace, [*earlier, last])
+
+    def _on_to_work(self, walk: PlannedWalk) -> Sequence[int]:
+        """The fewest further moves after which background work is due. A loop may end when idle."""
+        spec = self._tester.spec
+        rounds = self._tester.done.reach.rounds
+        ways: dict[int, Sequence[int]] = {
+            spec.position_after(walk.start, walk.moves, len(walk.moves)): ()
+        }
+        waiting = list(ways) if self._tester.choice_judge.background else []
+        for position in waiting:
+            if self._has_work(spec.moves.state.item(position)):
+                return ways[position]
+            for move in filter(rounds.__contains__, spec.moves_from(position)):
+                end = spec.moves.target.item(rounds[move][-1])
+                if end not in ways and spec.label(move).kind not in BY_ENVIRONMENT:
+                    ways[end] = *ways[position], *rounds[move]
+                    waiting.append(end)
+        return ()
+
+    def _has_work(self, state: int) -> bool:
+        spec = self._tester.spec
+        steps = spec.steps(state, None) if state < spec.graph.expanded else ()
+        return any(label.action in self._automatic and to != state for label, to in steps)
 
     def _walks(self, amount: int) -> Iterator[PlannedWalk]:
         """Yield short walks for each action, random ones, and one for each timer that is left."""
@@ -254,9 +280,7 @@ class TimerTester:
         spec = self._tester.spec
 
         def has_work(taken: int) -> bool:
-            state = spec.state_after(walk.start, walk.moves, taken)
-            steps = spec.steps(state, None)
-            return any(label.action in self._automatic and to != state for label, to in steps)
+            return self._has_work(spec.state_after(walk.start, walk.moves, taken))
 
         if not has_work(len(walk.moves)):
             return [len(walk.moves) - 1] if walk.moves else []

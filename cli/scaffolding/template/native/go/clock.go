@@ -35,6 +35,7 @@ type clock struct {
 	mutex   sync.Mutex
 	nodes   []*Node
 	latest  time.Time // Each bubble catches up with it before its next job.
+	awaited time.Time // by the last call of Advance
 }
 
 // panicText is a panic's text, with the stack of the goroutine in which it began.
@@ -79,7 +80,7 @@ func (r *Run) Node() *Node {
 // Advance lets time pass within a step of the glue, for a spec that has a step for that.
 func (r *Run) Advance(delay time.Duration) {
 	r.requireClock()
-	time.Sleep(delay)
+	time.Sleep(time.Until(r.clock.extended(delay)))
 	rested := make(chan struct{})
 	r.clock.own.rests <- rested
 	<-rested
@@ -136,6 +137,17 @@ func (c *clock) later(now time.Time) time.Time {
 		c.latest = now
 	}
 	return c.latest
+}
+
+// extended returns the end of a delay. Those of steps that overlap add up.
+func (c *clock) extended(delay time.Duration) time.Time {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if now := time.Now(); now.After(c.awaited) {
+		c.awaited = now
+	}
+	c.awaited = c.awaited.Add(delay)
+	return c.awaited
 }
 
 // advance lets time pass in all bubbles, until each has come to rest.

@@ -28,6 +28,7 @@ public final class Timers {
   private final AtomicLong numbers = new AtomicLong();
   private final ConcurrentSkipListSet<Task<?>> pending = new ConcurrentSkipListSet<>();
   private final Set<Scheduler> busy = ConcurrentHashMap.newKeySet();
+  private final Object turn = new Object();
 
   Timers() {}
 
@@ -41,8 +42,14 @@ public final class Timers {
     return new Scheduler();
   }
 
-  /** Lets time pass, and runs the tasks that become due. */
+  /** Lets time pass, and runs the tasks that become due. The times of two steps add up. */
   public void advance(Duration time) {
+    synchronized (turn) {
+      pass(time);
+    }
+  }
+
+  private void pass(Duration time) {
     long end = now.get() + time.toNanos();
     do {
       while (runNext(end)) {

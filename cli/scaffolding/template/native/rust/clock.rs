@@ -23,7 +23,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 /// A runtime whose timers fire only when Quorate lets time pass, or when a call waits for them.
 /// Clones share it. Only `tokio::time` is paused, and not `std::time`.
 #[derive(Clone, Default)]
-pub struct Node(Arc<Mutex<Runtime>>);
+pub struct Node(Arc<Mutex<Runtime>>, Arc<Mutex<()>>);
 
 impl Node {
     /// Calls the code. The call has a thread of its own, so steps can overlap as in production.
@@ -58,15 +58,22 @@ impl Node {
     }
 
     /// Lets time pass until the tasks have come to rest, which takes a millisecond at least.
-    /// Beside a call, which Quorate may be holding in a blocking task, the clock leaps.
-    pub fn advance(&self, mut time: Duration) {
+    /// The times of two steps add up.
+    pub fn advance(&self, time: Duration) {
+        let _turn = self.1.lock().expect(SOUND);
+        self.run(async { sleep(time.max(TICK)).await }, Duration::ZERO);
+    }
+
+    /// The same for the option `clock`. Beside a call, which Quorate may be holding in a blocking
+    /// task, the clock leaps.
+    pub fn run_timers(&self, mut time: Duration) {
         let runtime = self.0.lock().expect(SOUND);
         if runtime.calls > 0 {
             runtime.handle.spawn(tokio::time::advance(time));
             time = Duration::ZERO;
         }
         drop(runtime);
-        self.run(async { sleep(time.max(TICK)).await }, Duration::ZERO);
+        self.advance(time);
     }
 
     /// Drops all tasks without a shutdown. Later calls get a new runtime, with a new clock.

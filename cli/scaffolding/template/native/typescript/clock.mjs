@@ -13,11 +13,13 @@ export const real = { setInterval, clearInterval, sleep: promises.setTimeout };
 
 // A step may wait for a real thread. So for this many milliseconds, the clock keeps to the real one.
 const PATIENCE = 1000;
+const SECOND = 1_000_000_000n; // nanoseconds
 const pending = new Set();
 let isInstalled = false;
 let advancing = 0;
 let numbers = 0;
 let resting;
+let turn = Promise.resolve();
 
 class Timer {
   constructor(work, delay, repeats) {
@@ -93,6 +95,12 @@ export function begin() {
   };
   AbortSignal.timeout = abortAfter;
   performance.now = () => Date.now() - Date.UTC(2000, 0);
+  const nanoseconds = () => BigInt(performance.now()) * 1_000_000n;
+  process.hrtime = ([seconds, rest] = [0, 0]) => {
+    const since = nanoseconds() - BigInt(seconds) * SECOND - BigInt(rest);
+    return [Number(since / SECOND), Number(since % SECOND)];
+  };
+  process.hrtime.bigint = nanoseconds;
   syncBuiltinESMExports();
   isInstalled = true;
 }
@@ -121,6 +129,12 @@ async function awaitRest() {
  */
 export async function advance(time, overlaps = false) {
   if (!isInstalled) throw new Error("this needs the option `clock`");
+  const done = turn.then(() => pass(time, overlaps)); // So the times of two steps add up.
+  turn = done.catch(() => {});
+  await done;
+}
+
+async function pass(time, overlaps) {
   const end = Date.now() + time;
   advancing++;
   try {

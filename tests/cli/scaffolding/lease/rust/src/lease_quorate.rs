@@ -43,6 +43,6 @@ impl Steps for Glue {
 
     fn options() -> Options<Self> {
         let options = Options::<Self>::default().concurrent();
-        options.clock(|glue, time| glue.node.advance(time))
+        options.clock(|glue, time| glue.node.run_timers(time))
     }
 }
