@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 
 from quorate.benchmarks.mistakes.planting import EXAMPLES
+from quorate.checkers.code.conformance.plan.rounds import Amount
+from quorate.checkers.code.conformance.programs.overlaps import OverlapTrials
 from quorate.harness.programs import session
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, quick_cases, when_deep
@@ -365,3 +367,44 @@ def test_a_lock_that_a_refusal_keeps_fails(conform, monkeypatch, words, said):
     monkeypatch.setattr(session, "GRACE", 0)
     ran = conform(words, "guards")
     assert (ran.status, said in ran.out) == (1, True), ran
+
+
+SEATS = r"""---- MODULE Seats ----
+EXTENDS Naturals, Sequences
+VARIABLE taken
+Init == taken = <<>>
+Book(s) == Len(taken) < 3 /\ taken' = Append(taken, s)
+Next == \E s \in {"a", "b"} : Book(s)
+===="""
+BOOKING = """
+import os
+from steps_library import serve
+
+class Glue:
+    def __init__(self, folder, constants):
+        self.taken = []
+
+    def apply(self, action, seat):
+        os.sync()
+        self.taken.append(seat)
+
+    def project(self):
+        return {"taken": self.taken}
+
+serve(Glue, 600, plain=True, concurrent=True)
+"""
+
+
+@pytest.mark.slow
+def test_the_plan_has_two_steps_that_compete_for_the_last_place(run, quorate, monkeypatch):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0")
+    planned = []
+    monkeypatch.setattr(Amount, "take", lambda _, rounds, *rest: planned.extend(rounds.first))
+    monkeypatch.setattr(OverlapTrials, "failure", lambda _: None)
+    Path("Seats.tla").write_text(SEATS)
+    Path("Seats.cfg").write_text("INIT Init NEXT Next")
+    Path("booking.py").write_text(BOOKING)
+    options = "--stages", "transitions,overlaps", "--against", f"exec:{sys.executable} booking.py"
+    quorate("conform", "Seats.tla", *options)
+    pairs = [case for case in planned if len(case.steps) == 2]
+    assert any(len(case.labels) == 2 for case in pairs)
