@@ -1,7 +1,7 @@
 """Chooses the strides in which a program's own clock advances.
 
 A program cannot list its timers. It only lets some seconds pass, and fires all that are due in
-them. So the strides double from 10 ms, and the state is read after each. A fast ticker makes long
+them. So the strides grow from 10 ms, and the state is read after each. A fast ticker makes long
 strides slow. Real time may then end a wait, which counts against the code only past a horizon.
 Most runs repeat the beginning of an earlier one, and take each of its waits in a single stride.
 """
@@ -19,7 +19,7 @@ _ROUND = 60.0  # seconds that background work gets at least
 _MARGIN = 8  # times the longest wait so far
 _PAUSE = 1800.0  # seconds that pass at the end of a run, if that is more than a round
 _ROUNDS = 12  # of such a pause, after the first
-_GROWTH = 2.5  # from the end of one of them to that of the next
+_GROWTH = 2.5  # from one round of a pause to the next, and from one stride to the next
 _DAY = 86_400.0
 _LONGEST = 2 * 365 * _DAY
 _NEVER = 1000  # times the longest wait so far
@@ -101,16 +101,17 @@ class IdleTime:
     def go_on(self, advance: Advance, *, leaps: bool) -> None:
         """Go on with a pause: to the end of its round or, unless it `leaps`, to the next change."""
         goal = self.goal
-        self.until((lambda seconds: advance(seconds) and False) if leaps else advance, goal)
-        self._goal = goal if self.passed < goal else min(goal * _GROWTH, _LONGEST)
+        watched = (lambda seconds: advance(seconds) and False) if leaps else advance
+        self.until(watched, goal, limit=goal)
+        self._goal = goal if self.passed < goal - _FIRST else min(goal * _GROWTH, _LONGEST)
 
-    def until(self, advance: Advance, goal: float) -> Span | None:
-        """Take strides until the state changes, or until a `goal` has passed."""
+    def until(self, advance: Advance, goal: float, limit: float = _LONGEST) -> Span | None:
+        """Take strides until the state changes or a `goal` has passed. None goes past a `limit`."""
         while True:
             before = self.passed
-            if self._stride(advance, round(max(min(self.stride, goal - before), _FIRST), 3)):
+            if self._stride(advance, round(max(min(self.stride, limit - before), _FIRST), 3)):
                 return Span(before, self.passed)
-            if self.passed >= goal or self.is_over:
+            if self.passed >= goal - _FIRST or self.is_over:
                 return None
 
     def _stride(self, advance: Advance, seconds: float) -> bool:
@@ -127,7 +128,8 @@ class IdleTime:
         if has_changed:
             self.stride = seconds / 4
         elif real_seconds < _SLOW:
-            self.stride = min(max(self.stride, 2 * seconds), self.passed)
+            longest = (_GROWTH - 1) * self.passed + _FIRST
+            self.stride = min(max(self.stride, _GROWTH * seconds), longest)
         is_hopeless = timers.has_run_out and self.passed < timers.horizon
         patience = _SLOW if is_hopeless else _PATIENCE
         self._is_late = self.spent >= patience and self.passed >= timers.round

@@ -15,6 +15,7 @@ from quorate.harness.outside import note_limit
 from quorate.harness.programs.session import FAILURES
 from quorate.language.base.kinds import Kind
 from quorate.language.values.core import State
+from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind
 from quorate.traces.differences import state_differences
 from quorate.traces.formatting import show, step_text
@@ -165,8 +166,9 @@ class OverlapTrials:
             run.wait(until_held=True)
             if run.watcher.held is None and self.subjects.adapter.has_clock:
                 run.linger(LATE_CALL)
-            run.launch(others)
-            run.hold(self._hold)
+            for lane in others:  # They queue up in this order.
+                run.launch([lane])
+                run.hold(self._hold)
             with run.watcher.released():
                 run.wait()
         else:
@@ -262,15 +264,25 @@ def are_worth_a_queue(paths: LabelFollower, state: State, lanes: Lanes) -> bool:
     return are_in_conflict(paths, state, lanes) or (len(ends) == 2 and ends.count(state) == 1)
 
 
-def behind_last_step(case: OverlapCase) -> OverlapCase | None:
-    """The case whose steps queue up behind the last step of the way, and so begin together.
+def behind_another_step(subjects: ProgramSubjects, case: OverlapCase) -> OverlapCase | None:
+    """The case whose steps queue up behind a third, and so begin together.
 
-    That finds a check and an act which each take the lock by themselves.
+    That finds a check and an act which each take the lock by themselves. The third step is the last
+    of the way, unless the case has a timer, which that step may only just have set.
     """
-    if not case.labels or case.labels[-1].kind in BY_ENVIRONMENT:
-        return None
-    lanes = (case.labels[-1:], *case.lanes)
-    return replace(case, states=case.states[:-1], labels=case.labels[:-1], lanes=lanes)
+
+    def is_call(label: Label) -> bool:
+        return label.kind not in BY_ENVIRONMENT and label.action not in subjects.background
+
+    if case.labels and all(map(is_call, (case.labels[-1], *case.steps))):
+        lanes = (case.labels[-1:], *case.lanes)
+        return replace(case, states=case.states[:-1], labels=case.labels[:-1], lanes=lanes)
+    paths = subjects.paths
+    for label, after in paths.successors(case.states[-1]):
+        is_further = is_call(label) and label not in case.steps and after != case.states[-1]
+        if is_further and are_worth_a_queue(paths, after, case.lanes):
+            return replace(case, lanes=((label,), *case.lanes))
+    return None
 
 
 def _answers(history: History) -> Iterator[str]:

@@ -38,7 +38,7 @@ from ..runner.cases import OverlapCase
 from ..runner.ways import OTHER_WAYS, shortest_way
 from .crashes import CrashCase, CrashRecord
 from .findings import group_of
-from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_last_step
+from .overlaps import OverlapRecord, OverlapTrials, are_worth_a_queue, behind_another_step
 from .runs import Failure, LeftWay, ProgramSubjects
 
 _WITHOUT_FILES = 40  # cases after which a program is taken to write none
@@ -258,7 +258,7 @@ class ProgramOverlapSearch(ProgramSearch):
         for case in (case for case in pairs if not case.is_of_restart):
             yield case
             is_contested = are_worth_a_queue(self.subjects.paths, case.states[-1], case.lanes)
-            queued = behind_last_step(case) if is_contested else None
+            queued = behind_another_step(self.subjects, case) if is_contested else None
             if queued and self.subjects.trusted.admit(queued.states[-1], queued.lanes, case.then):
                 yield queued
 
