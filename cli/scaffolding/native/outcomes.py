@@ -17,7 +17,8 @@ If the glue is told the spec's states in a step, the line has those of the plann
 `told` has the keys that replace them, for each outcome of the previous line.
 
 Code with background work may go on by itself after any line, so the states to which that work leads
-are outcomes too. For a step of that work, the line only lets time pass.
+are outcomes too. For a step of that work, the line only lets time pass. While the state stays the
+same, it is repeated with each of its `further` seconds.
 """
 
 from __future__ import annotations

@@ -41,7 +41,7 @@ _STATES = 3000  # that are explored
 _TRANSITIONS = 400  # that are covered
 _LONGEST_EXAMPLE = 50
 _SECONDS = 10
-_WAIT = 60  # seconds of the program's clock for a step of the background
+_STRIDES = [round(0.01 * 2.5**power, 2) for power in range(16)]  # seconds; four hours in all
 _NEEDS_QUORATE = "Only its steps run here. Its crash, overlap or time needs `quorate ci`."
 
 
@@ -192,11 +192,12 @@ def _lines(
         told = outcomes.told(label, before, after) if label.action in with_states else {}
         changes = outcomes.changes(before, after)
         if label.action in background:
-            text = f"{number}. {_WAIT} s pass, for {step_text(label)}\n"
+            text = f"{number}. time passes, for {step_text(label)}\n"
             return {
                 "text": text,
                 "type": "advance",
-                "seconds": _WAIT,
+                "seconds": _STRIDES[0],
+                "further": _STRIDES[1:],
                 "project": True,
                 "changes": changes,
             }

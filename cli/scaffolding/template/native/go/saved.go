@@ -110,8 +110,9 @@ type savedLine struct {
 	Changes   json.RawMessage
 	Result    json.RawMessage
 	Outcomes  []outcome
-	More      bool   // The spec has further outcomes.
-	Told      []Step // the spec's states for the glue, after each outcome of the previous line
+	More      bool      // The spec has further outcomes.
+	Further   []float64 // seconds that pass while the state stays the same
+	Told      []Step    // the spec's states for the glue, after each outcome of the previous line
 }
 
 // outcome is a state that the spec allows after a line. The first is the planned one.
@@ -131,6 +132,7 @@ func replay(t *testing.T, lines []savedLine, p *player, first int) bool {
 	planned := State{}
 	possible := []int{0} // the outcomes that fit all that the glue has shown
 	steps := ""
+	var shown any
 	leave := func() {
 		ask(line{Type: "close"})
 		t.Skipf("after these steps:\n%s%s", steps, leaves)
@@ -156,6 +158,13 @@ func replay(t *testing.T, lines []savedLine, p *player, first int) bool {
 		}
 		steps += l.Text
 		answer := ask(l.line)
+		for _, seconds := range l.Further {
+			if reflect.DeepEqual(answer["state"], shown) {
+				l.Seconds = seconds
+				answer = ask(l.line)
+			}
+		}
+		shown = answer["state"]
 		isRefused := answer["refuse"] != nil
 		if isRefused && isBegin && first+1 < len(l.Outcomes) {
 			ask(line{Type: "close"})

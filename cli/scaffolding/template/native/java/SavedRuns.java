@@ -99,6 +99,7 @@ final class SavedRuns {
    */
   private static Ending take(Player player, JsonObject run, Path folder, int first) {
     var planned = new JsonObject();
+    JsonElement shown = new JsonObject();
     List<Integer> possible = List.of(0); // the outcomes that fit all that the glue has shown
     var steps = new StringBuilder(run.get("name").getAsString() + ": ");
     steps.append(run.get("note").getAsString()).append("\nafter these steps:\n");
@@ -121,6 +122,14 @@ final class SavedRuns {
       line.addProperty("folder", folder.toString());
       steps.append(line.has("text") ? line.get("text").getAsString() : "");
       JsonObject answer = player.answer(line);
+      var further = line.has("further") ? line.getAsJsonArray("further") : new JsonArray();
+      for (JsonElement seconds : further) {
+        if (shown.equals(answer.get("state"))) {
+          line.add("seconds", seconds);
+          answer = player.answer(line);
+        }
+      }
+      shown = part(answer, "state");
       boolean isDeclined = type.equals("begin") && answer.has("refuse");
       if (isDeclined && first + 1 < outcomes.size()) {
         return Ending.DECLINED;

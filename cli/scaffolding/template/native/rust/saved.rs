@@ -71,6 +71,7 @@ fn take<G: Steps>(run: &Value, folder: &Path, first: usize) -> bool {
     let name = text(&run["name"]);
     let mut player = Player::<G>::new();
     let mut planned = json!({});
+    let mut shown = Value::Null;
     let mut possible = vec![0]; // the outcomes that fit all that the glue has shown
     for line in items(&run["lines"]) {
         let mut line = line.clone();
@@ -95,7 +96,14 @@ fn take<G: Steps>(run: &Value, folder: &Path, first: usize) -> bool {
             say(&hang);
             process::exit(101);
         };
-        let mut answer = within(10.0, || player.handle(&line), late);
+        let mut answer = within(10.0, || player.handle(&line), late.clone());
+        for seconds in line["further"].as_array().into_iter().flatten() {
+            if answer["state"] == shown {
+                let further = updated(&line, &json!({ "seconds": seconds }));
+                answer = within(10.0, || player.handle(&further), late.clone());
+            }
+        }
+        shown = answer["state"].clone();
         let is_refused = answer["refuse"].is_string();
         if is_refused && is_begin && first + 1 < outcomes.len() {
             return false;

@@ -62,6 +62,7 @@ async function replay(t, run, player, first) {
   let possible = [0]; // the outcomes that fit all that the glue has shown
   let steps = `${run.note}\nafter these steps:\n`;
   let isDeclined = false;
+  let shown;
   for (const line of run.lines.filter(({ type }) => type !== "close")) {
     const outcomes = line.outcomes ?? [{ ...line, from: [0] }];
     const isStuck = (source) => !outcomes.some(({ from }) => from.includes(source));
@@ -73,6 +74,11 @@ async function replay(t, run, player, first) {
     steps += line.text ?? "";
     const told = isBegin ? { state: outcomes[first].state } : line.told?.[possible[0]];
     let answer = await player.answer({ ...line, ...told, folder });
+    for (const seconds of line.further ?? []) {
+      if (JSON.stringify(answer.state) !== shown) break;
+      answer = await player.answer({ ...line, seconds });
+    }
+    shown = JSON.stringify(answer.state);
     const isRefused = "refuse" in answer;
     isDeclined = isRefused && isBegin && first + 1 < outcomes.length;
     if (isDeclined) break;
