@@ -185,7 +185,7 @@ class ProgramSession:
             return False
         # Only the spec's value tells a set, whose list may come in any order.
         if state_differences(self._expected, self._named(before)):
-            return _unordered(after) != _unordered(before)
+            return encode(_unordered(after)) != encode(_unordered(before))
         return bool(state_differences(self._expected, self._named(after)))
 
     def pass_time(self, leap_to: float) -> Firing:
