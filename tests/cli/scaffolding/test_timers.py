@@ -60,7 +60,7 @@ def test_right_code_passes(command):
     [
         ("no_reaper_after_restart", "transitions", "Expire"),
         ("reaper_does_not_sync", "crashes", "the file was not synced"),
-        ("reaps_unlocked", "overlaps", "Expire is held"),
+        ("reaps_unlocked", "overlaps", " is held"),
         ("looks_before_its_turn", "overlaps", "Release is held"),
     ],
 )

@@ -60,6 +60,7 @@ class OverlapTrials:
         self._paths = self.subjects.paths
         self._texts: list[str] = []
         self._hold = 0.0
+        self._lead = 0.0  # seconds that pass before a step is held
         self._point = _AT_ONCE  # of the last run
         self._history: History | None = None  # of the last run, if that has come to its end
 
@@ -100,14 +101,18 @@ class OverlapTrials:
     def _plan(self) -> Iterator[int]:
         """The point of each run. Those that depend on luck are repeated if the steps conflict."""
         case = self.case
-        points = self._points()
+        # A timer's earlier ticks may wait for the step that is held, so they come before it.
+        self._lead = lead = self.subjects.moments.lead(case)
+        if not (points := self._points()) and lead:  # By then, the step may be too late.
+            self._lead = 0
+            points = self._points()
         first = self._paths.taken(case.states[-1], case.steps[:1])
         if first and are_worth_a_queue(self._paths, first[0][1], case.lanes[1:]):
             yield from points[-1:] * _QUEUES
         else:
             yield from points
         yield _AT_ONCE
-        if self.subjects.moments.lead(case):
+        if lead:
             yield _JUST_BEFORE
         has_timer = any(step.action in self.subjects.background for step in case.steps)
         is_cheap = len(case.labels) <= _NEAR and not has_timer
@@ -120,6 +125,7 @@ class OverlapTrials:
             return []
         try:
             with self.subjects.run(self.case) as run:
+                run.draw_near(self._lead)
                 run.watcher.watch()
                 run.take(self._paths.lanes(self.case)[0][0])
                 self._hold = hold_time(run.seconds)
@@ -161,6 +167,7 @@ class OverlapTrials:
     def _overlap(self, run: ProgramRun, case: OverlapCase) -> None:
         first, *others = self._paths.lanes(case)
         if case.moment:
+            run.draw_near(self._lead)
             run.watcher.watch(stop_at=case.moment.number)
             run.launch([first])
             run.wait(until_held=True)
@@ -177,12 +184,9 @@ class OverlapTrials:
 
     def _just_before(self, run: ProgramRun, case: OverlapCase) -> None:
         """That finds a timer which checks, sleeps, and then acts."""
-        session = run.session
-        lead = self.subjects.moments.lead(case)
-        session.advance(lead)
-        session.round_seconds = round(session.round_seconds - lead, 3)
-        lanes = self._paths.lanes(case)
-        for lane in sorted(lanes, key=lambda lane: lane[0].label.action in session.background):
+        run.draw_near(self.subjects.moments.lead(case))
+        background = self.subjects.background
+        for lane in sorted(self._paths.lanes(case), key=lambda x: x[0].label.action in background):
             run.launch([lane])
             run.wait()
 

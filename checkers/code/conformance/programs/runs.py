@@ -160,6 +160,12 @@ class ProgramRun:
             if step.label.kind is Kind.CRASH:
                 watcher.files.disk.sync(None)
 
+    def draw_near(self, seconds: float) -> None:
+        """Let a part of the time pass that the case's timer needs."""
+        if seconds:
+            self.session.advance(seconds)
+            self.session.round_seconds = round(self.session.round_seconds - seconds, 3)
+
     def launch(self, lanes: Sequence[Sequence[OverlappingStep]], *, is_alone: bool = False) -> None:
         """Begin the first step of each lane. The others follow as the answers come."""
         steps = {}
