@@ -3,8 +3,7 @@
 A project passes `quorate ci`, and has patches in `mistakes/`, whose first line is `kind: ...`. Each
 is applied to a copy, on which `quorate ci` runs with its default settings and without a cache. With
 `--seeds N` the right code runs instead. Exit status 1 for a missed mistake or a false alarm.
-With `--expect-misses`, the mistakes of `missed.txt` have to be missed, unless they need luck,
-and all others found.
+With `--expect-misses`, the mistakes of `missed.txt` have to be missed, and all others found.
 `--small-pass` compares `--quick` with the whole campaign. Times of commands are CPU time.
 """
 
@@ -96,8 +95,6 @@ def is_as_listed(name: str, status: int) -> bool:
     reason = known_misses().get(name)
     if reason is None:
         return status == 1
-    if status == 1 and reason.startswith("needs luck"):
-        return True
     if status == 1:
         print(f"{name} is found now: delete its line in benchmarks/mistakes/missed.txt")
     else:

@@ -27,8 +27,3 @@ def test_only_a_listed_mistake_may_be_missed_and_an_error_is_no_miss():
     listed = next(iter(known_misses()))
     assert [status for status in range(5) if is_as_listed(listed, status)] == [0, 3]
     assert [status for status in range(5) if is_as_listed("kafka/off_by_one", status)] == [1]
-
-
-def test_a_mistake_that_needs_luck_may_be_found_or_missed():
-    race = "names/lock_released_after_check"
-    assert [status for status in range(5) if is_as_listed(race, status)] == [0, 1, 3]

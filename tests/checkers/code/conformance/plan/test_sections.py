@@ -132,7 +132,7 @@ def conform(quorate, monkeypatch):
     return run
 
 
-@quick_cases("two statements", "an attribute")
+@quick_cases("two statements")
 @pytest.mark.parametrize("name", RACES)
 def test_the_plan_alone_finds_a_race(conform, name):
     ran = conform(*RACES[name], "overlaps")

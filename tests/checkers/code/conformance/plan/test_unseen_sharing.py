@@ -290,7 +290,7 @@ def program(first, second, start="", module=""):
 
 
 @pytest.mark.filterwarnings("ignore::ResourceWarning")
-@quick_cases("an equal attribute", "rows of a loop")
+@quick_cases("an equal attribute")
 @pytest.mark.parametrize("name", RACES)
 def test_the_plan_alone_finds_a_race(quorate, monkeypatch, name):
     monkeypatch.setenv("QUORATE_COUNTS", "")
