@@ -2,7 +2,8 @@
 
 A batch of ten rows can be explained in millions of orders, and any one will do. So the search goes
 on from the state that is most like the code's. That can mislead: a job that has the wrong worker
-looks almost right, and never becomes so. Then a second search counts only whole entries.
+looks almost right, and never becomes so. Then two more searches take turns. One counts only whole
+entries, and the other goes breadth-first, for steps that first lead away, as in a round trip.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from __future__ import annotations
 import heapq
 import math
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from itertools import count, takewhile
+from itertools import count, takewhile, zip_longest
 from typing import Any, TypeVar
 
 from quorate.traces.differences import differences, state_differences
@@ -21,7 +22,7 @@ Measure = Callable[[Named, Named], int]
 """Tells how far a state of the spec is from one that the code has shown."""
 
 MOST_NODES = 3000  # after which a search gives up
-_BY_VALUES = 100  # nodes without a fit, after which the second search has its turn
+_BY_VALUES = 100  # nodes without a fit, after which the other searches have their turn
 _FURTHER = 100  # nodes after the first that fits. Others may differ from it in hidden variables.
 
 
@@ -42,10 +43,19 @@ def nearest_first(
         yield node, far
         has_fit |= not far
         if number == _BY_VALUES and not has_fit:
-            fitting = [found for found in search(_entries_between) if not found[1]]
+            fitting = _first_to_fit([search(_entries_between), search(_any_difference)])
             yield from fitting
             if fitting:
                 return
+
+
+def _first_to_fit(searches: Sequence[Iterator[tuple[N, int]]]) -> list[tuple[N, int]]:
+    """Let searches take turns until one has a node that fits, and return all such nodes of it."""
+    for turn in zip_longest(*searches):
+        for search, found in zip(searches, turn, strict=True):
+            if found is not None and not found[1]:
+                return [found, *(other for other in search if not other[1])]
+    return []
 
 
 def _search(
@@ -97,6 +107,10 @@ def _entries_between(expected: Named, shown: Named) -> int:
     found = state_differences(expected, shown)
     entries = {x.field.partition("]")[0] for x in found if not x.elements}
     return len(entries) + sum(len(x.left) + len(x.right) for x in found if x.elements)
+
+
+def _any_difference(expected: Named, shown: Named) -> int:
+    return int(bool(state_differences(expected, shown)))
 
 
 def _common_start(ours: Sequence[Any], theirs: Sequence[Any]) -> int:

@@ -10,6 +10,7 @@ from quorate.checkers.code.conformance.runner.background import BackgroundFollow
 from quorate.checkers.code.judge import Judge
 from quorate.checkers.code.judge.background import BackgroundJudge
 from quorate.checkers.code.judge.choices import ChoiceJudge
+from quorate.checkers.code.judge.nearest import nearest_first
 from quorate.checkers.code.judge.timers import TimeJudge
 from quorate.language import Spec, action, choose, invariant, require, step_property, weak_fairness
 from quorate.language.cpython_fallback import under_cpython
@@ -564,3 +565,19 @@ def test_work_of_a_recovery_is_left_to_the_crashes(conform, stages, doubts):
     code = "class Shop:", f"{STORE}\nclass Shop:"
     ran = conform([code], "--stages", stages, spec=RECOVERS, adapter=OF_STORE)
     assert kinds(ran) == doubts, ran
+
+
+def test_a_few_steps_are_found_beside_endless_ones_that_look_nearer():
+    shown = {"answer": 1, "request": 0}
+
+    def onward(state):
+        answer, noise, request = state
+        if noise or not request:
+            yield answer, noise + 1, request
+        if not noise:
+            yield (1, 0, 0) if request else (0, 0, 1)
+
+    def distance(state, measure):
+        return measure({"answer": state[0], "request": state[2]}, shown)
+
+    assert ((1, 0, 0), 0) in nearest_first([(0, 0, 0)], onward, distance)
