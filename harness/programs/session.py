@@ -141,9 +141,9 @@ class ProgramSession:
         self._expected = after
         return JsonResult(answer.get("result"), self._values, label.action)
 
-    def _note(self, *events: Hashable) -> None:
+    def _note(self, *events: object) -> None:
         """Note something that may change the state."""
-        self._history = hash((self._history, *events))
+        self._history = hash((self._history, repr(events)))
         self._shown = None
 
     @property
