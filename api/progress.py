@@ -8,6 +8,8 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Literal
 
+from quorate.support.streams import audible
+
 from .observer import Observer, ProgressMeter, figures_line
 
 if TYPE_CHECKING:
@@ -60,7 +62,8 @@ class CallbackObserver(Observer):
         if os.getpid() != self._process or self.error is not None:
             return
         try:
-            self._callback(progress)
+            with audible():
+                self._callback(progress)
         except Exception as error:
             self.error = error
             raise KeyboardInterrupt from error

@@ -39,7 +39,6 @@ _DOUBT = "quorate doubt"
 _LIMIT = "quorate not checked"
 _EVIDENCE = "quorate evidence"
 _LISTED = 5  # tests with the same doubt; more get one line, so that they hide no other doubt
-_MAX_LIMITS = 12  # lines on what was not checked, without -v
 _SILENCE = 10.0  # seconds between lines of progress
 
 pytest_plugins = ["quorate.cli.marker.hooks"]
@@ -118,13 +117,11 @@ def _record_evidence(item: pytest.Item, result: Conformance | NodeResult) -> Non
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """List evidence and omissions above the summary, also under `-q` and with several workers."""
+    """List evidence and doubts above the summary, and under `-v` what was not checked."""
     if lines := _summary_lines(terminalreporter, _EVIDENCE):
         terminalreporter.section("code that Quorate ran")
         terminalreporter.line("\n".join(lines))
-    if lines := _summary_lines(terminalreporter, _LIMIT):
-        if len(lines) > _MAX_LIMITS and terminalreporter.verbosity <= 0:
-            lines[_MAX_LIMITS:] = [f"and {len(lines) - _MAX_LIMITS:,} more, which -v lists"]
+    if terminalreporter.verbosity > 0 and (lines := _summary_lines(terminalreporter, _LIMIT)):
         terminalreporter.section("not checked by Quorate")
         terminalreporter.line("\n".join(lines))
     if lines := _summary_lines(terminalreporter, _DOUBT):

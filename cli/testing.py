@@ -20,7 +20,13 @@ from quorate.api.judging.acceptance import with_acceptances
 from quorate.api.judging.implementations import TypedJobResult
 from quorate.api.judging.project import closed_by_other_parts
 from quorate.api.judging.specs import SpecCheckJob, cases_of, judge
-from quorate.api.running.campaign_verdict import cause_in, decisive, differs, further_details
+from quorate.api.running.campaign_verdict import (
+    cause_in,
+    decisive,
+    differs,
+    further_details,
+    output_lines,
+)
 from quorate.api.running.conform import ConformRequest
 from quorate.api.running.engines import CheckLimits
 from quorate.api.running.results import CheckReport
@@ -179,6 +185,7 @@ def _parted(report: api.ConformanceReport) -> Iterator[str]:
         yield from cause_in(report, group)
         yield from further_details(report)
         yield diagram_text(group.trace)
+        yield from output_lines(report.printed(group), brief=False)
     yield from (f"not all was tried: {reason}" for reason in result.reasons)
     yield f"check again: {report.command}"
     if group is not None and (again := report.replayed(result.groups.index(group))):

@@ -28,7 +28,7 @@ from .flaw_findings import FlawEvidence, FlawFinding
 from .replay import PARTED, ReplayResult, omitting
 
 _UNFOUNDED = OmissionKind.UNCLEARED_TRACE, OmissionKind.HIDDEN_STATE, OmissionKind.OVERRIDDEN_CODE
-_CALL_IT = "let `apply` leave this step to the code, or list its action in the adapter's `plays`"
+_CALL_IT = "let $apply leave this step to the code, or list its action in `plays`"
 
 
 def is_clearing(trace: Trace, result: ReplayResult) -> bool:

@@ -68,7 +68,8 @@ def judge_replay(
     if has_mistake(correct) or same_end(result, correct):
         return of_correct(about, correct)
     if result.outcome is Outcome.REPRODUCED:
-        return _good(_AS_IT_SHOULD, "the code has the flaw switched on")
+        end = f"to the violation of {about.property}" if about.property else "to its end"
+        return _good(_AS_IT_SHOULD, f"with the flaw switched on, the code follows the trace {end}")
     if result.outcome in _UNTOLD:
         return _untold(result)
     told = "not reproduced, though the flaw is switched on in the code"

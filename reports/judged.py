@@ -130,6 +130,8 @@ class JobResult:
     """The doubts of further work, or about code whose process had to be killed."""
     statements: tuple[StatementRow, ...] = ()
     """The requests to servers in the steps at which the code diverges."""
+    printed: tuple[str, ...] = ()
+    """The output of the code in the run in which it diverges. Only the terminal shows it."""
     tested: TestedCode = field(default_factory=TestedCode)
     """The files of the implementation."""
     further_doubts: tuple[Omission, ...] = ()

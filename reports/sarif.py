@@ -127,7 +127,7 @@ def _doubt_rule(doubt: Omission) -> Json:
     rule = {
         "id": _doubt_name(doubt),
         "name": name,
-        "help": {"text": doubt.own_remedy or doubt.kind.remedy},
+        "help": {"text": doubt.remedy},
     }
     return rule | {"shortDescription": text, "fullDescription": {"text": doubt.kind.meaning}}
 

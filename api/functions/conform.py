@@ -11,6 +11,7 @@ from quorate.harness.replay import PARTED
 from quorate.reports.json_objects import Json, nodes_json
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
+from quorate.support.streams import muted
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.formatting import step_text
 
@@ -213,8 +214,11 @@ def conform(
     if runs is not None:
         implementation(model, asked.against, flaws)  # A name that is wrong has a better message.
         raise UsageError(f"--runs is for free nodes, and {asked.against} is an adapter")
-    report, unsaved = run(model, settings, asked, folder, quiet=False)
+    with muted():
+        report, unsaved = run(model, settings, asked, folder, quiet=False)
     say_unsaved(unsaved, folder, "traces")
     if (group := decisive(report.result)) is not None:
-        report.cause(group)  # This runs the code again, which reading a result must not do.
+        # Both run the code again, which reading a result must not do.
+        report.cause(group)
+        report.printed(group)
     return ConformedCode.of(conformance_result(report), Acceptances(model, asked.name))

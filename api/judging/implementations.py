@@ -444,6 +444,7 @@ def _with_divergence(
         surprises=() if is_known else tuple(differs(report)),
         details=() if is_known else (*further_details(report), *how_to_list(case.code, names)),
         statements=report.statements(group),
+        printed=() if is_known else report.printed(group),
         traces={} if saved is None else {case.code.name: saved},
         unsaved=unsaved,
         roles=model.roles,

@@ -73,7 +73,7 @@ def judge_all(
 
     With `cache`, cached verdicts come first. Errors are part of the results; only an interrupt is
     raised, and it stops all workers. Without a cluster, `on_wait` is called while they run.
-    The failures that interrupted campaigns have found are yielded first.
+    The results of interrupted campaigns, with their failures or their figures, are yielded first.
     """
     waiting = list(cases)
     pool = cluster or ProcessPool(workers, on_wait=on_wait)
@@ -96,8 +96,7 @@ def judge_all(
                 yield judged or run.without_answer(case, group.error)
     except PoolInterrupted as interrupt:
         for answers, texts in interrupt.values:
-            failed = (saved_here(last, texts) for last in answers if last.surprises)
-            yield from (replace(last, reason=INTERRUPTED) for last in failed)
+            yield from (replace(saved_here(last, texts), reason=INTERRUPTED) for last in answers)
         for batch, text in interrupt.unanswered:
             notify(f"{batch.cases[0].name}: a run has failed, and was not yet confirmed: {text}")
         raise

@@ -29,6 +29,7 @@ from quorate.harness.adapter import Adapter, Control, KeyedAdapter
 from quorate.harness.event_loop.schedule import LOST_ANSWER
 from quorate.harness.evidence.modules import implementation_modules
 from quorate.harness.evidence.record import recording
+from quorate.harness.user_errors import Fate
 from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.bound_parameters import bound_names
 from quorate.language.instance import Instance
@@ -47,8 +48,10 @@ from quorate.support.omissions import (
     Variant,
     as_limits,
 )
+from quorate.support.omissions.lists import worded_for
 from quorate.support.plurals import counted
 from quorate.support.results import Status, needs_more_runs
+from quorate.support.streams import muted
 from quorate.support.suggestions import unknown
 from quorate.support.system import usable_cores
 from quorate.traces.formatting import step_text
@@ -67,6 +70,7 @@ from ..folders import DEFAULT_TRACE_DIR
 from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code
 from .causes import DivergenceCause, cause_of
 from .code_claims import claims_at_end, known_broken
+from .code_output import printed_in
 from .coroutines import past_finally
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
@@ -222,6 +226,7 @@ class ConformanceReport:
     about: ChosenInstance
     seconds: float
     _causes: dict[int, DivergenceCause] = field(default_factory=dict, init=False, compare=False)
+    _printed: dict[int, tuple[str, ...]] = field(default_factory=dict, init=False, compare=False)
 
     @property
     def raised(self) -> dict[str, Setting]:
@@ -248,7 +253,9 @@ class ConformanceReport:
                 for omission in own
             )
         doubts = [doubt for small in self.chosen for doubt in small.opinion.doubts()]
-        return located(self.model, dict.fromkeys((*doubts, *own)))
+        return worded_for(
+            self.result.interface, located(self.model, dict.fromkeys((*doubts, *own)))
+        )
 
     def cause(self, group: DivergenceGroup) -> DivergenceCause:
         """The lines and the broken claims of a divergence. The first call runs the code again."""
@@ -257,7 +264,7 @@ class ConformanceReport:
         is_of_code = group.first.outcome not in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR)
         if is_of_code and number not in self._causes:
             self._causes[number] = DivergenceCause()
-            with suppress(KeyboardInterrupt):  # The verdict is known.
+            with suppress(KeyboardInterrupt), muted():  # The verdict is known.
                 trace = group.trace if group.guard is None else group.guard.attempt
                 cause = cause_of(
                     self.model, self.asked.against, self.instance, trace, self.settings.flaws
@@ -270,6 +277,20 @@ class ConformanceReport:
                     cause = replace(cause, broken=claims.broken, claims=claims)
                 self._causes[number] = cause
         return self._causes.get(number, DivergenceCause())
+
+    def printed(self, group: DivergenceGroup) -> tuple[str, ...]:
+        """The code's output in the run of a divergence. The first call runs the code again."""
+        number = self.result.groups.index(group)
+        parts = group.first.reason_parts
+        hangs = group.first.outcome is Outcome.INCONCLUSIVE or (parts and parts.fate is Fate.HANGS)
+        if not hangs and number not in self._printed:  # A hang would take as long again.
+            self._printed[number] = ()
+            adapter, flaws = implementation(self.model, self.asked.against, self.settings.flaws)
+            trace = group.trace if group.guard is None else group.guard.attempt
+            with suppress(KeyboardInterrupt):  # The verdict is known.
+                if not isinstance(adapter, RemoteAdapter):
+                    self._printed[number] = printed_in(trace, self.instance, adapter, flaws)
+        return self._printed.get(number, ())
 
     def statements(self, group: DivergenceGroup) -> tuple[StatementRow, ...]:
         """The requests to servers in the steps of a divergence."""

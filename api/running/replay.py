@@ -19,6 +19,7 @@ from quorate.harness.clock import time_behind, watching_clock
 from quorate.harness.evidence.record import StepRecord, recording
 from quorate.harness.flaws import STUCK, FlawTester, lacks
 from quorate.harness.judgement import ReplayVerdict, has_mistake, judge_replay, of_correct
+from quorate.harness.lockstep.external import can_pass_time, interface_of
 from quorate.harness.repairs import RepairTester, is_repaired, shows_mistake
 from quorate.harness.replay import (
     IMPLEMENTATION,
@@ -33,8 +34,10 @@ from quorate.language.instance import Instance
 from quorate.language.retries import with_capacity
 from quorate.reports.summaries import ReplaySummary
 from quorate.support.errors import UsageError
+from quorate.support.omissions.lists import worded_for
 from quorate.support.processes import CannotFork
 from quorate.support.results import Status
+from quorate.support.streams import muted
 from quorate.traces import itf
 from quorate.traces.claims.lifted import LiftedTrace
 from quorate.traces.formatting import step_text
@@ -187,7 +190,7 @@ def _fails_in_transitions(loaded: LoadedTrace, against: str) -> bool:
     if lift_of(loaded.model, against):
         return True
     adapter, flaws = implementation(loaded.model, against, loaded.trace.meta.flaws)
-    with running_user_code():
+    with running_user_code(), muted():
         design = correct_design(loaded, against) or loaded.design(frozenset(flaws))
         found = conform(design, adapter, flaws=flaws, max_states=_STATES, stages=["transitions"])
     return bool(found.groups)
@@ -199,7 +202,8 @@ def run_on_this_clock(loaded: LoadedTrace, against: str | None) -> ReplayResult:
         return _lifted(loaded, lift, against.removeprefix(lift.entry.name))
     result = with_capacity(loaded.instance, lambda: _run(loaded, against))
     if against is not None:
-        return result
+        adapter, _ = implementation(loaded.model, against, ())
+        return replace(result, omissions=worded_for(interface_of(adapter), result.omissions))
     doubts = doubts_along(loaded.model, loaded.instance, loaded.trace)
     return replace(result, omissions=(*result.omissions, *doubts))
 
@@ -367,7 +371,6 @@ def _with_time(
 ) -> ReplayResult:
     """Let time pass in the saved states, if the code follows the steps without that."""
     from quorate.checkers.code.conformance.transitions.timed_runs import replayed
-    from quorate.harness.lockstep.external import can_pass_time
 
     if not can_pass_time(adapter):
         needs = "`Control.SCHEDULED`, or a program's option `clock`"

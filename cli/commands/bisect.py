@@ -13,7 +13,7 @@ from quorate.api.functions.bisect import BisectReport, bisection_result
 from quorate.api.results import Result
 
 from ..terminal.observer import say
-from ..terminal.options import CfgOption, JsonOption, TracedOption, path_argument, text_option
+from ..terminal.options import JsonOption, TracedCfgOption, TracedOption, path_argument, text_option
 from ..terminal.outputs import JsonOutput
 from ..terminal.screen import show
 from ..terminal.status import guarded
@@ -33,7 +33,7 @@ def command(
     bad: Annotated[str | None, text_option("VERSION", "A version with the bug.")] = None,
     model: TracedOption = None,
     json: JsonOption = None,
-    cfg: CfgOption = None,
+    cfg: TracedCfgOption = None,
 ) -> Result[BisectReport]:
     """Find the versions of a package that introduced and fixed the bug in a trace."""
     model = optional_model_name(model, cfg)

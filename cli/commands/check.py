@@ -54,6 +54,8 @@ _ENGINE_HELP = (
     "bmc: runs up to a length, with a solver. induction: show that invariants are inductive. "
     "prove: the same, for any number of nodes."
 )
+_DEPTH_HELP = "Most steps of a run. A search that has to go deeper is inconclusive."
+_OPERATOR_HELP = "Also start nodes with the address or the folder of another cluster (simulate)."
 RunsOption = Annotated[int | None, int_option("Number of random runs (swarm, stateful).")]
 SeedOption = Annotated[
     int | None, int_option("Random seed (swarm, stateful, simulate, TLA+). Default: 0.", 0)
@@ -63,7 +65,7 @@ SeedsOption = Annotated[
 ]
 OperatorOption = Annotated[
     bool,
-    typer.Option("--operator", help="Let an operator mix up addresses and folders (simulate)."),
+    typer.Option("--operator", help=_OPERATOR_HELP),
 ]
 AgainstOption = Annotated[
     str | None, text_option("NAME", "Implementation to run (stateful, simulate).")
@@ -144,7 +146,7 @@ def command(
         typer.Option("--reduce/--no-reduce", help="Apply every reduction that is sound."),
     ] = None,
     max_states: MaxStatesOption = None,
-    max_depth: Annotated[int | None, int_option("Stop as inconclusive at this depth.")] = None,
+    max_depth: Annotated[int | None, int_option(_DEPTH_HELP)] = None,
     time_limit: TimeLimitOption = None,
     k: Annotated[
         int | None,

@@ -16,6 +16,7 @@ from quorate.api.catalog.named_code import replay_command
 from quorate.api.functions import ci as function
 from quorate.api.functions.ci import JudgedProject, sorted_findings
 from quorate.api.results import Result
+from quorate.api.running.campaign_verdict import output_lines
 from quorate.api.running.pitfalls import PITFALLS
 from quorate.api.running.replay import load
 from quorate.reports.annotations import in_github, without_commands, workflow_commands
@@ -24,23 +25,24 @@ from quorate.reports.contents import ChangeReview
 from quorate.reports.doubts import unneeded_lines
 from quorate.reports.evidence.words import lines_that_ran
 from quorate.reports.findings import ReportedFinding
-from quorate.reports.implementations import implementations, instances
+from quorate.reports.implementations import instances
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.junit import junit
-from quorate.reports.markdown import markdown, tally
+from quorate.reports.markdown import markdown
 from quorate.reports.sarif import sarif
-from quorate.reports.summaries import NodeSummary
+from quorate.reports.summaries import ConformanceSummary, NodeSummary
 from quorate.support.errors import UsageError
 from quorate.support.omissions import OmissionKind
 from quorate.support.outputs import forms
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.diagram import MOST_STEPS, sketch, steps_heading
-from quorate.traces.display.fitting import TextSizeLimit
+from quorate.traces.display.fitting import Line, TextSizeLimit
 from quorate.traces.display.render import trace_lines
 from quorate.traces.trace import Trace
 
+from ..rendering.campaigns import earlier_steps
 from ..rendering.changes import review_details
-from ..rendering.projects import project_limits
+from ..rendering.projects import project_limits, project_table
 from ..terminal import options
 from ..terminal.detail import is_verbose
 from ..terminal.observer import say, stdout_is_ours
@@ -52,12 +54,6 @@ _MODEL_HELP = "Check only the manifest of this model."
 _AGAINST_HELP = "With --model, test only this implementation."
 _MODELS = 12
 """Models that are listed although nothing is wrong with them."""
-_COLOURS = {
-    CiVerdict.EXPECTED: "green",
-    CiVerdict.SURPRISING: "red",
-    CiVerdict.INCONCLUSIVE: "yellow",
-    CiVerdict.FAILED: "red",
-}
 
 
 @dataclass(frozen=True)
@@ -176,36 +172,48 @@ def _is_acceptable(finding: ReportedFinding) -> bool:
 def _details(
     result: Result[Sequence[JobResult]], review: ChangeReview | None, judged: Sequence[JobResult]
 ) -> Iterator[ScreenSection]:
-    """A line for each model, and the findings with one counterexample."""
+    """What was tried, and the findings with one counterexample."""
     several = len({job.model for job in judged}) > 1
     for text, promise in promise_sentences(review, with_models=several) if review else ():
         yield Text(text, style="red" if promise.fails and not promise.accepted else "yellow")
     found = sorted_findings(judged)
-    if found and (several or is_verbose()):  # The line of a single model has the same counts.
+    if found and (several or is_verbose()):
         yield result.covered
     shown = _shown_models(judged)
-    limits = project_limits([job for job in judged if job.model in shown])
-    yield from _models(judged, shown)
-    if not found:
-        yield from limits
-    yield from _other_models(judged, shown)
+    has_failure = bool(found) and not found[0].open
+    is_interrupted = any(job.interrupted for job in judged)
+    if is_verbose() or is_interrupted or not has_failure:
+        yield from project_table(judged, shown)
     yield from _warnings(judged)
     yield from (Text(f"warning: {line}", style="yellow") for line in unneeded_lines(judged))
-    if window().strict and not is_verbose() and found and not found[0].open:
+    if window().strict and not is_verbose() and has_failure:
         # The doubts stand above already, and their entries would crowd out the counterexample.
         found = [finding for finding in found if not _is_acceptable(finding)]
+    yield from _findings(found, result.reason)
+    yield project_limits([job for job in judged if job.model in shown])
+    if review is not None:
+        yield from review_details(review, with_models=several)
+    yield from _other_models(judged, shown)
+
+
+def _findings(found: Sequence[ReportedFinding], verdict: str) -> Iterator[ScreenSection]:
+    """Each finding with its command. Only the first counterexample is drawn."""
     is_drawn = False
     for finding in found:
-        yield from _described(finding, verdict=result.reason if finding is found[0] else "")
+        if _is_acceptable(finding):
+            yield from _entries(finding)
+            continue
+        if finding.judged.interrupted and finding.open:  # The table says how far it came.
+            continue
+        said = verdict if finding is found[0] else ""
+        yield from _described(finding, verdict=said, has_title=len(found) > 1 or is_verbose())
         trace = None if is_drawn and not finding.judged.implementation else finding.trace()
         if trace is not None and not is_drawn:
             yield from _steps(finding, trace)
             is_drawn = True
+        printed = output_lines(finding.judged.printed, brief=not is_verbose())
+        yield from (f"  {line}" for line in printed)
         yield from _commands(finding, trace)
-    if found:
-        yield from limits
-    if review is not None:
-        yield from review_details(review, with_models=several)
 
 
 def _warnings(judged: Sequence[JobResult]) -> Iterator[Text]:
@@ -219,26 +227,33 @@ def _warnings(judged: Sequence[JobResult]) -> Iterator[Text]:
                 yield Text(f"warning: {job.model}/{job.instance}: {omission}", style="yellow")
 
 
-def _described(finding: ReportedFinding, *, verdict: str) -> Iterator[ScreenSection]:
-    """A finding under its title, without a first line that the verdict has already."""
+def _entries(finding: ReportedFinding) -> Iterator[Text]:
+    """The entries that would accept the doubts above. Lines to paste must not be wrapped."""
+    _, *advice = finding.text.splitlines()
+    if advice:
+        yield Text(f"\n{advice[0]}")
+        yield from (Text(line, no_wrap=True) for line in (*advice[1:], ""))
+
+
+def _described(finding: ReportedFinding, *, verdict: str, has_title: bool) -> Iterator[Line]:
+    """A finding, without a first line that the verdict has already."""
     claims = [claim for claim in finding.judged.claims if claim.name == finding.about]
     place = "".join(f"  ({claim.file}:{claim.line})" for claim in claims if claim.file)
-    style = "bold yellow" if finding.open else "bold red"
-    yield Text.assemble((f"\n{finding.title}", style), place)
+    if has_title or place:
+        style = "bold yellow" if finding.open else "bold red"
+        yield Text.assemble((f"\n{finding.title}", style), place)
     lines = finding.text.splitlines()
     lines[1:1] = [claim.text for claim in claims if claim.text]
-    if finding.judged.stopping_doubts:  # The lines to paste must not be wrapped.
-        yield from (f"  {line}" for line in lines[:2])
-        yield from (Text(line, no_wrap=True) for line in lines[2:])
-        if lines[2:]:
-            yield ""  # The files that were tested may follow, and are not for pasting.
-    else:
-        is_error = finding.judged.ci_verdict is CiVerdict.FAILED  # Its excerpt needs the heading.
-        is_said = len(lines) > 1 and lines[0] in verdict and not is_error
-        yield from (f"  {line}" for line in (lines[1:] if is_said else lines))
+    is_error = finding.judged.ci_verdict is CiVerdict.FAILED  # Its excerpt needs the heading.
+    is_said = lines[0].removeprefix("inconclusive: ") in verdict and not (is_error and lines[1:])
+    yield from (f"  {line}" for line in (lines[1:] if is_said else lines))
 
 
 def _steps(finding: ReportedFinding, trace: Trace) -> Iterator[ScreenSection]:
+    test = finding.judged.evidence
+    if isinstance(test, ConformanceSummary) and test.race and not is_verbose():
+        yield from (f"  {line}" for line in earlier_steps(trace))  # Its table has the others.
+        return
     if trace.meta.overlap or trace.meta.keys:
         yield heading(f"  {steps_heading(trace)}")
     if is_verbose():
@@ -249,13 +264,15 @@ def _steps(finding: ReportedFinding, trace: Trace) -> Iterator[ScreenSection]:
 
 
 def _commands(finding: ReportedFinding, trace: Trace | None) -> Iterator[Text]:
-    """The ways to see a finding again. To replay a schedule is quicker than a new search."""
+    """The command that shows a finding again. To replay a schedule is quicker than a new search."""
+    commands = {}
     is_of_nodes = isinstance(finding.judged.evidence, NodeSummary)
     if trace and finding.path and (is_of_nodes or trace.meta.overlap or trace.meta.keys):
         code = finding.judged.implementation
-        yield to_copy("  replay:", replay_command(finding.path, trace.meta.model, code))
-    if finding.command and not finding.judged.stopping_doubts:
-        yield to_copy("  check again:", finding.command)
+        commands["replay"] = replay_command(finding.path, trace.meta.model, code)
+    if finding.command and (is_verbose() or not (commands or finding.judged.stopping_doubts)):
+        commands["check again"] = finding.command
+    yield from (to_copy(f"  {label}:", command) for label, command in commands.items())
     if finding.path is not None and is_verbose():
         yield Text(f"  trace:       {finding.path}", no_wrap=True)
 
@@ -282,38 +299,13 @@ def _shown_models(judged: Sequence[JobResult]) -> list[str]:
     return [name for name in models if is_verbose() or len(models) <= _MODELS or name in wrong]
 
 
-def _models(judged: Sequence[JobResult], shown: Sequence[str]) -> Iterator[ScreenSection]:
-    """A line for each of some models."""
-    width = max(map(len, shown), default=0)
-    code = implementations(judged)
-    for model in shown:
-        own = [job for job in instances(judged) if job.model == model]
-        good = all(job.ci_verdict is CiVerdict.EXPECTED for job in own)
-        line = Text(f"{model:<{width}}  ")
-        tested = [job for job in code if job.model == model]
-        separator = ""
-        if own or not any(job.nodes for job in tested):  # Free nodes need no instances.
-            line.append(tally(own), style="green" if good else "red")
-            separator = ", "
-        for job in tested:
-            line.append(f"{separator}{job.summary}", style=_COLOURS[job.ci_verdict])
-            separator = "; "
-        yield line
-        for job in tested:
-            for sentence in job.evidence_lines(brief=not is_verbose()):
-                yield Text(f"  {job.name}: {sentence}")
-            for remark in job.claims_judged(brief=not is_verbose()):
-                yield Text(f"  {job.name}: {remark}", style="dim")
-
-
 def _other_models(judged: Sequence[JobResult], shown: Sequence[str]) -> Iterator[Text]:
     """The sum of all models, if some are not shown."""
     models = {job.model for job in judged}
     if len(shown) < len(models):
         if tests := [job.code_evidence for job in judged if job.code_evidence.lines]:
             yield Text(f"in all, {lines_that_ran(tests)}")
-        lines = "the lines that never ran and " if tests else ""
-        yield from more(f"all {len(models)} models, with {lines}what was not checked")
+        yield from more(f"all {len(models)} models")
 
 
 def _tell_github(judged: Sequence[JobResult], review: ChangeReview | None, stream: IO[str]) -> None:

@@ -14,7 +14,8 @@ from quorate.api.catalog.registry import find
 from quorate.api.functions.conform import conform
 from quorate.api.observer import running_user_code
 from quorate.api.results import Result
-from quorate.api.running.conform import EDGES, ConformanceReport, ConformRequest
+from quorate.api.running.conform import EDGES, STATES, ConformanceReport, ConformRequest
+from quorate.checkers.code.stages import SCHEDULES
 from quorate.support.omissions import INTERRUPTION, Omission
 
 from ..rendering.campaigns import conformance_details
@@ -25,17 +26,15 @@ from ..terminal.options import (
     CfgOption,
     FailFastOption,
     FlawOption,
-    InstanceOption,
     JsonOption,
-    MaxStatesOption,
     ModelArgument,
     QuickOption,
     SetOption,
     SoakOption,
     StagesOption,
-    TimeLimitOption,
     TraceDirOption,
     int_option,
+    seconds_option,
     text_option,
 )
 from ..terminal.outputs import JsonOutput
@@ -47,9 +46,25 @@ if TYPE_CHECKING:
     from quorate.api.running.nodes.verdict import NodeReport
 
 _AGAINST_HELP = f"{AGAINST_HELP} Default: the only one."
-_COVER_HELP = "edges: every transition. actions: every action once. paths: every pair of steps."
-_SCHEDULES_HELP = "Runs with overlapping steps. Default: those of the plan, and 600 more."
-_WORKERS_HELP = "Number of workers. Default: the cores for scheduled code and free nodes, else 1."
+_COVER_HELP = (
+    "edges: every transition. actions: every action once. paths: every pair of steps. "
+    "Default: every transition, or a sample if there are too many."
+)
+_SCHEDULES_HELP = (
+    "Runs with overlapping steps. Default: each pair of steps that can meet, "
+    f"and up to {SCHEDULES} more runs."
+)
+_WORKERS_HELP = (
+    "Number of parallel workers. Default: the cores, up to 8, for a `System`, an adapter with "
+    "`Control.SCHEDULED` or free nodes, and otherwise 1."
+)
+_INSTANCE_HELP = "Test only in this instance. Default without --set: all small ones that hold."
+_BEYOND_HELP = "Try every step that the spec forbids, not only those that would break a claim."
+_STATES_HELP = f"Stop as inconclusive if the spec has more than N states. Default: {STATES:,}."
+_TIME_HELP = (
+    "Stop after this time; work that is left makes the result inconclusive. "
+    "Default: the project's `code_time`, or no limit."
+)
 _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
     (None, "instance control stage claims least_steps overlaps larger command evidence"),
     ({}, "parameters actions excused refused compared refused_halfway crash_points progress"),
@@ -85,17 +100,17 @@ def command(
     model: ModelArgument,
     against: Annotated[str | None, text_option("NAME", _AGAINST_HELP)] = None,
     cover: Annotated[str | None, text_option("edges|actions|paths", _COVER_HELP)] = None,
-    instance: InstanceOption = None,
+    instance: Annotated[str | None, text_option("NAME", _INSTANCE_HELP)] = None,
     set_: SetOption = None,
     flaw: FlawOption = None,
-    beyond: Annotated[bool, typer.Option("--beyond", help="Also try forbidden steps.")] = False,
+    beyond: Annotated[bool, typer.Option("--beyond", help=_BEYOND_HELP)] = False,
     schedules: Annotated[int | None, int_option(_SCHEDULES_HELP)] = None,
     runs: Annotated[int | None, int_option("Number of runs of free nodes.")] = None,
     stages: StagesOption = None,
     seed: CampaignSeedOption = None,
     workers: Annotated[int | None, int_option(_WORKERS_HELP, most=MOST_WORKERS)] = None,
-    max_states: MaxStatesOption = None,
-    time_limit: TimeLimitOption = None,
+    max_states: Annotated[int | None, int_option(_STATES_HELP)] = None,
+    time_limit: Annotated[float | None, seconds_option(_TIME_HELP)] = None,
     trace_dir: TraceDirOption = None,
     json: JsonOption = None,
     cfg: CfgOption = None,

@@ -117,7 +117,8 @@ def _for_spec(spec: Path) -> CommandResult[object]:
 
     plan = plan_for_spec(spec)
     write(plan)
-    result = CommandResult(Status.HOLDS, f"Wrote these files beside {spec}:", "", plan)
+    place = "beside" if plan.folder.samefile(spec.parent) else "for"
+    result = CommandResult(Status.HOLDS, f"Wrote these files {place} {spec}:", "", plan)
     present(result, partial(_spec_details, spec=spec), whole=True)
     return result
 

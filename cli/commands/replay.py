@@ -32,8 +32,8 @@ from ..rendering.replays import outcome_of, replay_details
 from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import (
     AGAINST_HELP,
-    CfgOption,
     JsonOption,
+    TracedCfgOption,
     TraceDirOption,
     TracedOption,
     path_argument,
@@ -83,7 +83,7 @@ def command(
     fixed: Annotated[bool, typer.Option("--fixed", help=_FIXED_HELP)] = False,
     json: JsonOption = None,
     trace_dir: TraceDirOption = None,
-    cfg: CfgOption = None,
+    cfg: TracedCfgOption = None,
 ) -> Result[list[ReplayedFile]]:
     """Replay traces on their spec, then on an implementation, comparing each state."""
     with_hash_seed(next(_hash_seeds(traces), ""))

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shlex
 import sys
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -20,11 +19,11 @@ from quorate.api.functions.report import (
     without_page,
 )
 from quorate.api.judging.report_data import ReportLimits
-from quorate.reports.contents import ReportContents
 from quorate.support.outputs import forms
+from quorate.support.results import Status
 
 from ..rendering.changes import review_details
-from ..rendering.projects import project_limits
+from ..rendering.projects import project_limits, project_table
 from ..terminal.detail import is_verbose
 from ..terminal.options import (
     MODEL_HELP,
@@ -87,8 +86,10 @@ def command(
     told = problem_texts(result.evidence)
     details: list[ScreenSection] = list(told[1:])
     contents = result.evidence
-    details += _evidence(contents)
-    details += project_limits(contents.judged, contents.further_omissions)
+    if is_verbose() or result.status in (Status.HOLDS, Status.INCONCLUSIVE):
+        models = dict.fromkeys(job.model for job in contents.judged)
+        details += project_table(contents.judged, list(models))
+    details.append(project_limits(contents.judged, contents.further_omissions))
     if contents.since:
         details += review_details(contents.review, with_models=len(contents.protocols) > 1)
     if not output.on_stdout:
@@ -97,10 +98,3 @@ def command(
     elif told or result.doubts:
         present(result, lambda _: details, sys.stderr)
     return result if written else without_page(result)
-
-
-def _evidence(contents: ReportContents) -> Iterator[str]:
-    for protocol in contents.protocols:
-        for code in protocol.code:
-            name = f"{code.name} against {code.model}" if contents.protocols[1:] else code.name
-            yield from (f"{name}: {line}" for line in code.evidence_lines(brief=not is_verbose()))

@@ -21,7 +21,6 @@ from ..terminal.detail import is_verbose
 from ..terminal.options import (
     CfgOption,
     FlawOption,
-    InstanceOption,
     JsonOption,
     ModelOption,
     SetOption,
@@ -34,6 +33,7 @@ from ..terminal.screen import heading, more, show
 from ..terminal.status import guarded
 
 _LOG_HELP = "A JSON Lines file, perhaps compressed; the folder of a rolling log; or - for stdin."
+_INSTANCE_HELP = "Take the parameters and the claims of this instance from the manifest."
 _ORDER_HELP = (
     "Order of events across nodes: log, node (per-node order only), clock or time. "
     "Default: clocks or times, if every event has them."
@@ -54,7 +54,7 @@ def command(
         str | None,
         text_option("NAME", "Log map: a name from the manifest, or module:name.", "--map"),
     ] = None,
-    instance: InstanceOption = None,
+    instance: Annotated[str | None, text_option("NAME", _INSTANCE_HELP)] = None,
     set_: SetOption = None,
     flaw: FlawOption = None,
     unlogged: Annotated[

@@ -14,6 +14,7 @@ from quorate.api.running.campaign_verdict import (
     coverage_line,
     decisive,
     divergence_words,
+    output_lines,
     statement_table,
     summary,
     timeline_lines,
@@ -23,14 +24,13 @@ from quorate.api.running.conform import ConformanceReport
 from quorate.api.running.second_opinion import remarks_on
 from quorate.checkers.code.conformance import Conformance, DivergenceGroup
 from quorate.checkers.code.stages import CampaignStage
-from quorate.reports.evidence.words import evidence_lines
-from quorate.support.omissions import OmissionKind
+from quorate.reports.evidence.tried import campaign_rows, table
 from quorate.support.plurals import counted
-from quorate.support.results import Status
 from quorate.traces.display.diagram import sketch, steps_heading
-from quorate.traces.display.fitting import Line
+from quorate.traces.display.fitting import Line, clipped
 from quorate.traces.display.render import trace_lines
 from quorate.traces.formatting import step_text
+from quorate.traces.trace import Trace
 
 from ..terminal.detail import is_verbose
 from ..terminal.screen import NotChecked, ScreenSection, heading, more, to_copy, window
@@ -43,28 +43,15 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
     first = decisive(result)
     if first is not None:
         yield from (f"  {line}" for line in (*explanation(report, first), *result.remarks))
-    yield from _titles(report)
+    if first is not None or is_verbose():
+        yield from _titles(report)
     yield from remarks_on(report.instance, report.opinion)
     if first is None:
-        yield from evidence_lines(result.evidence, brief=not is_verbose())
+        yield from table([("", list(campaign_rows(result, brief=not is_verbose())))])
     if is_verbose():
         yield from _everything(report)
     elif first is not None:
         yield from _one_divergence(report, first)
-    else:
-        yield from _agreement(report)
-
-
-def _agreement(report: ConformanceReport) -> Iterator[Line]:
-    """The lines of a campaign without a divergence, apart from what its verdict has said."""
-    result = report.result
-    transitions = result.transitions
-    if transitions.covered < transitions.wanted or result.agreement.status is not Status.HOLDS:
-        yield coverage_line(report)
-    larger = result.larger
-    if larger and larger.node_sets and len(larger.reached) > len(larger.node_sets):
-        yield from _random_runs(result)  # The verdict names the nodes, but not the bounds.
-    yield from more("the figures, and more about what was not checked")
 
 
 def _titles(report: ConformanceReport) -> Iterator[Text]:
@@ -85,13 +72,18 @@ def explanation(report: ConformanceReport, group: DivergenceGroup) -> Iterator[s
     yield from cause_in(report, group)
 
 
+def earlier_steps(trace: Trace) -> Iterator[str]:
+    """The line on the steps that lead to a crash or an overlap, if there are any."""
+    overlap = trace.meta.overlap
+    if overlap and (before := trace.labels[: overlap.start]):
+        yield f"earlier steps: {', '.join(map(step_text, before))}"
+
+
 def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterator[ScreenSection]:
     result = report.result
     trace = group.trace
     if group.race is not None:  # its table has the steps that overlap
-        overlap = trace.meta.overlap
-        if overlap and (before := trace.labels[: overlap.start]):
-            yield f"earlier steps: {', '.join(map(step_text, before))}"
+        yield from earlier_steps(trace)
         yield from timeline_lines(group)
     elif trace.meta.keys is not None:
         yield from timeline_lines(group)
@@ -99,15 +91,15 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
         yield Text(f"\n{steps_heading(trace)}", style="dim")
         yield partial(sketch, trace, fails=True)
     yield from statement_table(report, group, window().width)
+    if printed := list(output_lines(report.printed(group))):
+        yield ""
+        yield from (clipped(line, window().width) for line in printed)
     yield ""
-    uncontrolled = OmissionKind.KEPT_DATABASE, OmissionKind.SERVER_VALUE  # They may be its cause.
-    yield NotChecked([limit for limit in report.omissions if limit.kind in uncontrolled])
+    yield NotChecked(report.omissions)
     if again := report.replayed(result.groups.index(group)):
         yield to_copy("replay:", again)
-    hidden = "every state, the figures, and what was not checked"
-    if len(result.groups) > 1:
-        hidden = f"{counted(len(result.groups) - 1, 'more divergence')}, {hidden}"
-    yield from more(hidden)
+    others = len(result.groups) - 1
+    yield from more(counted(others, "more divergence") if others else "every state")
 
 
 def _everything(report: ConformanceReport) -> Iterator[ScreenSection]:
@@ -206,6 +198,7 @@ def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
         yield from statement_table(report, group, window().width, whole=True)
         yield ""
         yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)
+        yield from output_lines(report.printed(group), brief=False)
         yield ""
     elif trace.labels:
         yield f"  after: {', '.join(map(step_text, trace.labels))}"

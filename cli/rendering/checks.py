@@ -29,7 +29,6 @@ from quorate.language.obstacles import obstacle_lines
 from quorate.support.installation import ROOT
 from quorate.support.memory import size
 from quorate.support.omissions import Omission, OmissionKind, limits_among, sentences
-from quorate.support.omissions.lists import limits_by_cause
 from quorate.support.plurals import counted
 from quorate.support.system import shell_word
 from quorate.traces.claims.explanation import Explanation, explain_violation
@@ -64,7 +63,6 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
             yield from (Text(line, no_wrap=True) for line in excerpt)
     yield title(report.model, report.settings, report.parameters)
     yield from _evidence(report, sparse=bool(failures) and not is_verbose())
-    yield NotChecked()  # Each of these layouts has its own place for the list.
     if is_verbose():
         yield from _everything(report)
     elif failures:
@@ -74,6 +72,17 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
         yield from _first_failure(report, failures, first, why)
     else:
         yield from _brief_verdicts(report)
+    if is_verbose() or not failures:
+        yield NotChecked(_limits(report))
+
+
+def counterexample_lines(report: CheckReport) -> Iterator[ScreenSection]:
+    """Only the claim and the steps of a check's one violation."""
+    (violation,) = report.result.violations
+    assert violation.trace is not None
+    yield from _claimed(report, violation, "", named=False)
+    yield ""
+    yield from _sketched(report, violation, violation.trace, _explained(report, violation))
 
 
 def _evidence(report: CheckReport, *, sparse: bool) -> Iterator[Line]:
@@ -264,8 +273,7 @@ def _first_failure(
     yield ""
     for violation in failures:
         yield from _replay(report, violation, "replay:")
-    changes = "" if first is None else "every change of state, "
-    yield from more(f"{changes}the figures, and what was not checked")
+    yield from more("the figures" if first is None else "every change of state")
 
 
 def _sketched(
@@ -291,10 +299,9 @@ def _sketched(
 
 
 def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
-    """The claims by verdict, their assumptions, and what was not checked."""
+    """The claims by verdict, and their assumptions."""
     rows = _verdict_rows(report)
     width = max(map(len, rows), default=0)
-    yield ""
     for name, text in rows.items():
         if name in _GOOD:
             style = "green"
@@ -304,9 +311,8 @@ def _brief_verdicts(report: CheckReport) -> Iterator[ScreenSection]:
             style = "yellow"
         for number, line in enumerate(text.split("\n")):
             label = name if number == 0 else ""
-            yield Text.assemble((label.ljust(width), style), "  ", line)
+            yield Text.assemble("  ", (label.ljust(width), style), "  ", line)
     yield from _obligations(report.result, every=False)
-    yield from more("each claim, the steps taken, and more about what was not checked")
 
 
 def _verdict_rows(report: CheckReport) -> dict[str, str]:
@@ -320,8 +326,6 @@ def _verdict_rows(report: CheckReport) -> dict[str, str]:
     rows["assumes"] = "; ".join(assumed)
     doubts = sentences(omission for omission in report.omissions if omission.is_doubt)
     rows["evidence"] = "\n".join(line for line in result.assumptions if line not in doubts)
-    limits = limits_by_cause(_limits(report), brief=True)
-    rows["not checked"] = "\n".join(f"[{cause}] {text}" for _, cause, text in limits)
     return {name: text for name, text in rows.items() if text}
 
 
@@ -341,9 +345,8 @@ def _everything(report: CheckReport) -> Iterator[ScreenSection]:
         yield from (f"  {line}" for line in rest)
     for violation in (*result.proof.counterexamples, *result.violations):
         yield from _counterexample(report, violation)
-    if limits := _limits(report):
+    if _limits(report):
         yield ""
-        yield NotChecked(limits)
 
 
 def _properties(report: CheckReport) -> Iterator[Text]:

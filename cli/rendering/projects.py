@@ -1,33 +1,79 @@
-"""Lists what the results of a project have not checked."""
+"""Describes the results of a project: a table of what was tried, and what was not checked."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from quorate.checkers.result import PropertyVerdict, Verdict
 from quorate.reports.doubts import omissions_of
+from quorate.reports.evidence.tried import Row, campaign_rows, line_rows, table
+from quorate.reports.implementations import ImplementationResults, implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
-from quorate.support.omissions import Omission, limits_among
-from quorate.support.results import Status
+from quorate.reports.markdown import tally
+from quorate.support.omissions import Omission
+from quorate.support.plurals import counted
 
 from ..terminal.detail import is_verbose
-from ..terminal.screen import NotChecked, ScreenSection, more, window
+from ..terminal.screen import NotChecked
 
 
-def project_limits(
-    judged: Sequence[JobResult], further: Sequence[Omission] = ()
-) -> Iterator[ScreenSection]:
+def project_table(judged: Sequence[JobResult], models: Sequence[str]) -> Iterator[str]:
+    """The design and the code of some models. If the project has several, each has a heading."""
+    has_several = len({job.model for job in judged}) > 1
+    for model in models:
+        own = [job for job in judged if job.model == model]
+        sections = [(code.name, list(_code_rows(code))) for code in implementations(own)]
+        if checks := instances(own):
+            sections.insert(0, ("design", [Row("", "; ".join(_design(checks)))]))
+        if has_several and sections:
+            yield model
+        yield from table(sections)
+
+
+def _design(checks: Sequence[JobResult]) -> Iterator[str]:
+    """The instances that hold, those that fail as they should, and all others."""
+    expected = [job for job in checks if job.as_expected is CiVerdict.EXPECTED]
+    holding = [job for job in expected if job.verdict is Verdict.HOLDS]
+    violated = [job for job in expected if job.verdict is Verdict.VIOLATED]
+    if holding:
+        verdicts = (item for job in holding for item in job.result.properties.items())
+        claims = {name for name, verdict in verdicts if verdict is PropertyVerdict.HOLDS}
+        hold = counted(len(claims), "claim holds", "claims hold") if claims else "nothing fails"
+        yield f"{hold} in {counted(len(holding), 'instance')}"
+    if flaws := {flaw for job in violated for flaw in job.check.inputs.flaws}:
+        yield f"{counted(len(flaws), 'known flaw is', 'known flaws are')} caught"
+    if limits := sum(not job.check.inputs.flaws for job in violated):
+        yield f"{counted(limits, 'instance fails', 'instances fail')} as the manifest expects"
+    if others := [job for job in checks if job not in (*holding, *violated)]:
+        yield tally(others)
+
+
+def _code_rows(code: ImplementationResults) -> Iterator[Row]:
+    """The amounts of work, unless a failure has cut that short. Then the row says so."""
+    brief = not is_verbose()
+    campaign = code.campaign
+    nodes = code.nodes
+    is_wrong = code.ci_verdict in (CiVerdict.FAILED, CiVerdict.SURPRISING)
+    has_figures = not (is_wrong or any(job.diverges for job in code.judged))
+    if (
+        not has_figures
+        or not (campaign or nodes)
+        or any(x.expected == "wrong" for x in code.judged)
+    ):
+        yield Row("", code.word)
+    if has_figures and campaign:
+        yield from campaign_rows(campaign.result, brief=brief)
+    elif has_figures and nodes:
+        yield Row("runs", nodes.tried)
+        yield Row("claims", nodes.claims_judged(brief=brief))
+        yield from line_rows(nodes.result.evidence, brief=brief)
+
+
+def project_limits(judged: Sequence[JobResult], further: Sequence[Omission] = ()) -> NotChecked:
     """The section for some results. The limits of an expected counterexample need `-v`."""
-    unexpected = [job for job in judged if job.ci_verdict is not CiVerdict.EXPECTED]
-    if is_verbose():
-        yield NotChecked((*omissions_of(judged), *further))
-    elif unexpected and window().strict:  # The window would cut a finding, or the lines to paste.
-        yield NotChecked()
-        if limits_among((*omissions_of(judged), *further)):
-            yield from more("what was not checked")
-    else:
-        yield NotChecked((*omissions_of(list(filter(_is_listed, judged))), *further))
+    listed = [job for job in judged if is_verbose() or not _fails_as_expected(job)]
+    return NotChecked((*omissions_of(listed), *further))
 
 
-def _is_listed(job: JobResult) -> bool:
-    is_violated = job.result.verdict.status is Status.VIOLATED
-    return not (is_violated and job.ci_verdict is CiVerdict.EXPECTED)
+def _fails_as_expected(job: JobResult) -> bool:
+    return job.result.verdict is Verdict.VIOLATED and job.ci_verdict is CiVerdict.EXPECTED

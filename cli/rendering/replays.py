@@ -16,10 +16,12 @@ from quorate.harness.flaw_findings import FlawEvidence
 from quorate.harness.judgement import CodeGrade, has_mistake
 from quorate.harness.repairs import is_repaired
 from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
-from quorate.reports.evidence.words import evidence_lines, lines_that_ran
+from quorate.reports.evidence.tried import line_rows, table
+from quorate.reports.evidence.words import lines_that_ran
 from quorate.support.omissions import sentences
 from quorate.support.plurals import counted
 from quorate.support.results import Status
+from quorate.support.streams import muted
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.contrasts import contrast
 from quorate.traces.display.diagram import sketch, steps_heading
@@ -102,7 +104,7 @@ def _account(replayed: FinishedReplay) -> Iterator[Line]:
     yield from (f"  {line}" for line in _statements(result.statements, result.reason))
     yield from _about_trace(replayed)
     if result.code_evidence and replayed.status is Status.HOLDS:
-        yield from evidence_lines(result.code_evidence, brief=not is_verbose())
+        yield from table([("", list(line_rows(result.code_evidence, brief=not is_verbose())))])
     yield from _advice(replayed)
 
 
@@ -150,7 +152,8 @@ def _cause(replayed: FinishedReplay) -> Iterator[str]:
     yield from replayed.claims.lines()
     loaded = replayed.loaded
     flaws = loaded.trace.meta.flaws
-    cause = cause_of(loaded.model, replayed.against, loaded.instance, loaded.trace, flaws)
+    with muted():  # The replay has shown what the code prints.
+        cause = cause_of(loaded.model, replayed.against, loaded.instance, loaded.trace, flaws)
     for line in cause.lines:
         yield from line.described()
     if not replayed.result.statements:

@@ -50,7 +50,22 @@ def plan_for_spec(path: Path) -> ProjectScaffold:
     adapter = "_".join([*words_in(path.stem), "adapter"])
     if not adapter.isidentifier():
         adapter = f"spec_{adapter}"
-    return plan_manifest(path, f'adapter = "{adapter}:Adapter"', adapter=adapter)
+    code = f'adapter = "{adapter}:Adapter"'
+    return plan_manifest(path, code, adapter=adapter, root=_new_root(path))
+
+
+def _new_root(spec: Path) -> Path | None:
+    """The current folder, if a project has to be made: that is where the user's code is found.
+
+    A home folder holds many projects, and is none itself.
+    """
+    is_project = not spec.is_absolute() and Path.cwd() != Path.home()
+    return Path() if is_project and _project_above(spec) is None else None
+
+
+def _project_above(spec: Path) -> Path | None:
+    folder = spec.parent.resolve()
+    return next((x for x in (folder, *folder.parents) if os.path.lexists(x / PROJECT)), None)
 
 
 def plan_manifest(
@@ -63,7 +78,7 @@ def plan_manifest(
     """
     is_module = path.suffix == ".tla"
     folder = path.parent.resolve()
-    above = next((x for x in (folder, *folder.parents) if os.path.lexists(x / PROJECT)), None)
+    above = _project_above(path)
     if root is None or not folder.is_relative_to(root.resolve()):
         root = path.parent
     plan = ProjectScaffold(root)
@@ -78,7 +93,8 @@ def plan_manifest(
     )
     if adapter:
         about = "calls your code for each step"
-        plan.files.append(ScaffoldFile(f"{adapter}.py", skeleton.text(path), about))
+        beside = Path(name).with_name(f"{adapter}.py").as_posix()
+        plan.files.append(ScaffoldFile(beside, skeleton.text(path), about))
     if taken := [file.name for file in plan.files if os.path.lexists(plan.folder / file.name)]:
         raise UsageError(f"nothing was written: {plan.folder} already has {', '.join(taken)}")
     if above in (None, root.resolve()):

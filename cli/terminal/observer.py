@@ -13,6 +13,7 @@ from importlib import import_module
 from quorate.api.observer import DoubtNote, Observer, ProgressMeter, current_observer
 from quorate.support.escaping import plain
 from quorate.support.omissions import Omission
+from quorate.support.streams import own_stderr
 
 from .interrupts import began, is_quorate_command
 from .progress import ProgressDisplay
@@ -62,7 +63,7 @@ def say(text: str) -> None:
     """Print a message on stderr."""
     erase()
     with contextlib.suppress(OSError):  # the exit status still reports the outcome
-        sys.stderr.write(plain(text.rstrip("\n")) + "\n")
+        own_stderr().write(plain(text.rstrip("\n")) + "\n")
 
 
 @contextlib.contextmanager

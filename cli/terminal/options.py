@@ -162,7 +162,7 @@ def with_detail(command: Callable[..., None]) -> Callable[..., None]:
         with detailed(Verbosity.FULL if verbose else usual):
             command(**given)
 
-    more = typer.Option("--verbose", "-v", help="Print everything, not only what fits the window.")
+    more = typer.Option("--verbose", "-v", help="Print every detail, and what was not checked.")
     less = typer.Option("--quiet", "-q", help="Print one line: the verdict.")
     return with_switches(command, run, verbose=more, quiet=less)
 
@@ -181,7 +181,10 @@ InstanceOption = Annotated[
 ]
 _CFG = "Configuration of a TLA+ module. Default: the instance's, or the module's own."
 CfgOption = Annotated[Path | None, path_option("FILE", _CFG)]
-_SET = "Set a parameter or the size of a node set. A layer's option selects that layer."
+TracedCfgOption = Annotated[
+    Path | None, path_option("FILE", "Configuration of the TLA+ module that --model names.")
+]
+_SET = "Set a parameter of the spec, or the size of a set of nodes."
 SetOption = Annotated[
     list[str] | None,
     text_option("NAME=VALUE", _SET, "--set"),
@@ -192,14 +195,14 @@ PropertyOption = Annotated[list[str] | None, text_option("NAME", _PROPERTY, "--p
 _DEADLOCK = "Look for deadlocks. Default: on with a @process; else as an instance or a .cfg says."
 DeadlockOption = Annotated[bool | None, typer.Option("--deadlock/--no-deadlock", help=_DEADLOCK)]
 WorkersOption = Annotated[int, int_option("Number of parallel workers.", most=64)]
-JobsOption = Annotated[int | None, int_option("Number of parallel jobs.", most=64)]
+JobsOption = Annotated[int | None, int_option("Parallel jobs. Default: all cores.", most=64)]
 _STAGES = "Stages that test code: transitions, larger, crashes, overlaps, guards. Default: all."
 StagesOption = Annotated[str | None, text_option("A,B", _STAGES)]
 _CAMPAIGN_SEED = "Seed of the random runs, crashes and schedules on code. Default: 0."
 CampaignSeedOption = Annotated[int | None, int_option(_CAMPAIGN_SEED, 0, (1 << 31) - 1)]
-_FAIL_FAST = "End a campaign on code at its first failure."
+_FAIL_FAST = "Stop testing an implementation at its first failure."
 FailFastOption = Annotated[bool, typer.Option("--fail-fast", help=_FAIL_FAST)]
-_QUICK = "Run only the small first pass of a campaign on code."
+_QUICK = "Test code only briefly, with a small sample of each kind of run."
 QuickOption = Annotated[bool, typer.Option("--quick", help=_QUICK)]
 _SOAK = "Go on with fresh runs on code: three more seeds, or until the time limit."
 SoakOption = Annotated[bool, typer.Option("--soak", help=_SOAK)]
@@ -221,5 +224,6 @@ SinceOption = Annotated[
     str | None,
     text_option("REVISION", "Show the changes since this git commit, and check its claims."),
 ]
-SlowOption = Annotated[bool | None, typer.Option("--slow/--fast", help="Include slow instances.")]
+_SLOW = "Also take what the manifest marks with `fast = false`."
+SlowOption = Annotated[bool | None, typer.Option("--slow/--fast", help=_SLOW)]
 CacheOption = Annotated[bool, typer.Option("--cache/--no-cache", help="Reuse earlier verdicts.")]

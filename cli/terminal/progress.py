@@ -6,7 +6,6 @@ import contextlib
 import logging
 import math
 import shutil
-import sys
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Self
 
@@ -17,6 +16,7 @@ from quorate.support.escaping import plain
 from quorate.support.files import from_here
 from quorate.support.limits import Deadline
 from quorate.support.memory import size
+from quorate.support.streams import own_stderr
 from quorate.support.system import machine_memory
 
 from .detail import is_quiet
@@ -45,7 +45,7 @@ class ProgressDisplay(ProgressMeter):
     ) -> None:
         self._overdue = overdue
         self._short = Deadline(_LONG)
-        self._terminal = sys.stderr.isatty()
+        self._terminal = own_stderr().isatty()
         self._silent = is_quiet() or (quiet and not self._terminal)
         self._pause = Deadline(_PLAIN_EVERY)
         self._width = 0
@@ -93,14 +93,14 @@ class ProgressDisplay(ProgressMeter):
         if not self._silent:
             with contextlib.suppress(OSError):
                 self._clear()
-                sys.stderr.write(plain(text) + "\n")
+                own_stderr().write(plain(text) + "\n")
                 shown(text, read=True)
 
     def _clear(self) -> None:
         erase()
         if self._width:
-            sys.stderr.write("\r" + " " * self._width + "\r")
-            sys.stderr.flush()
+            own_stderr().write("\r" + " " * self._width + "\r")
+            own_stderr().flush()
             self._width = 0
 
     def _show(self, figures: Figures, advice: Adviser) -> None:
@@ -136,15 +136,15 @@ class ProgressDisplay(ProgressMeter):
         if self._terminal:
             text = text[: shutil.get_terminal_size().columns - 1]  # a wrapped line stays behind
             erase()
-            sys.stderr.write("\r" + text.ljust(self._width))
-            sys.stderr.flush()
+            own_stderr().write("\r" + text.ljust(self._width))
+            own_stderr().flush()
             self._width = len(text)
             shown(text, read=True)
         elif speaks():
             shown(text, read=False)
         elif self._pause.is_over:
             self._pause = Deadline(_PLAIN_EVERY)
-            sys.stderr.write(text + "\n")
+            own_stderr().write(text + "\n")
 
 
 def expected(forecast: SearchForecast, machine: int) -> str:

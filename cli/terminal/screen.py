@@ -14,8 +14,8 @@ from typing import IO, TYPE_CHECKING, Any, TypeVar
 from rich.cells import cell_len
 from rich.text import Text
 
-from quorate.support.omissions import Cause, Omission, doubt_lines
-from quorate.support.omissions.lists import limits_by_cause
+from quorate.support.omissions import Cause, Omission, doubt_lines, limits_among
+from quorate.support.omissions.lists import limits_by_cause, notices
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status
 from quorate.support.system import has_unix_shell, shell_word
@@ -44,17 +44,17 @@ _STYLES = {Cause.GUESSED: "bold yellow", Cause.NEVER_REACHED: "yellow", Cause.OU
 
 @dataclass(frozen=True)
 class NotChecked:
-    """The section on what a result has not checked.
+    """The place for what a result has not checked: all of it under `-v`, and else a few notices.
 
     Every result gets one with all its omissions. Details have their own if they show some of those
-    in other words, or need the room for a counterexample.
+    in other words.
     """
 
     omissions: Sequence[Omission] = ()
 
     def __call__(self, _room: TextSizeLimit | None = None) -> Iterator[Line]:
-        """Yield its lines."""
-        rows = limits_by_cause(self.omissions, brief=True, advice=is_verbose())
+        """Yield the whole list."""
+        rows = limits_by_cause(self.omissions, advice=True)
         for scope, own in groupby(rows, key=lambda row: row[0]):
             yield Text(f"not checked for {scope}" if scope else "not checked", style="bold")
             for _, cause, text in own:
@@ -102,27 +102,27 @@ def present(
     whole: bool = False,
     closing: Iterable[Line] = (),
 ) -> None:
-    """Print the verdict, every doubt, and the details; under `-q` one line, without details.
+    """Print the verdict, the doubts, and the details; under `-q` one line, without details.
 
     Details that would scroll are shortened, except under `-v` or with `whole`. Doubts never are.
-    The details are followed by the files that were tested, and then by the `closing` lines.
+    The `closing` lines come last.
     """
     file = file or sys.stdout
     first = verdict(result.outcome, result.status, result.reason)
-    if result.doubts and result.status is Status.HOLDS:
+    shown = [doubt for doubt in result.doubts if is_verbose() or not doubt.accepted]
+    if shown and result.status is Status.HOLDS:
         first.stylize("yellow", 0, len(result.outcome))
-    doubts = [Text(line, "yellow") for line in doubt_lines(result.omissions, advice=not is_quiet())]
+    doubts = [Text(line, "yellow") for line in doubt_lines(shown, advice=not is_quiet())]
+    if not is_verbose() and result.status is Status.HOLDS:
+        doubts += _accepted(result.doubts)
     if is_quiet():
         if doubts:
             first.remove_suffix(".")
         lines = [Text(" ").join(Text("; ").join([first, *doubts]).split("\n"))]
     else:
-        files = getattr(result, "tested_files", ())
-        tested = [_tested_files(files, window(file).width)] if files else []
-        parts = _with_limits(list(details(result.evidence)), result.omissions)
-        # Under -v, the details are too long to look below them.
-        parts = [*tested, *parts] if is_verbose() else [*parts, *tested]
-        parts += closing
+        parts = [*_with_limits(list(details(result.evidence)), result), *closing]
+        if is_verbose() and (files := getattr(result, "tested_files", ())):
+            parts.insert(0, f"files tested: {', '.join(files)}")
         advice = [Text(line, no_wrap=True) for line in result.advice.splitlines()]
         lines = _laid_out(
             [first, *doubts, *advice, *[Text()] * bool(advice)], parts, file, whole=whole
@@ -137,29 +137,31 @@ def present(
             write_plainly(lines, file)
 
 
-def _with_limits(parts: list[ScreenSection], omissions: Sequence[Omission]) -> list[ScreenSection]:
-    """The details with the lines on what was not checked, by default above the hint at `-v`."""
+def _accepted(doubts: Sequence[Omission]) -> Iterator[Text]:
+    """One line for the doubts that a manifest accepts, since the pass rests on that."""
+    if kinds := dict.fromkeys(doubt.kind.name.lower() for doubt in doubts if doubt.accepted):
+        yield Text(f"{counted(len(kinds), 'accepted doubt')}: {', '.join(kinds)}", "dim")
+
+
+def _with_limits(parts: list[ScreenSection], result: CommandResult[Any]) -> list[ScreenSection]:
+    """The details with the lines on what was not checked, and with one hint at `-v`."""
+    hints = [part for part in parts[-1:] if isinstance(part, _Hint)]
+    parts = parts[: len(parts) - len(hints)]
     if not any(isinstance(part, NotChecked) for part in parts):
-        has_hint = parts and isinstance(parts[-1], _Hint)
-        parts.insert(-1 if has_hint else len(parts), NotChecked(omissions))
-    found: list[ScreenSection] = []
+        parts.append(NotChecked(result.omissions))
+    has_failed = result.status not in (Status.HOLDS, Status.INCONCLUSIVE)
+    lines: list[ScreenSection] = []
     for part in parts:
-        found += part() if isinstance(part, NotChecked) else [part]
-    return found
-
-
-def _tested_files(files: Sequence[str], width: int) -> Line:
-    """The files of the code under test: all under `-v`, and otherwise those that fit in a line."""
-    if is_verbose():
-        return f"files tested: {', '.join(files)}"
-    nearest_first = sorted(files, key=os.path.isabs)
-    for count in range(len(files), 0, -1):
-        line = f"files tested: {', '.join(nearest_first[:count])}"
-        if count < len(files):
-            line += f" and {len(files) - count} more"
-        if len(line) <= width:
-            return line
-    return f"{counted(len(files), 'file')} tested, which -v names"
+        if not isinstance(part, NotChecked):
+            lines.append(part)
+        elif is_verbose():
+            lines += part()
+        else:
+            lines += notices(part.omissions, has_failed=has_failed)
+    if limits_among(result.omissions) and not (hints or has_failed or is_verbose()):
+        subject = "a pass" if result.status is Status.HOLDS else "this result"
+        hints.append(_Hint(f"-v lists what {subject} does not cover", style="dim"))
+    return [*lines, *hints]
 
 
 def _laid_out(

@@ -11,13 +11,13 @@ import contextlib
 import os
 import re
 import shutil
-import sys
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
 from quorate.support.escaping import plain
 from quorate.support.lifeline import start_watchdog
+from quorate.support.streams import own_stderr
 from quorate.support.system import register_at_fork
 
 _SILENCE = 1.0  # seconds before a new stage is reported
@@ -77,7 +77,7 @@ def erase(*, always: bool = False) -> None:
     Set `always` if another process may have written it.
     """
     global _on_screen
-    if _on_screen or (always and sys.stderr.isatty()):
+    if _on_screen or (always and own_stderr().isatty()):
         _on_screen = False
         _put("\r\x1b[K")
 
@@ -129,7 +129,7 @@ def _current(now: float) -> _ProgressStage | None:
 def _write(text: str) -> None:
     global _on_screen
     with contextlib.suppress(OSError, ValueError):  # stderr may be closed
-        if sys.stderr.isatty():
+        if own_stderr().isatty():
             _on_screen = True  # until it is overwritten, so that a result begins with its verdict
             _put(f"\r\x1b[K{text[: shutil.get_terminal_size().columns - 1]}\r")
         else:
@@ -138,7 +138,7 @@ def _write(text: str) -> None:
 
 def _put(text: str) -> None:
     with contextlib.suppress(OSError, ValueError):
-        os.write(sys.stderr.fileno(), text.encode())
+        os.write(own_stderr().fileno(), text.encode())
 
 
 def _forked() -> None:

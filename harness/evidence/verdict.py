@@ -185,7 +185,7 @@ class RecordReader:
         for name in survivors(self._table):
             detail = "the object has outlived the crash of its host"
             doubt = OmissionKind.HIDDEN_STATE.of(f"the memory of {name}", detail)
-            remedy = f"after `crash()`, replace it with a new `{name}(...)`"
+            remedy = f"$renew with a new `{name}(...)`"
             yield replace(doubt, steps=crashes, own_cause=Cause.NEVER_REACHED, own_remedy=remedy)
         for name in kept_variables(self._table):
             detail = "the variable has outlived the crash of its host"
@@ -239,7 +239,7 @@ class RecordReader:
             doubt = OmissionKind.HIDDEN_STATE.of(name, "the adapter takes its value from `after`")
             remedy = f'let `project` read it from the code, as in `"{name}": self.server.{name}`'
             if name == RESULT:
-                remedy = "let `apply` return the code's own answer"
+                remedy = "let $apply return the code's own answer"
             steps = tuple(action for variable, action in changes if variable == name)
             yield replace(doubt, steps=steps, own_cause=Cause.NEVER_REACHED, own_remedy=remedy)
 

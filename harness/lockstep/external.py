@@ -10,6 +10,7 @@ from typing import Protocol
 from quorate.language.ir.nodes import SpecIR
 from quorate.language.semantics import Semantics
 from quorate.language.values.core import Value
+from quorate.support.omissions.interfaces import Interface
 from quorate.traces.trace import Setting
 
 from ..adapter import AnyAdapter, Control, LayeredAdapter, Session, has_own_clock
@@ -54,6 +55,13 @@ class HasPath(Protocol):
     @property
     def path(self) -> int:
         """A number that is the same for steps which take the same path through the code."""
+
+
+def interface_of(adapter: object) -> Interface:
+    """The way in which some code is attached."""
+    if isinstance(adapter, ExternalAdapter):
+        return Interface.PROGRAM
+    return Interface.SYSTEM if isinstance(adapter, LayeredAdapter) else Interface.SESSION
 
 
 def can_pass_time(adapter: AnyAdapter) -> bool:

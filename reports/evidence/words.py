@@ -19,7 +19,7 @@ _RANGES = 40  # of lines, in the brief form
 def evidence_lines(evidence: Evidence, *, brief: bool = False) -> Iterator[str]:
     """The sentences that stand beside a pass. If `brief`, a long list of lines is cut off."""
     if evidence.lines:
-        missed = _missed(evidence.files, _RANGES if brief else evidence.lines)
+        missed = missed_lines(evidence.files, _RANGES if brief else evidence.lines)
         yield lines_that_ran([evidence]) + (f"; never ran: {missed}" if missed else "")
     if evidence.unseen:
         which = "further lines" if evidence.lines else "the code's lines"
@@ -48,7 +48,8 @@ def _range_text(lines: Sequence[int]) -> str:
     return f"{lines[0]}-{lines[-1]}" if len(lines) > 1 else str(lines[0])
 
 
-def _missed(files: Sequence[FileLines], most: int) -> str:
+def missed_lines(files: Sequence[FileLines], most: int) -> str:
+    """Name the first ranges of lines that never ran, and count the other lines."""
     ranges = [(file.file, lines) for file in files for lines in _missed_ranges(file)]
     parts = [
         f"{short_name(name)}:{', '.join(_range_text(lines) for _, lines in group)}"

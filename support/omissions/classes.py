@@ -20,3 +20,16 @@ class OmissionClass(Enum):
     UNDONE = "undone"
     HIDDEN = "hidden"
     INFORMATION = "information"
+
+
+class Shown(Enum):
+    """The results beside which a terminal shows information without `-v`.
+
+    A line that every project gets teaches its reader to skip the one that matters. So a limit of
+    the method is only shown ON_REQUEST. UNLESS_FAILED is for something that was seen in this
+    project and that its user can change, and ALWAYS for what may also be the cause of a failure.
+    """
+
+    ON_REQUEST = "on request"
+    UNLESS_FAILED = "pass"
+    ALWAYS = "always"

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 
 from ..limits import Cause, Limit, cause_of, kind_of
-from .classes import OmissionClass
+from ..streams import own_stderr
+from .classes import OmissionClass, Shown
+from .interfaces import Interface
 from .kinds import OmissionKind
 from .omission import Omission
 
@@ -32,7 +33,7 @@ def omit(omission: Omission) -> None:
     if _collectors:
         _collectors[-1].append(omission)
     else:
-        sys.stderr.write(f"note: {omission}\n")
+        own_stderr().write(f"note: {omission}\n")
 
 
 def as_limits(omissions: Iterable[Omission]) -> tuple[Omission, ...]:
@@ -64,6 +65,11 @@ def within(scope: str, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
     return tuple(
         replace(one, scope=", ".join(filter(None, (scope, one.scope)))) for one in omissions
     )
+
+
+def worded_for(interface: Interface, omissions: Iterable[Omission]) -> tuple[Omission, ...]:
+    """The omissions with the remedies that fit an interface."""
+    return tuple(replace(omission, interface=interface) for omission in omissions)
 
 
 def merged(omissions: Iterable[Omission]) -> list[Omission]:
@@ -107,12 +113,7 @@ def doubt_text(doubt: Omission) -> str:
     """A doubt with its remedy or its reason, for a form of output that has a field for places."""
     if doubt.accepted:
         return f"accepted doubt: {doubt}; reason: {doubt.accepted}"
-    return f"doubt: {doubt}; {_advice(doubt)}"
-
-
-def _advice(doubt: Omission) -> str:
-    """The remedy and the cause. A bug that was seen has no use for a cause."""
-    return doubt.remedy if doubt.class_ is OmissionClass.BUG else f"{doubt.remedy} [{doubt.cause}]"
+    return f"doubt: {doubt}; {doubt.remedy}"
 
 
 def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[str]:
@@ -124,13 +125,20 @@ def doubt_lines(omissions: Iterable[Omission], *, advice: bool = True) -> list[s
             line = doubt_text(doubt)
         elif advice:
             place = f" ({doubt.place.file}:{doubt.place.line})" if doubt.place else ""
-            line += f"{place}; {_advice(doubt)}"
+            line += f"{place}; {doubt.remedy}"
         lines.append(line)
     return lines
 
 
+def notices(omissions: Iterable[Omission], *, has_failed: bool) -> list[str]:
+    """A line for each of the few limits that are shown without `-v`."""
+    wanted = {Shown.ALWAYS} if has_failed else {Shown.ALWAYS, Shown.UNLESS_FAILED}
+    limits = (limit for limit in limits_among(omissions) if limit.variant.shown in wanted)
+    return [f"not checked: {_with_remedy(limit)}" for limit in limits]
+
+
 def limits_by_cause(
-    omissions: Iterable[Omission], *, brief: bool = False, advice: bool = False
+    omissions: Iterable[Omission], *, advice: bool = False
 ) -> Iterator[tuple[str, Cause, str]]:
     """Yield each scope and cause with a text that lists what was not checked.
 
@@ -145,7 +153,7 @@ def limits_by_cause(
             if advice or cause is Cause.GUESSED:
                 yield from ((scope, cause, _with_remedy(limit)) for limit in alike)
             elif alike:
-                texts = dict.fromkeys(limit.brief if brief else str(limit) for limit in alike)
+                texts = dict.fromkeys(map(str, alike))
                 yield scope, cause, "; ".join(texts)
 
 

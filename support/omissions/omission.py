@@ -8,10 +8,9 @@ from enum import Enum
 
 from ..limits import Cause
 from .classes import OmissionClass
+from .interfaces import Interface
 from .places import SourceLine
 from .table import RECORDS
-
-_SHORT = 45  # characters
 
 
 class BaseKind(Enum):
@@ -22,9 +21,10 @@ class BaseKind(Enum):
         self.topic = record.topic
         self.cause = record.cause
         self.template = record.text
-        self.short = record.short
+        self.shown = record.shown
         self.meaning = record.meaning
-        self.remedy = record.remedy
+        self.remedy_template = record.remedy
+        self.remedy = Interface.SESSION.worded(record.remedy)
         self.class_ = record.class_
         self.is_doubt = record.class_ is not OmissionClass.INFORMATION
 
@@ -63,6 +63,7 @@ class Omission:
     list, `parts` has its items. `steps` are the actions in which it could hide a mistake.
     `accepted` is the reason with which a manifest accepts a doubt. `own_remedy` and `own_cause`
     replace those of its kind. `variant` is the case of its kind, or else the kind itself.
+    Its remedy is worded for the `interface`.
     """
 
     variant: BaseKind
@@ -76,6 +77,7 @@ class Omission:
     accepted: str = field(default="", repr=False)
     own_remedy: str = field(default="", repr=False)
     own_cause: Cause | None = field(default=None, compare=False, repr=False)
+    interface: Interface = field(default=Interface.SESSION, compare=False, repr=False)
 
     @property
     def kind(self) -> BaseKind:
@@ -100,7 +102,7 @@ class Omission:
     @property
     def remedy(self) -> str:
         """The step that would close it."""
-        return self.own_remedy or self.variant.remedy
+        return self.interface.worded(self.own_remedy or self.variant.remedy_template)
 
     def __str__(self) -> str:
         parts = self.scope, self.variant.template.format(self.subject), self.detail
@@ -108,10 +110,3 @@ class Omission:
         if self.steps:
             text += f", so mistakes in {', '.join(self.steps)} may go unseen"
         return text
-
-    @property
-    def brief(self) -> str:
-        """Its text, without a long list or detail."""
-        if not self.variant.short or len(str(self)) <= _SHORT:
-            return str(self)
-        return self.variant.short.format(self.subject)

@@ -9,7 +9,7 @@ from typing import Any
 
 from .. import toml
 from ..limits import Cause
-from .classes import OmissionClass
+from .classes import OmissionClass, Shown
 
 
 @dataclass(frozen=True)
@@ -22,10 +22,11 @@ class KindRecord:
     meaning: str
     """The explanation in the manual and in SARIF."""
     remedy: str
+    """It may have the placeholders of `interfaces.py`."""
     text: str = "{}"
     """The words around the subject, which stands at `{}`."""
-    short: str = ""
-    """The words that replace a long text in a terminal without `-v`."""
+    shown: Shown = Shown.ON_REQUEST
+    """The results beside which a terminal has it without `-v`, unless it is a doubt."""
     class_: OmissionClass = OmissionClass.INFORMATION
     """The key `class`, which says what it does to the status."""
     variant_of: str = ""
@@ -35,7 +36,8 @@ class KindRecord:
 def _record(keys: dict[str, Any]) -> KindRecord:
     fields = keys | {"cause": Cause(keys["cause"])}
     class_ = OmissionClass(fields.pop("class", OmissionClass.INFORMATION))
-    return KindRecord(**fields, class_=class_)
+    shown = Shown(fields.pop("shown", Shown.ON_REQUEST))
+    return KindRecord(**fields, class_=class_, shown=shown)
 
 
 def _records(name: str, keys: dict[str, Any]) -> Iterator[tuple[str, KindRecord]]:

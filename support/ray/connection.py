@@ -24,6 +24,7 @@ from .. import lifeline
 from ..errors import UsageError
 from ..installation import PACKAGES, ROOT
 from ..limits import Deadline
+from ..streams import muted
 from ..system import require_unix
 from ..version import VERSION
 from . import local
@@ -112,7 +113,7 @@ def connect(address: str) -> Iterator[RayConnection]:
             stack.enter_context(_environment(token))
         stack.enter_context(_as_library())
         try:
-            with _silenced():
+            with muted():  # Ray's native code logs to both streams until it has its log files.
                 cluster = RayConnection(_reached(head), is_own=address == LOCAL)
                 stack.enter_context(watching(cluster.address))
                 stack.callback(_leave)
@@ -317,18 +318,6 @@ def _as_library() -> Iterator[None]:
         warnings.catch_warnings(),
     ):
         warnings.filterwarnings("ignore", module=r"ray(\.|$)")
-        yield
-
-
-@contextlib.contextmanager
-def _silenced() -> Iterator[None]:
-    """Drop all output: Ray's native code logs to both streams until it has its log files."""
-    with contextlib.ExitStack() as stack, open(os.devnull, "wb") as nowhere:
-        for number, stream in ((1, sys.stdout), (2, sys.stderr)):
-            stream.flush()
-            stack.callback(os.close, kept := os.dup(number))
-            stack.callback(os.dup2, kept, number)
-            os.dup2(nowhere.fileno(), number)
         yield
 
 

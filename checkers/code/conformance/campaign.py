@@ -11,7 +11,7 @@ from functools import partial
 from quorate.harness import outside
 from quorate.harness.adapter import Adapter, LayeredAdapter
 from quorate.harness.coroutines import strict_awaiting
-from quorate.harness.lockstep.external import ExternalAdapter
+from quorate.harness.lockstep.external import ExternalAdapter, interface_of
 from quorate.harness.lockstep.result_record import WrongResult
 from quorate.language.base.kinds import Kind
 from quorate.language.instance import Instance
@@ -316,6 +316,7 @@ class _Campaign:
             reasons=tuple(dict.fromkeys(reasons)),
             stages=tuple(self._tasks.ran),
             is_program=work.plan.is_program,
+            interface=interface_of(work.adapter),
             saved_failures=work.repeated,
             further_seeds=self._tasks.further_seeds,
             seconds_needed=self._tasks.seconds_needed() if is_late else 0.0,

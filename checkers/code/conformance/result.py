@@ -20,6 +20,7 @@ from quorate.language.instance import Instance
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.omissions import Omission, OmissionKind, SourceLine, Variant, sentences
+from quorate.support.omissions.interfaces import Interface
 from quorate.support.omissions.lists import stopped
 from quorate.support.plurals import counted
 from quorate.support.results import Status, VerdictEnum
@@ -271,6 +272,8 @@ class Conformance:
     has_background: bool = False
     is_program: bool = False
     """True if the code is a program that speaks JSON lines."""
+    interface: Interface = Interface.SESSION
+    """The way in which the code is attached, for which remedies are worded."""
     saved_failures: int = 0
     """The failures of earlier campaigns that were repeated first."""
     further_seeds: int = 0
@@ -282,7 +285,7 @@ class Conformance:
     def tried(self) -> str:
         """The work of the stages, in words."""
         schedules = self.overlaps.search.schedules if self.overlaps else 0
-        needed = sum(guard.verdict is not GuardVerdict.UNTRIED for guard in self.needed_guards)
+        needed = self.tried_guards
         keyed = self.overlaps.on_two_keys if self.overlaps else 0
         driven = self.transitions.driven
         faults = self.faults
@@ -309,6 +312,11 @@ class Conformance:
     def needed_guards(self) -> tuple[TestedGuard, ...]:
         """The `guards` without the assumptions."""
         return tuple(guard for guard in self.guards if not guard.verdict.is_of_world)
+
+    @property
+    def tried_guards(self) -> int:
+        """The number of the `needed_guards` that were tested."""
+        return sum(guard.verdict is not GuardVerdict.UNTRIED for guard in self.needed_guards)
 
     @property
     def is_untried(self) -> bool:

@@ -31,12 +31,14 @@ class _DivergenceKey(NamedTuple):
 class DivergenceCollector:
     """Turns failures into divergences. `again` repeats a walk in a new session.
 
-    `budget` is the total number of steps to spend on finding shorter runs.
+    `budget` is the total number of steps to spend on finding shorter runs. `is_partial` means that
+    the walks have ended early, so that a shorter run may fail in a state that they never reached.
     """
 
     spec: SpecGraph
     again: Callable[[PlannedWalk], Sequence[WalkFailure]]
     budget: int
+    is_partial: bool = False
 
     def divergence(self, failure: WalkFailure) -> Divergence:
         """Describe a failure by the state in which it occurred."""
@@ -88,11 +90,15 @@ class DivergenceCollector:
         """
         position = self._position(failure)
         path = tree.path(position)
-        if len(path) >= failure.taken or failure.stopped.outcome is Outcome.INCONCLUSIVE:
+        if failure.stopped.outcome is Outcome.INCONCLUSIVE:
             return failure
-        start = int(self.spec.moves.source[path[0]]) if path else position
-        last = () if failure.move is None else (failure.move,)
-        return self._fails(start, (*path, *last), key) or self._lighter(failure, key)
+        if len(path) < failure.taken:
+            start = int(self.spec.moves.source[path[0]]) if path else position
+            last = () if failure.move is None else (failure.move,)
+            if (direct := self._fails(start, (*path, *last), key)) is None:
+                return self._lighter(failure, key)
+            failure = direct
+        return self._lighter(failure, key) if self.is_partial else failure
 
     def _fails(self, start: int, moves: Sequence[int], key: _DivergenceKey) -> WalkFailure | None:
         """Return the matching failure of these moves, if any. A forbidden step is tried last."""

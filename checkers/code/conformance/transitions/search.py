@@ -60,6 +60,7 @@ _REPEATED = 5000  # moves among which the steps to repeat are chosen
 _WORTH_A_SAMPLE = 500  # moves
 _PLANNED_AT_ONCE = 200_000  # moves
 _EXPLORING = 4  # steps for each move of a sample, if the code makes choices
+_SHRINKING = 500  # steps for shorter runs, after a failure in one of the first walks
 _FEW = 50  # moves that are not worth a process
 
 
@@ -441,8 +442,10 @@ class TransitionTester:
         )
         own = _not_of_code(graph.instance) - done.compared.times.keys()
         shown = [name for name in self.spec.names if name not in own]
-        budget = 0 if self.ended is StopReason.INTERRUPTED else done.steps
-        findings = DivergenceCollector(self.spec, self._again, budget)
+        budget = 0 if self.ended is StopReason.INTERRUPTED else max(done.steps, _SHRINKING)
+        is_cheap = all(x.stopped.reason_parts.fate not in _COSTLY for x in done.failures)
+        is_partial = is_cheap and (self.options.fail_fast or self.is_sampled)
+        findings = DivergenceCollector(self.spec, self._again, budget, is_partial)
         constraint = [str(OmissionKind.CONSTRAINT.of())] if ir.constraint else []
         if isinstance(ir, SpecOutline) and ir.semantics.machine.action_constraint:
             constraint.append("what follows steps outside the action constraint")

@@ -301,14 +301,10 @@ def _history(trace: Trace, length: int) -> History:
     return History(trace.named(0), path)
 
 
-def replayed(
-    trace: Trace,
-    instance: Instance,
-    adapter: AnyAdapter,
-    flaws: tuple[str, ...],
-    at_once: ReplayResult,
-) -> ReplayResult:
-    """Let time pass in a saved trace, whose steps the code has followed `at_once`."""
+def taken_again(
+    trace: Trace, instance: Instance, adapter: AnyAdapter, flaws: tuple[str, ...]
+) -> tuple[TimedRun, TimeJudge]:
+    """Let time pass in a saved trace. Return the finished run and its judge."""
     setup = SessionSetup.of(instance.ir, instance.reference(), trace.meta.processes, adapter)
     with Runner.threaded(setup, trace.meta.parameters, flaws) as runner:
         if isinstance(adapter, LayeredAdapter):
@@ -318,6 +314,18 @@ def replayed(
             runner, judge, trace, is_patient=True, choices=ChoiceJudge(instance, adapter)
         )
         run.take()
+    return run, judge
+
+
+def replayed(
+    trace: Trace,
+    instance: Instance,
+    adapter: AnyAdapter,
+    flaws: tuple[str, ...],
+    at_once: ReplayResult,
+) -> ReplayResult:
+    """The result of a saved trace in which time passes. The code has followed it `at_once`."""
+    run, judge = taken_again(trace, instance, adapter, flaws)
     settled = OmissionKind.PENDING_WORK, OmissionKind.NOTHING_REPLAYED
     omissions = tuple(x for x in at_once.omissions if x.kind not in settled)
     omissions += tuple(judge.omissions)
