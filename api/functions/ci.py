@@ -18,6 +18,7 @@ from quorate.reports.judged import JobResult
 from quorate.reports.markdown import headline
 from quorate.support.errors import UsageError
 from quorate.support.files import from_here
+from quorate.support.limits import INTERRUPTED
 from quorate.support.plurals import counted
 from quorate.support.results import CommandResult, Status, gravest, stopping_reason
 from quorate.support.suggestions import unknown
@@ -260,7 +261,11 @@ def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:
 def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequence[JobResult]]:
     """The result of the whole project. Its reason is the first finding, if there is one."""
     covered = f"{headline(judged)}, {seconds:.1f} s"
-    if found := sorted_findings(judged):
+    found = sorted_findings(judged)
+    if found and all(finding.open and finding.judged.interrupted for finding in found):
+        outcome = "inconclusive"
+        reason = str(INTERRUPTED)
+    elif found:
         outcome = "inconclusive" if found[0].open else "failed"
         reason = _in_one_line(found[0])
         if len(found) > 1:

@@ -24,7 +24,6 @@ from ..terminal.observer import say
 from ..terminal.options import (
     CfgOption,
     DeadlockOption,
-    JobsOption,
     JsonOption,
     ModelArgument,
     SetOption,
@@ -40,6 +39,7 @@ from ..terminal.status import guarded
 if TYPE_CHECKING:
     from quorate.checkers.specs.mutation.judging import MutantVerdict
 
+_WORKERS_HELP = "Parallel jobs (with --against). Default: all cores."
 _SURVIVE = "survive"
 _GUARDS = "needless guards: no claim fails without them"
 _WITHOUT_EFFECT = "without effect"
@@ -66,9 +66,9 @@ def command(
     most: Annotated[int | None, int_option("Maximum number of mutants (with --against).")] = None,
     tests: Annotated[
         list[str] | None,
-        text_option("PATH", "pytest tests to run on mutants that survive all runs."),
+        text_option("PATH", "pytest tests to run on the mutants that survive (with --against)."),
     ] = None,
-    workers: JobsOption = None,
+    workers: Annotated[int | None, int_option(_WORKERS_HELP, most=64)] = None,
     json: JsonOption = None,
     cfg: CfgOption = None,
     set_: SetOption = None,

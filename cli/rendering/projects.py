@@ -60,7 +60,8 @@ def _code_rows(code: ImplementationResults) -> Iterator[Row]:
         or not (campaign or nodes)
         or any(x.expected == "wrong" for x in code.judged)
     ):
-        yield Row("", code.word)
+        is_cut_off = not is_wrong and any(job.interrupted for job in code.judged)
+        yield Row("", "interrupted before it had a result" if is_cut_off else code.word)
     if has_figures and campaign:
         yield from campaign_rows(campaign.result, brief=brief)
     elif has_figures and nodes:

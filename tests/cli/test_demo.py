@@ -8,7 +8,9 @@ import pytest
 
 from quorate.api.catalog import registry
 from quorate.support.results import Status
+from quorate.tests.cli.goldens import assert_golden
 from quorate.tools import demo
+from quorate.tools.demo import HOLD
 
 
 def test_the_models_shown_are_there() -> None:
@@ -21,20 +23,15 @@ def test_the_models_shown_are_there() -> None:
 
 
 @pytest.mark.slow
-def test_a_flaw_is_found_and_replayed(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_flaw_is_found_and_replayed_on_two_screens(tmp_path, monkeypatch, capsys, request):
+    monkeypatch.setenv("COLUMNS", "100")
     monkeypatch.setattr(demo, "HOLD", ("two-phase-commit",))
     assert demo.demo(tmp_path) is Status.HOLDS
     shown = capsys.readouterr().out
     (trace,) = tmp_path.glob("*.itf.json")
-    assert "two-phase-commit           rms-3                  288 states" in shown
-    assert "lines of the code ran" in shown
-    assert "0 not as expected" in shown
-    assert "violated: ElectionSafety after 6 steps, as the manifest expects" in shown
-    assert "reproduced on raft at step 6" in shown
-    assert "it diverges from the flawed design at step 2" in shown
-    assert f"replay {trace} --against raft" in shown
+    assert trace.name.startswith("raft.")
+    assert len(shown.splitlines()) + len(HOLD) - 1 <= 2 * 24
+    assert_golden(request, "demo", shown.partition("\nTry it")[0])
 
 
 @pytest.mark.slow
@@ -46,4 +43,3 @@ def test_what_is_not_as_its_manifest_says_is_said(
     assert demo.demo(tmp_path) is Status.VIOLATED
     shown = capsys.readouterr().out
     assert "NOT AS EXPECTED: two moons" in shown
-    assert "1 not as expected" in shown

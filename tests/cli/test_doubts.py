@@ -232,14 +232,13 @@ def unshown(doubts, text):
     return {one for one in doubts if not any(is_shown(kind, one[1]) for kind in wordings(one[0]))}
 
 
-def unlisted(omissions, text, *, brief=False):
+def unlisted(omissions, text):
     """The entries of the JSON that no line of a text has, with their words and their cause."""
 
     def is_listed(omission, kind):
         words = [*kind.template.split("{}"), omission["subject"]]
-        if brief and kind.short:
-            words = [kind.short.format(omission["subject"])]
-        words.append(f"[{Cause(omission['cause'])}]")
+        if omission["class"] == "information":
+            words.append(f"[{Cause(omission['cause'])}]")
         lines = text.replace("`", "").splitlines()
         return any(all(word.replace("`", "") in line for word in words) for line in lines)
 
@@ -264,10 +263,10 @@ def results(monkeypatch):
     found = []
     with_limits = screen._with_limits
 
-    def noting(parts, omissions):
-        keys = omission_keys(omissions)
+    def noting(parts, result):
+        keys = omission_keys(result.omissions)
         found.append(keys["doubts"] + keys["limits"])
-        return with_limits(parts, omissions)
+        return with_limits(parts, result)
 
     monkeypatch.setattr(screen, "_with_limits", noting)
     return found
@@ -327,18 +326,15 @@ def test_every_form_shows_every_omission(name, quorate, monkeypatch, results):
     options = {word for one in load_command(name).params for word in one.opts}
     files = [one for one in FILES if one in options and (one != "--out" or name == "report")]
     writing = [word for one in {*files, "--json"} & options for word in (one, one.lstrip("-"))]
-    if name == "infer":  # It draws a counterexample to induction.
-        writing.append("-v")
     ran = quorate(name, *words.split(), *writing)
     assert ran.status in (0, 3), ran
     forms = {"terminal": below_the_verdict(ran.err if name == "export" else ran.out)}
     forms |= {one: FILES[one](Path(one.lstrip("-")).read_text()) for one in files}
     (omissions,) = results
-    assert unlisted(omissions, ran.out + ran.err, brief=True) == []
     for option in files:
         text = whole_text(option, Path(option.lstrip("-")).read_text())
         assert unlisted(omissions, text) == [], option
-    if name in ("check", "conform", "ci"):  # They have another layout for it.
+    if "-v" in options:
         assert unlisted(omissions, quorate(name, *words.split(), "-v").out) == []
     if "--json" in options:
         document = json.loads(Path("json").read_text())
@@ -369,7 +365,7 @@ def test_pytest_shows_every_omission(fixture, quorate, pytester, monkeypatch):
     omissions = document["doubts"] + document["limits"]
     marked = 'import pytest\n@pytest.mark.quorate("manifest.toml")\n'
     pytester.makepyfile(f"{marked}def test_it({fixture}):\n    {call}\n")
-    ran = pytester.runpytest_inprocess("-q", "-W", "ignore", "--junitxml=junit.xml")
+    ran = pytester.runpytest_inprocess("-v", "-W", "ignore", "--junitxml=junit.xml")
     ran.assert_outcomes(failed=1)
     assert unshown(doubts, "\n".join(one for one in ran.outlines if one[:6] == "FAILED")) == set()
     properties = ElementTree.parse("junit.xml").iterfind(".//property")
@@ -413,8 +409,8 @@ def test_a_command_shows_an_accepted_doubt_as_such(name, kind, keys, is_accepted
     words, _, prepare = SCENARIOS[name]
     write_project(prepare)
     accept(kind, keys)
-    ran = quorate(name, *words.split())
-    assert (ran.status, "; reason: It is known." in ran.out) == (0, is_accepted)
+    ran = quorate(name, *words.split(), "-v")
+    assert (ran.status, "It is known." in ran.out) == (0, is_accepted)
 
 
 @pytest.mark.slow

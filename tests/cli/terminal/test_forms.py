@@ -26,7 +26,7 @@ pytestmark = pytest.mark.usefixtures("shared_interception")
 WIDTH = 80
 HEIGHT = 24
 LISTED = ("chord", "consensus", "multi-paxos", "paxos", "sharding")
-ELSEWHERE = {"bisect", "resolve", "stress"}
+ELSEWHERE = {"bisect", "demo", "resolve", "stress"}
 """Their tests have the packages, databases and processes that they need."""
 
 
