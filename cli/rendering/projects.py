@@ -10,11 +10,18 @@ from quorate.reports.evidence.tried import Row, campaign_rows, line_rows, table
 from quorate.reports.implementations import ImplementationResults, implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.markdown import tally
-from quorate.support.omissions import Omission
+from quorate.support.omissions import Omission, OmissionKind
 from quorate.support.plurals import counted
 
 from ..terminal.detail import is_verbose
 from ..terminal.screen import NotChecked
+
+_PROVISOS = {
+    OmissionKind.BOUND: "within bounds",
+    OmissionKind.CONSTRAINT: "within a constraint",
+    OmissionKind.TRUSTED_VIEW: "if the VIEW is sound",
+    OmissionKind.TRUSTED_SYMMETRY: "if the SYMMETRY is sound",
+}
 
 
 def project_table(judged: Sequence[JobResult], models: Sequence[str]) -> Iterator[str]:
@@ -39,7 +46,9 @@ def _design(checks: Sequence[JobResult]) -> Iterator[str]:
         verdicts = (item for job in holding for item in job.result.properties.items())
         claims = {name for name, verdict in verdicts if verdict is PropertyVerdict.HOLDS}
         hold = counted(len(claims), "claim holds", "claims hold") if claims else "nothing fails"
-        yield f"{hold} in {counted(len(holding), 'instance')}"
+        kinds = {omission.kind for job in holding for omission in job.omissions}
+        provisos = (words for kind, words in _PROVISOS.items() if kind in kinds)
+        yield ", ".join([f"{hold} in {counted(len(holding), 'instance')}", *provisos])
     if flaws := {flaw for job in violated for flaw in job.check.inputs.flaws}:
         yield f"{counted(len(flaws), 'known flaw is', 'known flaws are')} caught"
     if limits := sum(not job.check.inputs.flaws for job in violated):
@@ -66,7 +75,7 @@ def _code_rows(code: ImplementationResults) -> Iterator[Row]:
         yield from campaign_rows(campaign.result, brief=brief)
     elif has_figures and nodes:
         yield Row("runs", nodes.tried)
-        yield Row("claims", nodes.claims_judged(brief=brief))
+        yield Row("", nodes.claims_judged(brief=brief))
         yield from line_rows(nodes.result.evidence, brief=brief)
 
 

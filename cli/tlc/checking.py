@@ -19,7 +19,8 @@ from quorate.api.running.modules.report import (
     ParseReport,
 )
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Omission, OmissionKind, doubt_lines, limit_lines
+from quorate.support.omissions import Omission, OmissionKind, doubt_lines
+from quorate.support.omissions.lists import notices
 from quorate.support.outputs import forms, require_replaceable, write_output
 from quorate.support.system import usable_cores
 
@@ -122,16 +123,16 @@ class TlcRun:
         return status
 
     def _tell_omissions(self, omissions: Sequence[Omission]) -> None:
-        """Print all omissions. Scripts may fail on a warning, so few of them are one."""
+        """Print the doubts and the notices. Scripts may fail on a warning, so few are one."""
         for one in omissions:
             if one.kind in _WARNINGS:
-                self._warn(f"{one} [{one.cause}]\n(Remedy: {one.remedy})")
+                self._warn(f"{one}\n(Remedy: {one.remedy})")
         others = [one for one in omissions if one.kind not in _WARNINGS]
         omitted = {omission.kind: omission for omission in omissions}
         excluded = omitted.get(OmissionKind.EXCLUDED_STATES)
         if excluded and OmissionKind.CONSTRAINT in omitted:  # TLC judges the states beyond, too.
             self._warn(f"Quorate has not checked {excluded}")
-        lines = doubt_lines(others) + limit_lines(others)
+        lines = doubt_lines(others) + notices(others, has_failed=False)
         if lines and self._options.warns:
             self._console.say(Message.GENERAL, "\n".join(lines))
 

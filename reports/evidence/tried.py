@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from quorate.checkers.code.result_parts import CoverageGoal, PlannedCases
 from quorate.checkers.code.stages import CampaignStage
+from quorate.support.limits import Limit, kind_of
 from quorate.support.omissions import OmissionKind
 from quorate.support.plurals import counted
 
@@ -57,6 +58,8 @@ def _steps(result: Conformance) -> Iterator[str]:
 def _why_not_all(result: Conformance) -> str:
     """Tell the transitions that were left out from those that the code does not choose."""
     transitions = result.transitions
+    if Limit.STATES in map(kind_of, result.reasons):
+        return " that were found before the limit"
     if transitions.driven == transitions.edges or result.reasons or result.groups:
         return ""
     chooses = any(limit.kind is OmissionKind.UNCHOSEN_OUTCOME for limit in result.left_out)

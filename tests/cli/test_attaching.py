@@ -53,7 +53,7 @@ def test_without_once_the_client_of_the_example_takes_a_forbidden_step(quorate: 
 def test_a_server_in_a_process_of_its_own_is_waited_for(quorate: Quorate) -> None:
     ran = quorate("conform", *TURNS)
     assert ran.status == 0, ran.out
-    assert "after every step: 30 of 30 transitions" in ran.out
+    assert "30 of 30" in ran.out
 
 
 def test_without_quiet_it_is_asked_too_early(quorate: Quorate) -> None:

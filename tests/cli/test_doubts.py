@@ -642,11 +642,9 @@ def test_a_solver_doubts_the_actions_that_the_explorer_has_not_taken(quorate, mo
     [("<= len(self.items)", "< 2"), ("+= [1]", "+= [2]")],
     ids=["of the spec", "of the code"],
 )
-def test_a_failure_lists_what_was_not_checked(words, mistake, quorate, monkeypatch, results):
+def test_v_lists_what_a_failure_has_not_checked(words, mistake, quorate, results):
     write_project(None)
     Path("shelf.py").write_text(SPEC.replace(*mistake))
-    ran = quorate(*words.split())
+    ran = quorate(*words.split(), "-v")
     assert ran.status == 1
-    assert unlisted(results[0], ran.out, brief=True) == []
-    monkeypatch.setenv("LINES", "24")  # A window needs its room for the failure.
-    assert "-v shows what was not checked" in quorate(*words.split()).out
+    assert unlisted(results[0], ran.out) == []

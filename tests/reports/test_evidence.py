@@ -116,7 +116,8 @@ def lamp(quorate):
 def test_ci_has_the_evidence_in_every_form_and_from_the_cache(quorate, lamp, monkeypatch):
     for _ in range(2):
         ran = quorate("ci", "--json", "json", "--junit", "junit", "--markdown", "markdown")
-        for text in (ran.out, Path("junit").read_text(), Path("markdown").read_text()):
+        assert ("2 of 4" in ran.out, "dusk" in ran.out) == (True, True)
+        for text in (Path("junit").read_text(), Path("markdown").read_text()):
             assert LINES in text
             assert PLAYED in text
         (entry,) = json.loads(Path("json").read_text())["implementations"]

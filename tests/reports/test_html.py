@@ -121,7 +121,7 @@ def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path)
     """A flaw that is reproduced may be either, and so may code that parts from a design."""
     right = render(contents(lock(tmp_path / "right")))
     good = '<b class="good">✓</b>'
-    assert f"{good} reproduced, as it should be: the code has the flaw switched on" in right
+    assert f"{good} reproduced, as it should be" in right
     assert f"{good} the code does not have this mistake: it diverges from the flawed" in right
     assert opening(right).startswith(
         "✓ Nothing wrong was found : the design satisfies 2 claims in 1 small instance, and the "

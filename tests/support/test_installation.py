@@ -199,4 +199,4 @@ def test_a_new_project_passes_in_homebrews_python(words, with_homebrew):
     with_homebrew("init", "election")
     ran = with_homebrew(*words, folder="election")
     assert ran.returncode == 0, ran.stdout + ran.stderr
-    assert re.search(r"\d+ of \d\d lines of the code ran", ran.stdout)
+    assert re.search(r"lines +\d+ of \d\d", ran.stdout)

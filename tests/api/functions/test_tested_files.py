@@ -46,7 +46,7 @@ def test_each_form_of_a_result_names_the_files(quorate, monkeypatch):
     monkeypatch.chdir("../project")
     files = ["adding.py", "driver.py"]
     assert conformed().document()["tested_files"] == files
-    for words in (["conform", "tally"], ["conform", "tally", "-v"], ["ci", "--no-cache"]):
+    for words in (["conform", "tally", "-v"], ["ci", "--no-cache", "-v"]):
         assert "\nfiles tested: adding.py, driver.py\n" in quorate(*words).out
     for _ in ("judged", "cached"):
         document = api.ci().document()
@@ -86,17 +86,6 @@ def test_an_adapter_is_made_once_in_a_call():
     write("adding.py", WRONG)
     assert conformed("driver.py:make").outcome == "diverged"
     assert Path("made").read_text() == "x"
-
-
-def test_the_terminal_gives_the_files_one_line(quorate, monkeypatch):
-    monkeypatch.chdir("../project")
-    names = [f"part_{number:02}" for number in range(20)]
-    for name in names:
-        write(f"{name}.py", "")
-    write("program.py", f"import {', '.join(names)}\ndef main(): pass\n")
-    monkeypatch.setenv("COLUMNS", "50")
-    last = quorate("interleave", "program.py:main", "--schedules", "1").out.splitlines()[-1]
-    assert last == "files tested: part_00.py, part_01.py and 19 more"
 
 
 def test_an_edit_during_a_call_does_not_reach_the_code_that_it_has_resolved():

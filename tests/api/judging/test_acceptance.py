@@ -205,7 +205,7 @@ def test_the_printed_lines_need_only_a_reason(quorate, project):
 
 def test_an_accepted_doubt_stays_visible_with_its_reason(quorate, project):
     project(LARGE, CODE, hidden("is_open", "is_used"))
-    ran = quorate("ci", "--json", "j", "--junit", "u", "--sarif", "s", "--markdown", "m")
+    ran = quorate("ci", "--json", "j", "--junit", "u", "--sarif", "s", "--markdown", "m", "-v")
     assert ran.status == 0
     assert quorate("report", "--trials", 0).status == 0
     texts = [Path(file).read_text() for file in ("u", "s", "m", "quorate-report.html")]

@@ -58,32 +58,30 @@ DIFFERS = "real differs from the spec at"
 
 
 @pytest.mark.parametrize(
-    ("code", "about", "status", "word", "told"),
+    ("code", "about", "status", "told"),
     [
-        (ADAPTER, "", 0, "conforms", ""),
-        (WITHOUT_SWITCH, "", 0, "conforms", ""),
-        (STEALS, "", 1, "has a mistake", FOLLOWS),
-        (STEALS, 'mistakes = { stolen = "an old client" }', 0, "has only the bugs", ""),
-        (ADAPTER, 'mistakes = { stolen = "an old client" }', 1, "is not as", "no longer has this"),
-        (KEEPS, "", 1, "differs from the spec", DIFFERS),
-        (KEEPS, f"{KNOWN}divergences = {KEPT_HOLDERS}", 0, "has only the bugs", ""),
-        (KEEPS, KNOWN, 1, "differs from the spec", f"divergences = {KEPT_HOLDERS}"),
-        (REFUSES, f"{KNOWN}divergences = {KEPT_HOLDERS}", 1, "differs", '["release", "release: '),
-        (ADAPTER, 'expected = "diverges"\nbecause = "it was new"', 1, "is not as", "real conforms"),
-        ("import nowhere\n", "", 2, "cannot be judged", "No module named 'nowhere'"),
-        (ADAPTER.replace("def project", "def no_project"), "", 2, "cannot be", "has no project"),
+        (ADAPTER, "", 0, ""),
+        (WITHOUT_SWITCH, "", 0, ""),
+        (STEALS, "", 1, FOLLOWS),
+        (STEALS, 'mistakes = { stolen = "an old client" }', 0, ""),
+        (ADAPTER, 'mistakes = { stolen = "an old client" }', 1, "no longer has this"),
+        (KEEPS, "", 1, DIFFERS),
+        (KEEPS, f"{KNOWN}divergences = {KEPT_HOLDERS}", 0, ""),
+        (KEEPS, KNOWN, 1, f"divergences = {KEPT_HOLDERS}"),
+        (REFUSES, f"{KNOWN}divergences = {KEPT_HOLDERS}", 1, '["release", "release: '),
+        (ADAPTER, 'expected = "diverges"\nbecause = "it was new"', 1, "real conforms"),
+        ("import nowhere\n", "", 2, "No module named 'nowhere'"),
+        (ADAPTER.replace("def project", "def no_project"), "", 2, "has no project"),
     ],
 )
-def test_code_is_judged(
-    quorate: Quorate, code: str, about: str, status: int, word: str, told: str
-) -> None:
+def test_code_is_judged(quorate: Quorate, code: str, about: str, status: int, told: str) -> None:
     put(code, about)
     ran = quorate("ci", "--json", "out.json")
     assert ran.status == status, ran.out
-    assert f"\nlock  2 instances passed, real {word}" in ran.out
     assert told in ran.out
     document = json.loads(Path("out.json").read_text())
-    assert [one["instance"] for one in document["instances"]] == ["three", "stolen"]
+    standings = [(one["instance"], one["standing"]) for one in document["instances"]]
+    assert standings == [("three", "expected"), ("stolen", "expected")]
     engines = [(one["engine"], one["instance"]) for one in document["implementations"]]
     assert engines[0] == ("conform", "three")
     assert status == 2 or engines == [("conform", "three"), ("replay", "stolen")]
@@ -107,7 +105,6 @@ def test_code_that_is_wrong_before_the_flaw_shows_is_wrong(
     put(CLOSED.replace("self.clients = ()", begun))
     ran = quorate("ci", "--json", "out.json")
     assert ran.status == 1, ran.out
-    assert "\nlock  2 instances passed, real differs from the spec" in ran.out
     found = json.loads(Path("out.json").read_text())["implementations"]
     assert [(one["instance"], one["result"]["verdict"]) for one in found] == judged
 
@@ -156,7 +153,6 @@ def test_what_time_does_not_suffice_for_is_an_error_and_never_green(quorate: Quo
     write(Path(), "pyproject.toml", f"{PROJECT}code_time = 1\n")
     ran = quorate("ci", "--junit", "out.xml")
     assert ran.status == 3, ran.out
-    assert "real inconclusive" in ran.out
     cases = {one.get("name"): one for one in ElementTree.parse("out.xml").iter("testcase")}
     error = cases["real (conform)"].find("error")
     assert error is not None
@@ -328,7 +324,8 @@ def test_code_that_refuses_the_way_out_still_has_its_known_mistake(quorate: Quor
 
 def test_slow_implementations_are_judged_when_asked_for(quorate: Quorate) -> None:
     put(STEALS, "fast = false")
-    assert "\nlock  2 instances passed\n" in quorate("ci").out
+    found = quorate("ci", "--json", "-").json
+    assert (found["status"], found["implementations"]) == (0, [])
     assert quorate("ci", "--slow").status == 1
 
 

@@ -201,7 +201,7 @@ def test_only_the_code_mends_a_saved_race(quorate, changes, status):
     ran = quorate("replay", found.json["groups"][0]["trace"], "--fixed")
     assert (ran.status, "has played redeem()" in ran.out) == (status, bool(status))
     # Only the second of the overlapping steps is refused, in line 9.
-    assert ("6 of 11 lines of the code ran" in ran.out) == (not status), ran.out
+    assert ("6 of 11" in ran.out) == (not status), ran.out
 
 
 @pytest.mark.slow

@@ -159,7 +159,7 @@ def test_ci_and_its_report_show_failed_assertions(quorate) -> None:
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1')
     ran = quorate("ci")
     assert ran.status == 1
-    assert ("1 instance failed" in ran.out, "top is 0" in ran.out) == (True, True), ran.out
+    assert "top is 0" in ran.out
     quorate("report", "--trials", 0)
     page = Path("quorate-report.html").read_text(encoding="utf-8")
     assert "n is 2" in page

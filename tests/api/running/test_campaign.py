@@ -254,12 +254,11 @@ def test_every_form_says_what_was_tried(quorate):
     put("many", "clearing")
     ran = quorate("ci", "--junit", "out.xml", "--markdown", "out.md", "--json", "out.json")
     assert quorate("report", "--out", "out.html", "--trials", 0).status == ran.status == 0
-    assert "shelf  2 instances passed, code conforms: 10 of 10 transitions\n" in ran.out
     files = (Path(f"out.{one}").read_text() for one in ("xml", "md", "json", "html"))
     for text in (ran.out, quorate("conform", "shelf").out, *files):
-        assert "10 transitions" in text
+        assert "10 of 10" in text
         assert "never ran" in text or '"function": "Store.repair"' in text
-        assert "overlaps need an adapter with" in text
+        assert "crashes inside steps and races" in text
     assert ran.out.count("variables that were not compared") == 1
 
 

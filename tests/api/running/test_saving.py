@@ -142,7 +142,7 @@ def test_an_output_that_cannot_be_written_costs_no_other(
     targets = [word for kind in kinds for word in (f"--{kind}", f"out.{kind}")]
     ran = quorate("ci", f"--{lost}", place, *targets)
     assert ran.status == 1
-    assert "lock  1 instance passed, 1 instance failed" in ran.out
+    assert "lock/stolen" in ran.out
     assert f"error: --{lost} {place}: not written: {why}\n" in ran.err
     assert all(Path(f"out.{kind}").read_text() for kind in kinds)
 

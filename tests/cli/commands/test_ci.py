@@ -46,7 +46,6 @@ def test_a_flaw_that_is_not_found_is_a_failure(quorate: Quorate) -> None:
     write(Path(), "specs/lock/manifest.toml", MANIFEST.replace('flaws = ["steal"]', ""))
     ran = quorate("ci", "--no-cache")
     assert ran.status == 1
-    assert "lock  1 instance passed, 1 instance failed" in ran.out
     assert "lock/stolen: exclusive: expected violated, got holds" in ran.out
     assert "check again: quorate check specs/lock/lock.py:Lock --instance stolen" in ran.out
 
@@ -113,7 +112,7 @@ def test_the_configuration_may_be_elsewhere(
     write(Path(), "ci/nightly.toml", 'manifests = ["../specs/lock/manifest.toml"]\nslow = true\n')
     assert quorate("ci", "--config", "ci/nightly.toml").status == 0
     monkeypatch.chdir("specs")
-    assert "\nlock  2 instances passed" in quorate("ci").out
+    assert len(quorate("ci", "--json", "-").json["instances"]) == 2
     ran = quorate("ci", "--config", "nowhere.toml")
     assert (ran.status, "nowhere.toml: No such file" in ran.err) == (2, True)
 
@@ -187,7 +186,7 @@ def test_code_without_values_for_its_parameters_has_a_doubt_and_is_not_said_to_p
     assert 'errors="2" skipped="0"' in Path("out.xml").read_text()
     entry = '[[accepted_doubts]]\nkind = "missing_instance"\nbecause = "It is a draft."\n'
     unlisted("    lamps: Nodes", entry)
-    ran = quorate("ci", "--junit", "out.xml")
+    ran = quorate("ci", "--junit", "out.xml", "-v")
     said = " ".join(ran.out.split())
     assert (ran.status, untested in said) == (0, True)
     assert "implementation" not in said

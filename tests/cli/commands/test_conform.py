@@ -51,7 +51,7 @@ class Watching(Adapter):
     ran = quorate("conform", lock, "--against", against, "--json", "out.json")
     verdict, pending, *_ = ran.out.splitlines()
     assert verdict.startswith("conforms")
-    assert "overlaps need an adapter with" in " ".join(ran.out.split())
+    assert "Control.SCHEDULED" in " ".join(ran.out.split())
     assert "was still pending at the end of a step: task watch (watching.py:" in pending
     assert pending.startswith("doubt: ")
     document = json.loads(Path("out.json").read_text())
@@ -110,7 +110,7 @@ def test_a_limit_and_a_broken_adapter(
     limited = quorate("conform", lock, "--against", adapter, "--max-states", 1)
     assert limited.status == 3
     assert "inconclusive: the limit of 1 state was reached\n" in limited.out
-    assert "2 of the spec's 2 transitions" in limited.out
+    assert "2 of 2 that were found" in limited.out
     text = ADAPTER.replace("def project(self):", "def project(self):\n        1/0")
     adapter = f"{write(tmp_path, 'broken.py', text)}:Adapter"
     broken = quorate("conform", lock, "--against", adapter)

@@ -58,7 +58,7 @@ def save(path: Path, model: str, outcome: Outcome = Outcome.REPRODUCED) -> Path:
 
 
 @pytest.mark.slow
-def test_a_short_pass_says_that_something_was_not_checked(
+def test_a_pass_lists_what_was_not_checked_under_v(
     quorate: Quorate, stolen: Path, tmp_path: Path
 ) -> None:
     source = f"""{ADAPTER}
@@ -71,8 +71,9 @@ class Limited(Adapter):
         return super().start(parameters, flaws)
 """
     limited = f"{write(tmp_path, 'limited.py', source)}:Limited"
-    assert "not checked" in quorate("replay", stolen, "--against", limited, "--fixed").out
-    assert "not checked" not in quorate("replay", stolen, "--fixed").out
+    words = "replay", stolen, "--against", limited, "--fixed"
+    assert "the weather" not in quorate(*words).out
+    assert "the weather" in quorate(*words, "-v").out
 
 
 @pytest.mark.slow
@@ -118,7 +119,7 @@ def test_the_first_line_says_what_is_wrong_with_the_code(
     quorate: Quorate, stolen: Path, lock: str, tmp_path: Path
 ) -> None:
     """The same word, "reproduced", stands for a flaw that is switched on and for a mistake."""
-    switched = "reproduced, as it should be: the code has the flaw switched on"
+    switched = "reproduced, as it should be"
     mistake = "the code has this mistake: it follows the flawed design to where exclusive fails"
     none = (
         "the code does not have this mistake: it diverges from the flawed design at step 2, take("

@@ -7,6 +7,8 @@ import pytest
 
 from quorate.benchmarks.mistakes.planting import EXAMPLES
 from quorate.cli.scaffolding.project import TEMPLATE
+from quorate.tests.cli.specs import write
+from quorate.tests.cli.terminal.project import FILES
 
 SERVICES = """
 from enum import Enum
@@ -105,3 +107,19 @@ def test_a_file_without_a_spec_gets_nothing(quorate, text):
         Path("other.py").write_text(text, encoding="utf-8")
     assert quorate("init", "other.py").status == 2
     assert not Path("pyproject.toml").exists()
+
+
+@pytest.mark.slow
+def test_a_spec_below_the_code_makes_the_current_folder_the_project(quorate):
+    Path("../pyproject.toml").unlink()
+    write(Path(), "specs/turns.py", FILES["turns.py"])
+    write(Path(), "depot.py", "")
+    assert quorate("init", "specs/turns.py").status == 0
+    assert [*map(str, Path().rglob("pyproject.toml"))] == ["pyproject.toml"]
+    with Path("specs/turns_adapter.py").open("a") as adapter:
+        adapter.write("import depot\n")
+    ran = quorate("conform", "specs/turns.py")
+    assert ("ModuleNotFoundError" in ran.out + ran.err, "enter" in ran.out + ran.err) == (
+        False,
+        True,
+    )

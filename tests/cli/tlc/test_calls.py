@@ -58,15 +58,15 @@ def test_a_flag_is_refused_by_name(flags, quorate):
 
 
 @pytest.mark.slow
-def test_it_lists_the_omissions_of_check(quorate):
+def test_it_lists_the_doubts_of_check(quorate):
     words = Case(f"{SPEC} CHECK_DEADLOCK FALSE", 0, "").write()
     document = quorate("check", "M.tla", "--cfg", "Own.cfg", "--json", "-").json
     omissions = document["doubts"] + document["limits"]
     assert {"deadlock", "untaken_action"} < {omission["kind"] for omission in omissions}
     ran = quorate("tlc", *words)
-    assert [x["text"] for x in omissions if x["text"] not in ran.out] == []
-    assert "not checked [chosen]: " in ran.out
-    assert "not checked" not in quorate("tlc", "-nowarning", *words).out
+    silent = quorate("tlc", "-nowarning", *words)
+    assert [x for x in omissions if x["text"] in ran.out] == document["doubts"]
+    assert [x for x in omissions if x["text"] in silent.out] == []
 
 
 def test_all_that_follows_java_is_taken(quorate):

@@ -146,7 +146,7 @@ def test_a_trace_gets_its_own_size_unless_the_user_has_fixed_that(project):
     ran = conform(project, "OnlyTwo", "--runs", 10)
     assert ran.status == 1
     assert "this is with servers=3" in ran.out
-    fixed = conform(project, "OnlyTwo", "--runs", 10, "--set", "servers=2")
+    fixed = conform(project, "OnlyTwo", "--runs", 10, "--set", "servers=2", "-v")
     assert fixed.status == 0
     assert "runs guided by tally.two.servers-3" in fixed.out
 

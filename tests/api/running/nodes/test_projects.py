@@ -219,7 +219,7 @@ def test_without_instances_the_claims_have_the_verdicts_on_the_code(project, cod
     assert '<th scope="row"><code>' not in table  # Each claim begins with its description.
     assert '<th scope="row"><small>' not in table
     assert re.search(r"Events and faults: [^<]*\d starts", page)
-    assert f"mine  {code.lower()} " in project("ci").out
+    assert project("ci", "--json", "-").json["instances"] == []
 
 
 @pytest.mark.slow
@@ -243,13 +243,13 @@ def test_an_exception_that_a_node_never_retrieves_is_a_doubt(project):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["ci", "conform tally"])
-def test_a_pass_names_only_the_claims_that_were_not_judged(project, command):
+def test_a_pass_names_its_claims_only_under_v(project, command):
     extend_manifest(entry("Right") + UNREPORTED)
     brief = project(*command.split()).out
     assert "grows" not in brief
-    assert "no_spare" in brief
     assert "guided by 1 run of the spec" in " ".join(brief.split())
-    assert "grows" in project(*command.split(), "-v").out
+    whole = project(*command.split(), "-v").out
+    assert ("grows" in whole, "no_spare" in whole) == (True, True)
 
 
 def test_a_replay_counts_the_claims_and_not_the_undrawn_steps(project):

@@ -299,7 +299,7 @@ class AnswersInVain(DataFirst):
 @pytest.mark.parametrize(
     ("name", "stage", "status", "words"),
     [
-        ("DataFirst", "crashes", 0, "[guessed] a crash can leave half a step"),
+        ("DataFirst", "crashes", 0, "a crash can leave half a step"),
         ("FlagFirst", "crashes", 1, "the step half done"),
         ("ListensLater", "overlaps", 3, "before its recovery has ended: read during recover"),
         ("UpAtOnce", "overlaps", 1, "recover() and read() overlap"),

@@ -46,8 +46,8 @@ def test_a_violated_claim_has_its_line_once(quorate, claim, said):
 def test_ci_names_the_stages_that_have_nothing_to_try(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=2")
     change("manifest.toml", "grow =", "# grow =")
-    ran = quorate("ci", "--stages", "transitions,larger", "--workers", 1)
-    assert "larger instances, as `grow`" in " ".join(ran.out.split())
+    ran = quorate("ci", "--stages", "transitions,larger", "--workers", 1, "--json", "-")
+    assert "no_growth" in {limit["kind"] for limit in ran.json["limits"]}
 
 
 @pytest.mark.slow

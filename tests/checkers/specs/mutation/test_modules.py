@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -219,10 +220,9 @@ def test_a_claim_that_only_a_review_can_break_is_not_empty(quorate):
         "Init == x = 0\nNext == x' = x + 1\nSmall == x < 3\nSame == x\nPositive == x >= 0",
         "INIT Init NEXT Next INVARIANT Positive CONSTRAINT Small VIEW Same",
     )
-    out = quorate("mutate", "M.tla").out
-    assert "Positive" not in out
-    assert "\nnot checked\n  [chosen] the steps from states outside the constraint;" in out
-    assert "the assumption that VIEW Same is sound" in out
+    assert "Positive" not in quorate("mutate", "M.tla", "--json", "out.json").out
+    limits = json.loads(Path("out.json").read_text())["limits"]
+    assert {"constraint", "trusted_view"} <= {limit["kind"] for limit in limits}
 
 
 @pytest.mark.slow

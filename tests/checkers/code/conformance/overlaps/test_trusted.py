@@ -110,8 +110,8 @@ def test_the_overlaps_that_trust_rules_out_are_named(quorate):
 
 
 def test_a_trusted_step_that_may_have_happened_unseen_is_not_retried(quorate):
-    ran = conformed(quorate, "# project", "return {}", "crashes")
-    assert "crashes inside steps" in ran.out
+    ran = conformed(quorate, "# project", "return {}", "crashes", "--json", "-")
+    assert ran.json["crashes_within_steps"] > 0
     assert not Path("forbidden").exists()
 
 
