@@ -19,7 +19,8 @@ class SourceLine:
 class CodeLine:
     """A line of an implementation, with its function and its text. `file` is relative if it can.
 
-    `callers` are the lines whose calls led there, innermost first.
+    `callers` are the lines whose calls led there, innermost first. If no line is wrong but one is
+    absent, this is the function's `def`, and `missing` says what it needs, such as "a check".
     """
 
     file: str
@@ -27,6 +28,7 @@ class CodeLine:
     function: str
     text: str
     callers: tuple[CodeLine, ...] = ()
+    missing: str = ""
 
     def __str__(self) -> str:
         return f"{self.file}:{self.line}, in {self.function}"
@@ -38,6 +40,7 @@ class CodeLine:
 
     def described(self) -> Iterator[str]:
         """Yield a line with the place and the text, and one with the calls if there are any."""
-        yield f"{self}: {self.text}" if self.text else str(self)
+        text = f"{self.missing} is missing in this function" if self.missing else self.text
+        yield f"{self}: {text}" if text else str(self)
         if self.callers:
             yield f"  called from {', from '.join(map(str, self.callers))}"

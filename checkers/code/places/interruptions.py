@@ -7,11 +7,13 @@ them in this order, and not a helper that each of them passes.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from enum import IntEnum, auto
 from itertools import dropwhile, pairwise, product
+from operator import itemgetter
 
 from quorate.harness.event_loop.servers.connections import Happening, LogEntry, RoundTrip
 
-from .dependencies import RunDependencies, Weighted
+from .dependencies import RunDependencies
 from .statements import Execution
 
 
@@ -19,15 +21,17 @@ def around_fault(run: Sequence[Execution]) -> Iterator[Execution]:
     """Yield the tasks that nobody awaited, the effects before the last await, and that await."""
     flow = RunDependencies(run)
     yield from (one for one in reversed(run) if one.starts_task and not one.statement.awaits)
+    lines = list[Execution]()
     for wait in [one for one in run if one.statement.awaits][-1:] or run[-1:]:
-        effects = [one for one in reversed(run) if one.has_effect or one.statement.awaits]
-        for effect in sorted(effects, key=lambda one: not one.changes):
-            if effect not in wait.stack:
-                first, second = _in_one_call(effect, wait)
-                # Their caller may have chosen a write that can tear.
-                yield from filter(None, (flow.outside(first), first, second, first.caller))
-        yield flow.outside(wait)
-        yield from (one for one in reversed(run) if one.statement.is_branch)
+        earlier = [one for one in reversed(run) if one not in wait.stack]
+        writes = [one for one in earlier if one.changes]
+        writes = writes or [one for one in earlier if one.has_effect]
+        for effect in (*writes, *(one for one in earlier if one.statement.awaits)):
+            first, second = _in_one_call(effect, wait)
+            # Their caller may have chosen a write that can tear.
+            lines += filter(None, (first, second, first.caller))
+        lines.append(wait)
+    yield from (one for one in map(flow.outside, lines) if not one.statement.is_block)
 
 
 def around_lost_answer(run: Sequence[Execution], log: Sequence[LogEntry]) -> Iterator[Execution]:
@@ -35,12 +39,13 @@ def around_lost_answer(run: Sequence[Execution], log: Sequence[LogEntry]) -> Ite
     since = dropwhile(lambda entry: entry.kind is not Happening.ANSWER_LOST, log)
     commits = [entry.trip for entry in since if entry.trip and entry.trip.request.commits]
     lines = [(trip.file, trip.line) for trip in commits]
+    flow = RunDependencies(run)
     by_line = {(done.visit.code.co_filename, done.visit.line): done for done in run}
-    yield from filter(None, map(by_line.get, lines[1:]))
+    yield from map(flow.outside, filter(None, map(by_line.get, lines[1:])))
     lost = by_line.get(lines[0]) if lines else None
     later = run[run.index(lost) + 1 :] if lost else run
     yield from [done for done in reversed(later) if done.has_effect][:1]
-    yield from lost.stack if lost else ()
+    yield from flow.outside(lost).stack if lost else ()
 
 
 def around_race(run: Sequence[Execution], log: Sequence[LogEntry]) -> list[Execution]:
@@ -58,6 +63,7 @@ def _overtaken_requests(run: Sequence[Execution], log: Sequence[LogEntry]) -> It
     The first request of each comes first, since a lock belongs there. The others follow from the
     last, which has acted on what the step had read.
     """
+    flow = RunDependencies(run)
     answered = (entry.trip for entry in log if entry.kind is Happening.ANSWERED)
     trips = [trip for trip in answered if trip and not trip.is_observers]
     positions: dict[str, list[int]] = {}
@@ -67,7 +73,7 @@ def _overtaken_requests(run: Sequence[Execution], log: Sequence[LogEntry]) -> It
         meanwhile = trips[own[0] : own[-1]]
         if any(trip.request.commits and trip.actor != actor for trip in meanwhile):
             senders = filter(None, (_sender(trips[at], run) for at in own))
-            requests = [one for one in senders if not one.statement.is_block]
+            requests = [flow.outside(one) for one in senders if not flow.is_plumbing(one)]
             yield from requests[:1]
             yield from reversed(requests[1:])
 
@@ -84,20 +90,43 @@ def _sender(trip: RoundTrip, run: Sequence[Execution]) -> Execution | None:
 
 
 def around_overtaking(run: Sequence[Execution]) -> list[Execution]:
-    """The executions of steps that overlapped, the most suspicious first."""
+    """The accesses that conflict where a task has waited and another has run, best first.
+
+    If some lie outside every `with`, only those are named: the others may be under a lock.
+    """
     flow = RunDependencies(run)
-    symptoms = [(one, 0.9) for one in run if one.has_raised and not one.statement.is_jump][-1:]
-    symptoms += [(one, 0.6 if one.changes else 0.2) for one in reversed(run) if one.has_effect]
-    weighted = [*flow.spread(symptoms)]
     tasks: dict[int, list[int]] = {}
     for at, one in enumerate(run):
         tasks.setdefault(one.visit.task, []).append(at)
+    suspects = list[tuple[_Role, Execution]]()
     for places in tasks.values():
         own = [run[at] for at in places]
-        for number, (left, resumed) in enumerate(pairwise(places), 1):
+        # A task that ends with an await runs no statement after it.
+        resumptions = [*places, len(run)] if own[-1].statement.awaits else places
+        for number, (left, resumed) in enumerate(pairwise(resumptions), 1):
             if between := run[left + 1 : resumed]:
-                weighted += _overtaken(flow, own[:number], between, own[number:])
-    return flow.best_first(weighted, lambda one: one.visit.frame)
+                suspects += _overtaken(flow, own[:number], between, own[number:])
+    suspects.sort(key=itemgetter(0))
+    lines = [x for role, x in suspects if role is _Role.USELESS_LOCK or not flow.is_plumbing(x)]
+    lines = lines or [flow.outside(x) for x in run if x.changes and not flow.is_plumbing(x)]
+    # If a line also runs under a lock, the mistake is in the caller that takes none.
+    protected = {one.statement for one in run if one.is_within_block}
+    exposed = (
+        next((call for call in one.stack if call.statement not in protected), one)
+        for one in lines
+        if not one.is_within_block
+    )
+    return [*exposed] or lines
+
+
+class _Role(IntEnum):
+    """The part of a line in a race, the most telling first."""
+
+    USELESS_LOCK = auto()
+    STALE_VALUE = auto()
+    STALE_CHECK = auto()
+    CONFLICT = auto()
+    LATE_WRITE = auto()
 
 
 def _overtaken(
@@ -105,41 +134,37 @@ def _overtaken(
     before: Sequence[Execution],
     between: Sequence[Execution],
     after: Sequence[Execution],
-) -> Weighted:
-    """Yield the accesses that conflict across an await, the write after it, and the await."""
+) -> Iterator[tuple[_Role, Execution]]:
+    """Yield the suspects of one wait of a task, during which the executions `between` have run."""
     wait = flow.outside(before[-1])
-    effects = sorted((one for one in after if one.has_effect), key=lambda one: not one.changes)
-    write = flow.outside([*effects, after[-1]][0])
-    for own, other in product((*before, *after), between):
-        if _reads_from(own, other) or _reads_from(other, own):
-            is_stale = own in before and _reads_from(own, other)
-            weight = _exposure(own, other) * (1 if is_stale else 0.75)
-            yield from _access(_in_one_call(flow.outside(own), write)[0], weight)
-            yield _in_one_call(own, write)[1], weight * 0.8
-            yield _in_one_call(own, wait)[1], weight * 0.7
-            weight = _exposure(other, own) * (0.8 if _reads_from(other, own) else 0.7)
-            yield from _access(flow.outside(other), weight)
-            if shared := wait.locks & other.locks:  # The lock has not kept them apart.
-                yield from ((one, 1.1) for one in before if one.statement.lock in shared)
-    yield from zip(_in_one_call(wait, write), (0.62, 0.65), strict=True)
+    effects = [one for one in after if one.has_effect or one.has_raised]
+    last = after[-1] if after else wait
+    write = flow.outside(min(effects, key=lambda one: not one.changes, default=last))
+    conflicts = [
+        (own, other)
+        for own, other in product((*before, *after), between)
+        if _reads_from(own, other) or _reads_from(other, own)
+    ]
+    overwritten = {own for own, other in conflicts if _reads_from(own, other)}
+    checks = (check for effect in effects for check in flow.guards(effect))
+    for role, users in (_Role.STALE_VALUE, effects), (_Role.STALE_CHECK, checks):
+        for read in flow.slice(users):
+            # The result of an await may come from a database, in which we see no write.
+            has_result = read.results or read.statement.writes - read.statement.attributes
+            is_fetched = read.statement.awaits and has_result
+            if read in before and (read in overwritten or is_fetched):
+                yield role, _in_one_call(flow.outside(read), write)[0]
+    for own, other in conflicts:
+        for access in _in_one_call(flow.outside(own), write)[0], flow.outside(other):
+            yield from ((_Role.CONFLICT, x) for x in access.stack if x is access or x.starts_task)
+        if shared := wait.locks & other.locks:  # The lock has not kept them apart.
+            yield from ((_Role.USELESS_LOCK, one) for one in before if one.statement.lock in shared)
+    if effects:
+        yield _Role.LATE_WRITE, _in_one_call(write, wait)[0]
 
 
 def _reads_from(reader: Execution, writer: Execution) -> bool:
     return bool(reader.statement.reads & writer.statement.attributes)
-
-
-def _exposure(one: Execution, other: Execution) -> float:
-    """The blame of an access for a conflict with another, by the locks that the two hold."""
-    if not one.locks:
-        return 1.4 if other.locks else 1
-    return 0.9 if other.locks - one.locks else 0.6
-
-
-def _access(one: Execution, weight: float) -> Weighted:
-    """Yield an access and the calls that led to it: one may lack a lock, or start a task."""
-    yield one, weight * (1.15 if one.statement.is_branch else 1)
-    for call in one.stack[1:]:
-        yield call, weight * (1.15 if call.starts_task else 0.9 if call.caller else 1)
 
 
 def _in_one_call(first: Execution, second: Execution) -> tuple[Execution, Execution]:

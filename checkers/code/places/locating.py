@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import linecache
+import re
 import sys
 import threading
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
 from functools import cache, partial
+from itertools import chain, product
 from random import Random
 from types import CodeType
 from typing import TypeVar, cast
@@ -26,16 +29,19 @@ from quorate.harness.lockstep.line_tracing import (
     LineEventKind,
     LineTrace,
     LineTracer,
+    mismatches,
     trace_code_lines,
 )
 from quorate.language.base.source_maps import original_line
 from quorate.language.instance import Instance
+from quorate.language.ir.nodes import Kind
 from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.support.files import from_here
 from quorate.support.limits import Deadline, LimitReached
 from quorate.support.omissions import CodeLine
 from quorate.support.processes import CannotFork, ForkPool, ProcessDied
+from quorate.traces.claims.disabled import FalseGuard, false_guards
 from quorate.traces.trace import StepOverlap, Trace, stored
 
 from ..conformance.runner.cases import LabelFollower
@@ -45,8 +51,8 @@ from ..interleaving.result import SavedSchedule
 from ..interleaving.running import run
 from ..interleaving.search import run_silenced
 from .interruptions import around_fault, around_lost_answer, around_race
-from .ranking import AgreeingStep, ranked
-from .statements import Execution, executions
+from .ranking import AgreeingStep, FailingStep, MissingCode, RefusedStep, Suspect, ranked
+from .statements import executions
 
 T = TypeVar("T")
 _Filter = Callable[[Label], bool]
@@ -57,6 +63,8 @@ _WALKS = 20  # in each instance
 _LENGTH = 8  # steps after the part of the trace that is kept
 _ENOUGH = 30  # agreeing steps of the action
 _FEW = 5
+_ALIKE = 12  # forbidden steps with the same false guards: a weak check refuses only some
+_UNLIKE = 2  # forbidden steps for each other set of false guards
 _RUN = 20.0  # real seconds for a run on the scheduled loop
 _MOST = 300  # executions of steps that overlap
 _SECONDS = 5.0  # for code that really sleeps
@@ -107,22 +115,52 @@ class DivergenceLocator:
     ) -> tuple[CodeLine, ...] | None:
         """Rank the lines of the step that fails. None if watching its writes blocks the code."""
         failed = self.traced(trace, lambda _: watching)
-        agreeing = list[AgreeingStep]()
         if failed.is_blocked:
             return None
-        if failed.label and any(failed.visits) and not trace.meta.processes:
-            action = failed.label.action
-            deadline = Deadline(_SECONDS)
-            known = path_like(trace, trace.states, trace.labels[: len(failed.visits) - 1])
-            for instance in instances:
-                for walk in _walks(instance, known, action):
-                    seen = self.traced(walk, lambda label: watching and label.action == action)
-                    agreeing += _agreeing(walk, seen)
-                    if deadline.is_over or _count(agreeing, action) >= _ENOUGH:
-                        break
-                if deadline.is_over or _count(agreeing, action) >= _FEW:
+        run = executions([failed.start, *failed.visits])
+        failing = _failing_step(failed)
+        if not (failed.label and any(failed.visits)) or trace.meta.processes:
+            return named(ranked(run, failing))
+        known = path_like(trace, trace.states, trace.labels[: len(failed.visits) - 1])
+        others = iter(instances)
+        instance = next(others, self.instance)
+        agreeing = self._agreeing_steps(chain([instance], others), known, failing.action, watching)
+        before = tuple(failed.before[variable] for variable in trace.variables)
+        if not (guards := _false_guards(instance, before, failed.label)):
+            return named(ranked(run, failing, agreeing))
+        words = {word for guard in guards for word in re.findall(r"\w+", _wording(guard))}
+        failing = replace(failing, unchecked=frozenset(words.intersection(trace.variables)))
+        # These come last, since a forbidden step may leave a global lock held.
+        attempts = _forbidden_steps(instance, known, failed.label, guards)
+        return named(ranked(run, failing, agreeing, [*self._refused_steps(attempts)]))
+
+    def _agreeing_steps(
+        self, instances: Iterable[Instance], known: Trace, action: str, watching: bool
+    ) -> list[AgreeingStep]:
+        """Take random walks, until enough steps of an action have agreed with the spec."""
+        agreeing = list[AgreeingStep]()
+        deadline = Deadline(_SECONDS)
+        for instance in instances:
+            for walk in _walks_to(instance, known, action):
+                seen = self.traced(walk, lambda label: watching and label.action == action)
+                agreeing += _agreeing(walk, seen)
+                if deadline.is_over or _count(agreeing, action) >= _ENOUGH:
                     break
-        return named(ranked(executions([failed.start, *failed.visits]), failed, agreeing))
+            if deadline.is_over or _count(agreeing, action) >= _FEW:
+                break
+        return agreeing
+
+    def _refused_steps(self, attempts: Iterable[tuple[bool, Trace]]) -> Iterator[RefusedStep]:
+        """Ask for other forbidden steps of an action, to learn which check serves which guard."""
+        deadline = Deadline(_SECONDS)
+        for is_alike, attempt in attempts:
+            seen = self.traced(attempt)
+            last = len(attempt.states)
+            if len(seen.visits) == last and (seen.has_failed or seen.agrees):
+                found = executions([seen.start, *seen.visits])
+                yield RefusedStep(is_alike, [one for one in found if one.step == last])
+            if deadline.is_over:
+                return
 
     def _interrupted(
         self, trace: Trace, is_wanted: Callable[[CodeType], bool]
@@ -196,7 +234,20 @@ def _agreeing(walk: Trace, seen: LineTrace) -> Iterator[AgreeingStep]:
     found = executions([seen.start, *seen.visits])
     for at in range(len(seen.visits) - (not seen.agrees)):
         own = [one for one in found if one.step == at + 1]
-        yield AgreeingStep(walk.labels[at].action, walk.named(at), walk.named(at + 1), own)
+        due = mismatches(walk.named(at + 1), walk.named(at))
+        yield AgreeingStep(walk.labels[at].action, due, own)
+
+
+def _failing_step(failed: LineTrace) -> FailingStep:
+    label = failed.label
+    return FailingStep(
+        number=len(failed.visits),
+        action=label.action if label else "",
+        due=mismatches(failed.expected, failed.before),
+        wrong=mismatches(failed.expected, failed.shown),
+        has_failed=failed.has_failed,
+        restarts=label is not None and label.kind in (Kind.CRASH, Kind.RESTART),
+    )
 
 
 def _count(steps: Iterable[AgreeingStep], action: str) -> int:
@@ -209,8 +260,8 @@ def path_like(trace: Trace, states: Sequence[State], labels: Sequence[Label]) ->
     return Trace(trace.variables, tuple(states[: len(labels) + 1]), tuple(labels), meta)
 
 
-def _walks(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
-    """Yield random walks that end with an action. In the trace's instance they branch off it."""
+def _walks(instance: Instance, known: Trace, action: str) -> Iterator[tuple[int, Trace]]:
+    """Yield random walks that prefer an action, each with the number of steps kept of a trace."""
     chance = Random(0)
     paths = LabelFollower(instance)
     successors = cache(paths.successors)
@@ -231,16 +282,61 @@ def _walks(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
                 states.append(state)
         except LimitReached:
             return
-        if ends := [at for at, one in enumerate(labels, 1) if at > kept and one.action == action]:
-            yield path_like(known, states, labels[: ends[-1]])
+        yield kept, path_like(known, states, labels)
 
 
-def named(suspects: Iterable[Execution]) -> tuple[CodeLine, ...]:
-    """The first few different statements, each with the calls that led there."""
-    found: dict[object, CodeLine] = {}
-    for one in suspects:
+def _walks_to(instance: Instance, known: Trace, action: str) -> Iterator[Trace]:
+    """Yield walks that end with an action."""
+    for kept, walk in _walks(instance, known, action):
+        numbered = enumerate(walk.labels, 1)
+        if ends := [at for at, label in numbered if at > kept and label.action == action]:
+            yield path_like(walk, walk.states, walk.labels[: ends[-1]])
+
+
+def _false_guards(instance: Instance, state: State, label: Label) -> tuple[FalseGuard, ...]:
+    """The guards that forbid a step. Empty if the spec has the step."""
+    action = next((action for action in instance.ir.actions if action.name == label.action), None)
+    if action is None or LabelFollower(instance).taken(state, [label]):
+        return ()
+    return false_guards(action, label, state, instance.ir, instance.universe)
+
+
+def _wording(guard: FalseGuard) -> str:
+    """The text of a guard, and the fields that it reads through helpers."""
+    return " ".join((guard.text, *(name for name, _ in guard.values)))
+
+
+def _forbidden_steps(
+    instance: Instance, known: Trace, forbidden: Label, unchecked: Iterable[FalseGuard]
+) -> Iterator[tuple[bool, Trace]]:
+    """Yield walks that end in a forbidden step of the same action, a few for each guard.
+
+    One comes with True if no guard is false but those that are `unchecked`.
+    """
+    alike = {(guard.span, guard.text) for guard in unchecked}
+    walks = [walk for _, walk in _walks(instance, known, forbidden.action)]
+    taken = (label for walk in walks for label in walk.labels if label.action == forbidden.action)
+    labels = [*dict.fromkeys((forbidden, *taken))][:_FEW]
+    ways = {walk.states[at]: (walk, at) for walk in walks for at in range(len(walk.states))}
+    asked = Counter[frozenset[object]]()
+    for (state, (walk, at)), label in product(ways.items(), labels):
+        guards = frozenset((x.span, x.text) for x in _false_guards(instance, state, label))
+        is_alike = guards <= alike
+        asked[guards] += 1
+        if guards and asked[guards] <= (_ALIKE if is_alike else _UNLIKE):
+            way = path_like(walk, walk.states, walk.labels[:at])
+            yield is_alike, replace(way, meta=replace(way.meta, forbidden=label))
+
+
+def named(suspects: Iterable[Suspect]) -> tuple[CodeLine, ...]:
+    """The first few different places, each with the calls that led there."""
+    found: dict[tuple[str, int], CodeLine] = {}
+    for suspect in suspects:
+        one = suspect.within if isinstance(suspect, MissingCode) else suspect
         first, *callers = (_line(x.visit, x.statement.line) for x in one.stack[: _CALLERS + 1])
-        found.setdefault(one.statement, replace(first, callers=tuple(callers)))
+        if isinstance(suspect, MissingCode):
+            first = replace(_line(one.visit, one.visit.code.co_firstlineno), missing=suspect.what)
+        found.setdefault((first.file, first.line), replace(first, callers=tuple(callers)))
         if len(found) == _NAMED:
             break
     return tuple(found.values())

@@ -1,178 +1,327 @@
-"""Ranks the statements of a run whose last step diverges.
+"""Chooses the statements to blame in a run whose last step diverges.
 
-Suspicion begins at the symptoms: a write that differs, an exception, a branch at which the step
-parts from agreeing steps with the same effect. It spreads backwards from there. Statements that
-agreeing steps also run count for less. The weights only order the statements; `benchmarks/mistakes`
-measures a change.
+The search begins at the *origins*: the writes of a variable that differs, the branches that let
+such a write run or skipped it, an exception, or the `return` of a wrong answer. Only their slices
+(`dependencies.py`) can be named. Within a slice, the statements that compute something come first,
+and among them those that the fewest actions have run without harm. Others are named only if they
+are origins.
+
+Say that `unflag` leaves a wrong `flags`. The origin is `self.index = index` in a helper that every
+action calls. Its slice leads to `flags = flags ^ {flag}`, which only `unflag` runs, so that line is
+first. If a check or a write is absent, there is no origin, and the function is named instead.
+
+A line that should have written hidden state in an earlier step is in no slice, and is missed.
+`benchmarks/mistakes` measures a change.
 """
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 
-from quorate.harness.lockstep.line_tracing import LineTrace, Mismatch, mismatches
-from quorate.language.ir.nodes import Kind
-from quorate.traces.partial_states import Named
+from quorate.harness.lockstep.line_tracing import Mismatch
 
-from .dependencies import RunDependencies, Weighted
+from .dependencies import RunDependencies
 from .statements import Execution, Statement
 
 _MOST = 3000  # executions at the end of a run
 
+_Decision = tuple[Statement, Statement | None]
+"""A branch, and the statement that followed it."""
+
 
 @dataclass(frozen=True)
 class AgreeingStep:
-    """A step in which the code did what the spec does."""
+    """A step in which the code did what the spec does. `due` is what the spec changes in it."""
 
     action: str
-    before: Named
-    after: Named
+    due: frozenset[Mismatch]
+    executions: list[Execution]
+
+    def changes(self, variables: Collection[str]) -> bool:
+        """True if it changes any of these variables."""
+        return any(change.variable in variables for change in self.due)
+
+    def ran(self, other: Execution) -> bool:
+        """True if it has run the same statement."""
+        return any(one.statement is other.statement for one in self.executions)
+
+
+@dataclass(frozen=True)
+class RefusedStep:
+    """A forbidden step that the code refused. It `is_alike` if no other guard forbids it."""
+
+    is_alike: bool
     executions: list[Execution]
 
 
+@dataclass(frozen=True)
+class FailingStep:
+    """The step with the `number` at which a run diverges.
+
+    `due` is what the spec changes in it, and `wrong` what differs after it. If the spec forbids
+    the step, `unchecked` has the variables that its false guards read; else it is None.
+    """
+
+    number: int
+    action: str
+    due: frozenset[Mismatch]
+    wrong: frozenset[Mismatch]
+    has_failed: bool = False
+    restarts: bool = False
+    unchecked: frozenset[str] | None = None
+
+
+@dataclass(frozen=True)
+class MissingCode:
+    """The function of an execution lacks `what`, such as "a check"."""
+
+    within: Execution
+    what: str
+
+
+Suspect = Execution | MissingCode
+
+
 def ranked(
-    run: Sequence[Execution], failed: LineTrace, agreeing: Sequence[AgreeingStep]
-) -> list[Execution]:
-    """The executions of a run, the most suspicious first."""
-    symptoms = _Symptoms(run := run[-_MOST:], failed, agreeing)
-    usual = _shares(agreeing)
-    found = *symptoms.flow.spread(symptoms.wrong_statements()), *symptoms.neighbours()
-    weighted = (
-        (x, weight * (1 - 0.25 * usual[x.statement]) * (0.7 if x.statement.is_bare_jump else 1))
-        for x, weight in found
-    )
-    return symptoms.flow.best_first(weighted, lambda one: one.step)
+    run: Sequence[Execution],
+    failing: FailingStep,
+    agreeing: Sequence[AgreeingStep] = (),
+    refused: Sequence[RefusedStep] = (),
+) -> Sequence[Suspect]:
+    """The suspects of a run, the most likely first."""
+    return _Evidence(run[-_MOST:], failing, agreeing).suspects(refused)
 
 
-def _shares(agreeing: Sequence[AgreeingStep]) -> dict[Statement, float]:
-    """For each statement, the greatest share of one action's agreeing steps that have run it."""
-    steps = Counter(one.action for one in agreeing)
-    ran = Counter((x, y.action) for y in agreeing for x in {z.statement for z in y.executions})
-    found = defaultdict[Statement, float](float)
-    for (statement, action), times in ran.items():
-        found[statement] = max(found[statement], times / (steps[action] + 1))
-    return found
-
-
-class _Symptoms:
-    """The evidence about a run."""
+class _Evidence:
+    """A failing step, beside the steps that agree with the spec."""
 
     def __init__(
-        self, run: Sequence[Execution], failed: LineTrace, agreeing: Sequence[AgreeingStep]
+        self, run: Sequence[Execution], failing: FailingStep, agreeing: Sequence[AgreeingStep]
     ) -> None:
         self._run = run
-        self._failed = failed
-        self.step = len(failed.visits)
-        self._own = [one for one in run if one.step == self.step]
-        self._all = [*(x for one in agreeing for x in one.executions), *run]
-        alike = [x for x in agreeing if failed.label and x.action == failed.label.action]
-        wanted = _effect(failed.before, failed.expected)
-        same = (one for one in alike if _effect(one.before, one.after) == wanted)
-        self._paths = [_decisions(one.executions) for one in same]
-        decisions = _decisions(self._own).items()
-        self._confirmed = {one for key, one in decisions if any(key in x for x in self._paths)}
-        self.flow = RunDependencies(run, self._all[: -len(self._own) or None])
-        self._wrong = mismatches(failed.expected, failed.shown)
-        self._due = mismatches(failed.expected, failed.before)
-        self._writes = [one for one in self._own if one.changes & self._wrong]
-        written = {x.field for one in self._writes for x in one.changes & self._wrong}
-        self._unwritten = {one.variable for one in self._wrong if one.field not in written}
-        self._raised = [one for one in self._own if one.has_raised and failed.has_failed][-1:]
+        self._failing = failing
+        self._agreeing = agreeing
+        self._flow = RunDependencies(run)
+        self._own = [one for one in run if one.step == failing.number]
+        self._decisions = _decisions(self._own)
+        self._actions = defaultdict[Statement, set[str]](set)
+        for step in agreeing:
+            for one in step.executions:
+                self._actions[one.statement].add(step.action)
+        for one in run:
+            if one.step == 0 and agreeing:  # The start has done no harm to those steps either.
+                self._actions[one.statement].add(failing.action)
+        # The ways through the code of the steps that have done what this one should have done.
+        wanted = failing.action, _effect(failing.due)
+        alike = (step for step in agreeing if (step.action, _effect(step.due)) == wanted)
+        self._right_ways = {way for step in alike for way in _decisions(step.executions)}
 
-    def wrong_statements(self) -> Weighted:
-        """Yield the executions that went wrong, by themselves or through what they were given."""
-        yield from self._partings()
-        yield from ((one, 1.2) for one in self._raised)
-        if not (self._wrong or self._raised):  # It is the answer, or an effect that is not shown.
+    def suspects(self, refused: Sequence[RefusedStep]) -> Sequence[Suspect]:
+        failing = self._failing
+        if not self._own:
+            return self._blamed(self._lost_writes())
+        raised = [one for one in self._own if one.has_raised and failing.has_failed][-1:]
+        if raised:
+            return self._blamed(raised)
+        if failing.unchecked is not None:
+            return self._unchecked(failing.unchecked, refused)
+        if not failing.wrong:  # It is the answer, or an effect that is not shown.
             ends = {one.visit.frame: one for one in self._own if one.caller is None}
-            yield from ((one, 1) for one in ends.values())
-        for at, write in enumerate(self._writes):
-            weight = (0.55 if at else 1) * (0.75 if self._unwritten else 1)
-            yield write, 1.15 * weight
-            for far, one in enumerate(self.flow.guards(write) if self._is_extra(write) else ()):
-                yield one, weight * (0.7 if one in self._confirmed else 1.2) * 0.9**far
-        if self._unwritten:
-            yield from self._idle()
+            partings = self._partings(self._decisions.values())
+            return self._blamed(partings) + self._blamed(ends.values())
+        if failing.restarts:
+            return self._blamed([*self._lost_writes(), *self._writes(failing.wrong)])
+        return self._wrong_state()
 
-    def _partings(self) -> Weighted:
-        """Yield the branches at which agreeing steps with the expected effect go another way."""
-        own = _decisions(self._own)
-        for path in self._paths:
-            branches = {branch for branch, _ in path}
-            for decision in [x for x in own if x not in path and x[0] in branches][:1]:
-                yield own[decision], 0.6 if own[decision] in self._confirmed else 1.3
+    def _wrong_state(self) -> Sequence[Suspect]:
+        """The suspects of a step that has written too much, too little, or a wrong value."""
+        wrong = self._failing.wrong
+        due = self._failing.due
+        branches = list[Execution]()
+        unquoted = set(map(_unquoted, due))
+        if undone := {one for one in wrong if _unquoted(one) in unquoted}:
+            holders = self._holders({one.variable for one in undone})
+            ways = self._decisions.items()
+            branches += (one for (branch, to), one in ways if branch.skips(to, holders))
+        due_fields = {one.field for one in due if not one.is_element} | {x.field for x in undone}
+        extra = self._writes(frozenset(one for one in wrong if one.field not in due_fields))
+        guards = (branch for write in extra for branch in self._flow.guards(write))
+        branches += filter(self._reads_state, guards)
+        confirmed = {one for way, one in self._decisions.items() if way in self._right_ways}
+        branches = [branch for branch in branches if branch not in confirmed]
+        is_untimely = bool(extra) and all(map(self._is_right_elsewhere, extra))
+        first = self._blamed(branches if is_untimely else self._partings(branches))
+        had_work = bool(undone) or any(one.changes - wrong for one in self._own)
+        if is_untimely and not had_work:
+            queries = [one for one in self._blamed(extra) if one.statement.has_where]
+            return [*first, *queries] or [self._missing_check()]
+        if suspects := first + self._blamed([*self._writes(wrong), *branches]):
+            return suspects
+        if not undone:  # Only a context manager is left, or a write that we have not seen.
+            return [one for one in self._own if one.changes & wrong and one.statement.attributes]
+        variable = min(one.variable for one in undone)
+        return [MissingCode(self._handler(), f"an update of `{variable}`")]
 
-    def _is_extra(self, write: Execution) -> bool:
-        """True for a write where the spec has none, as opposed to one of a wrong value."""
-        wrong = write.changes & self._wrong
-        due = {one.field for one in self._due if not one.is_element or one in self._wrong}
-        return not due & _fields(wrong)
+    def _is_right_elsewhere(self, write: Execution) -> bool:
+        """True if a write has run in steps of this action that had to change such a variable."""
+        variables = {one.variable for one in self._failing.wrong & write.changes}
+        variables = variables or {one.variable for one in self._failing.wrong}
+        return any(
+            step.action == self._failing.action and step.changes(variables) and step.ran(write)
+            for step in self._agreeing
+        )
 
-    def _idle(self) -> Weighted:
-        """Yield the writes that changed nothing though they should, and branches that skip."""
-        writers = (x for x in self._all if self._unwritten & {y.variable for y in x.changes})
-        known = {name for one in writers for name in one.statement.attributes}
-        known = known or {f".{x}{name}" for name in self._unwritten for x in ("", "_")}
-        writes = [one for one in self._own if one.statement.attributes & known]
-        yield from ((one, 1 if one is writes[-1] else 0.8) for one in writes)
-        for (branch, following), one in _decisions(self._own).items():
-            if branch.skips(following):
-                yield one, 0.6 if one in self._confirmed else 0.95
+    def _reads_state(self, check: Execution, holders: Collection[str] = ()) -> bool:
+        """True if a check depends on these attributes or, without any, on whatever is stored."""
+        if holders:
+            return any(one.statement.reads & {*holders} for one in self._flow.slice([check]))
+        return any(one.reads_state for one in self._flow.slice([check]))
 
-    def neighbours(self) -> Weighted:
-        """Yield the executions beside which a statement may be missing."""
-        yield from ((one, 0.2) for one in self._own)
-        if self._unwritten or not self._wrong:  # a write, beside the other effects
-            effects = (one for one in self._own if one.has_effect)
-            for one in (*effects, *self._own[-1:]):
-                weight = 0.8 if self._unwritten else 0.4
-                yield from ((self.flow.deciding(one), weight), (one, 0.9 * weight))
-        for wrong in [*self._raised, *filter(self._is_extra, self._writes)][:1]:  # a guard
-            frames = {one.visit.frame for one in wrong.stack}
-            body = (x for x in self._own if x.visit.frame in frames and not x.statement.is_block)
-            yield next(body, wrong), 0.75
-        yield from self._earlier()
+    def _unchecked(
+        self, variables: frozenset[str], refused: Sequence[RefusedStep]
+    ) -> Sequence[Suspect]:
+        """The suspects of a step that the code has taken, although a guard forbids it.
 
-    def _earlier(self) -> Weighted:
-        """Yield the latest earlier write of what differs, and the awaits around it, run or not.
-
-        They should have kept the value in some place that the adapter hides, such as a disk.
+        A check that has refused other steps for the same guard is too weak. One that has refused
+        steps for another guard is innocent. If one has refused nothing, as with `<=` in place of
+        `<`, it is suspect if it reads the guard's variables. Otherwise the check is missing.
         """
-        label = self._failed.label
-        restarts = label is not None and label.kind in (Kind.CRASH, Kind.RESTART)
-        weight = 1 if restarts else 0.45
-        fields = _fields(self._wrong)
-        variables = {one.variable for one in self._wrong}
-        earlier = [one for one in self._run if one.step < self.step]
-        writes = [one for one in earlier if _fields(one.changes) & fields]
+        weak = list[Execution]()
+        innocent = set[Statement]()
+        for step in refused:
+            for way in [*_decisions(step.executions)][-1:]:
+                if way not in self._decisions:
+                    passed = (one for one in self._decisions.values() if one.statement is way[0])
+                    weak += passed if step.is_alike else ()
+                    innocent.add(way[0])
+        if suspects := self._blamed(weak):
+            return suspects
+        holders = self._holders(variables)
+        checks = [one for one in self._decisions.values() if one.statement not in innocent]
+        idle = [check for check in reversed(checks) if self._reads_state(check, holders)]
+        return [*self._blamed(idle)[:2], self._missing_check()]
+
+    def _blamed(self, origins: Iterable[Execution]) -> list[Execution]:
+        """The statements to name in the slice of some origins, best first."""
+        flow = self._flow
+        origins = list(origins)
+        lines = [flow.outside(one) for one in origins]
+        computing = list[Execution]()
+        passing = list[Execution]()
+        for one in flow.slice([*lines, *origins]):
+            statement = one.statement
+            if flow.is_plumbing(one):
+                continue
+            if statement.is_branch and not statement.is_loop:
+                # `if self.is_full():` leaves the decision to that function.
+                asked = (result for result in one.results if flow.outside(result) is result)
+                computing += [one] if statement.computes or not any(asked) else ()
+            elif statement.computes and not statement.is_bare_jump:
+                computing.append(one)
+            elif one in lines:
+                passing.append(one)
+        users = {one: len(self._actions[one.statement]) for one in computing}
+        # A line that more actions have run without harm is padding. Any line may have one.
+        fewest = max(min(users.values(), default=0), 1)
+        kept = (one for one in computing if users[one] <= fewest or one in lines)
+        return sorted(kept, key=users.__getitem__) + passing
+
+    def _partings(self, branches: Iterable[Execution]) -> list[Execution]:
+        """The branches at which all steps with the expected effect go another way."""
+        seen = {branch for branch, _ in self._right_ways}
+        ways = self._decisions.items()
+        parting = {one for way, one in ways if way[0] in seen and way not in self._right_ways}
+        return [branch for branch in branches if branch in parting]
+
+    def _writes(self, wrong: frozenset[Mismatch]) -> list[Execution]:
+        """The executions that have caused some mismatches, or else have written in vain."""
+        flow = self._flow
+        own = [one for one in self._own if not flow.is_plumbing(one)]
+        writes = [one for one in own if one.changes & wrong]
+        explained = {x.variable for one in writes for x in one.changes & wrong}
+        for variable in sorted({one.variable for one in wrong} - explained):
+            if holders := self._holders({variable}):
+                writes += (one for one in reversed(own) if one.statement.attributes & holders)
+            else:
+                writes += self._requests_for(variable, self._own)
+        return writes
+
+    def _holders(self, variables: Collection[str]) -> set[str]:
+        """The attributes in which the code keeps some variables of the spec."""
+        seen = [*self._run, *(one for step in self._agreeing for one in step.executions)]
+        namesakes = {f".{prefix}{variable}" for variable in variables for prefix in ("", "_")}
+        holders = set[str]()
+        for one in seen:
+            is_writer = any(change.variable in variables for change in one.changes)
+            if is_writer and not self._flow.is_plumbing(one):
+                holders |= one.statement.attributes
+        used = {name for one in seen for name in one.statement.reads | one.statement.writes}
+        return holders or used & namesakes
+
+    def _requests_for(self, variable: str, step: Sequence[Execution]) -> list[Execution]:
+        """The requests that may have written a variable which is kept outside, as in a database.
+
+        Its change shows only at the commit. But a request that writes it runs mostly in steps that
+        change it, so those that do so half as often as the best are left out.
+        """
+        shares = {}
+        for request in reversed(self._flow.requests(step)):
+            changes = [other.changes({variable}) for other in self._agreeing if other.ran(request)]
+            shares[request] = (sum(changes) + 0.5) / (len(changes) + 1)
+        best = max(shares.values(), default=0)
+        return [request for request, share in shares.items() if share > best / 2]
+
+    def _lost_writes(self) -> list[Execution]:
+        """The latest write of what differs after a restart, and the lines that should keep it."""
+        wrong = self._failing.wrong
+        earlier = [one for one in self._run if one.step < self._failing.number]
+        fields = {one.field for one in wrong}
+        variables = {one.variable for one in wrong}
+        writes = [x for x in earlier if any(change.field in fields for change in x.changes)]
         writes = writes or [x for x in earlier if any(y.variable in variables for y in x.changes)]
-        if not writes and (restarts or not self._writes):
-            writes = [x for x in earlier if x.changes]
-        for write in writes[-1:]:
-            frames = {one.visit.frame for one in write.stack}
-            near = [x for x in earlier if x.visit.frame in frames and x.step == write.step]
-            effects = [x for x in near if x.has_effect]
-            stores = [x for x in near if x.statement.awaits and x not in write.stack]
-            skipped = [x for (y, to), x in _decisions(near).items() if y.skips_await(to)]
-            shares = (skipped, 1), (stores, 0.9), ([write], 0.9), (effects[:1] + effects[-1:], 0.75)
-            for some, share in shares:
-                yield from ((self.flow.outside(one), weight * share) for one in some)
+        if not writes:
+            return []
+        write = self._flow.outside(writes[-1])
+        step = [one for one in earlier if one.step == write.step]
+        if self._flow.is_plumbing(writes[-1]):
+            return self._requests_for(min(variables), step)
+        near = [one for one in step if one.visit.frame == write.visit.frame]
+        skipped = [one for (branch, to), one in _decisions(near).items() if branch.skips(to, set())]
+        stores = [one for one in near if one.statement.awaits or write in one.sources.values()]
+        return [*skipped, *stores, write]
+
+    def _missing_check(self) -> MissingCode:
+        """A check is missing in the function that a branch has asked, or else in the handler."""
+        asked = (x for x in self._main_effect().stack if x.caller and x.caller.statement.is_branch)
+        return MissingCode(next(asked, self._handler()), "a check")
+
+    def _handler(self) -> Execution:
+        """A line on the way to the step's effect, in the function that the fewest actions share."""
+        users = defaultdict[int, set[str]](lambda: {self._failing.action})
+        for one in self._own:
+            users[one.visit.frame] |= self._actions[one.statement]
+        return min(reversed(self._main_effect().stack), key=lambda x: len(users[x.visit.frame]))
+
+    def _main_effect(self) -> Execution:
+        effects = (one for one in self._own if one.has_effect)
+        effect = min(effects, key=lambda one: not one.changes, default=self._own[-1])
+        return self._flow.outside(effect)
 
 
-def _fields(found: frozenset[Mismatch]) -> set[str]:
-    return {one.field for one in found}
+def _unquoted(mismatch: Mismatch) -> Mismatch:
+    """Code may show the model value `c1` of a TLA+ module as the text `"c1"`."""
+    return mismatch._replace(value=mismatch.value.replace('"', ""))
 
 
-def _effect(before: Named, after: Named) -> set[tuple[str, bool, str]]:
+def _effect(due: frozenset[Mismatch]) -> set[tuple[str, bool, str]]:
     """The variables that a step changes, with the classes of the records that come and go."""
-    found = mismatches(after, before)
-    return {(x.variable, x.is_lacking, x.value[: x.value.find("(") + 1]) for x in found}
+    return {(x.variable, x.is_lacking, x.value[: x.value.find("(") + 1]) for x in due}
 
 
-def _decisions(step: Sequence[Execution]) -> dict[tuple[Statement, Statement | None], Execution]:
-    """Each branch of a step with the statement that followed it."""
+def _decisions(step: Sequence[Execution]) -> dict[_Decision, Execution]:
+    """The decisions of a step, in their order."""
     following: dict[int, Statement] = {}
     found = []
     for one in reversed(step):

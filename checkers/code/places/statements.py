@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import builtins
 import inspect
+import re
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
@@ -16,6 +17,8 @@ from quorate.language.base.diagnostics import read_source, syntax_tree
 
 _MUTATORS = {*dir(list), *dir(set), *dir(dict), *dir(deque), "put", "put_nowait", "write"}
 _MUTATORS -= {*dir(tuple), *dir(frozenset), *dir(MappingProxyType)}
+_BUILT_IN_METHODS = {*dir(list), *dir(set), *dir(dict), *dir(deque), *dir(str)}
+_TRANSACTION_CONTROL = re.compile(r"(BEGIN|COMMIT|ROLLBACK)( [A-Z ]+)?;?", re.IGNORECASE)
 _JUMPS = ast.Return, ast.Raise, ast.Continue, ast.Break
 _BRANCHES = ast.If, ast.While, ast.For, ast.AsyncFor, ast.Match, ast.Assert
 _COMPUTING = ast.BinOp, ast.Compare, ast.BoolOp, ast.Slice, ast.IfExp
@@ -25,7 +28,8 @@ _COMPUTING = ast.BinOp, ast.Compare, ast.BoolOp, ast.Slice, ast.IfExp
 class Statement:
     """A simple statement, or the head of a compound one. Attributes are named with a leading dot.
 
-    `line` is the one of its lines that computes most. `blocks` are the `with`s around it.
+    `line` is the one of its lines that computes most. `blocks` are the `with`s around it. It
+    `computes` unless it only passes values on, as `self.name = name` does.
     """
 
     node: ast.stmt
@@ -54,15 +58,49 @@ class Statement:
 
     @property
     def is_bare_jump(self) -> bool:
-        """True for a jump that computes no result."""
+        """True for a jump that computes no result, which is there because of a branch."""
         result = self.node.value if isinstance(self.node, ast.Return) else None
         return self.is_jump and (result is None or isinstance(result, ast.Name | ast.Constant))
 
+    @cached_property
+    def has_logic(self) -> bool:
+        """True if it has a branch, a `raise`, an operator or a text of its own, such as a query."""
+        parts = _expressions(self.node)
+        is_own = any(isinstance(part, _COMPUTING) or _texts(part) for part in parts)
+        return isinstance(self.node, (*_BRANCHES, ast.Raise)) or (
+            is_own and not self.controls_transaction
+        )
+
     @property
-    def passes_arguments(self) -> bool:
-        """True if it has a call with arguments."""
-        calls = (one for one in _expressions(self.node) if isinstance(one, ast.Call))
-        return any(one.args or one.keywords for one in calls)
+    def has_where(self) -> bool:
+        """True for a query with a condition, which may be a check."""
+        texts = (part.value for part in _expressions(self.node) if isinstance(part, ast.Constant))
+        return any("WHERE" in str(text).upper().split() for text in texts)
+
+    @cached_property
+    def controls_transaction(self) -> bool:
+        """True for `db.commit()` or `db.execute("COMMIT")`, and likewise for `BEGIN`."""
+        for part in _expressions(self.node):
+            match part:
+                case ast.Call(ast.Attribute(_, word), [], []) | ast.Call(
+                    ast.Attribute(), [ast.Constant(str(word))], []
+                ) if _TRANSACTION_CONTROL.fullmatch(word):
+                    return True
+        return False
+
+    @cached_property
+    def hands_over(self) -> bool:
+        """True if it gives a value to some object, as `db.execute(query)` and `row.n = 1` do."""
+        for part in _expressions(self.node):
+            match part:
+                case ast.Call(ast.Attribute(_, method)) if method not in _BUILT_IN_METHODS:
+                    if (part.args or part.keywords) and method != "sleep":
+                        return True
+                case ast.Name():
+                    pass
+                case _ if _written(part) and not ast.unparse(part).startswith("self."):
+                    return True
+        return False
 
     @cached_property
     def lock(self) -> str:
@@ -80,17 +118,21 @@ class Statement:
         """The attributes that it writes."""
         return {one for one in self.writes if one.startswith(".")}
 
-    def skips(self, following: Statement | None) -> bool:
-        """True for a branch that leaves some work undone if that statement comes next."""
-        if following is not None and self.encloses(following):
-            return following.is_jump or bool(getattr(self.node, "orelse", None))
-        return not isinstance(getattr(self.node, "body", [None])[-1], _JUMPS)
-
-    def skips_await(self, following: Statement | None) -> bool:
-        """True for a branch whose block has an await, if that statement is not in the block."""
-        inner = (x for one in getattr(self.node, "body", ()) for x in ast.walk(one))
-        is_left_out = following is None or not self.encloses(following)
-        return is_left_out and any(isinstance(one, ast.Await) for one in inner)
+    def skips(self, following: Statement | None, attributes: set[str]) -> bool:
+        """True for a branch that may leave attributes unwritten if that statement comes next."""
+        body: list[ast.stmt] = getattr(self.node, "body", [])
+        leaves = bool(body) and isinstance(body[-1], _JUMPS)
+        if following is None or not self.encloses(following):
+            is_entered = False
+        else:
+            is_entered = not body or following.node.lineno <= (body[-1].end_lineno or 0)
+        if is_entered and (leaves or not body):  # What it skips may be in a caller, or in a `case`.
+            return True
+        skipped = getattr(self.node, "orelse", []) if is_entered else body
+        if skipped and isinstance(skipped[-1], _JUMPS):
+            skipped = skipped[:-1]
+        parts = (part for node in skipped for part in ast.walk(node) if isinstance(part, ast.expr))
+        return any(_written(part) in attributes or _calls_unknown(part) for part in parts)
 
     def encloses(self, other: Statement) -> bool:
         """True if the other is in one of its blocks."""
@@ -106,7 +148,7 @@ class Statement:
 class Execution:
     """A statement that ran in a `step`, counted from 1. `visit` is the first of its lines.
 
-    `sources` gave their values to the names that it reads, and `result` returned to it.
+    `sources` gave their values to the names that it reads, and `results` returned to it.
     """
 
     statement: Statement
@@ -117,12 +159,18 @@ class Execution:
     has_raised: bool = False
     starts_task: bool = False
     sources: dict[str, Execution] = field(default_factory=dict)
-    result: Execution | None = None
+    results: list[Execution] = field(default_factory=list)
 
     @property
     def has_effect(self) -> bool:
         """True if it has changed the state that is shown, or written an attribute."""
         return bool(self.changes or self.statement.attributes)
+
+    @property
+    def reads_state(self) -> bool:
+        """True if it reads an attribute that the code has written, or asks some other object."""
+        has_attribute = any(name.startswith(".") for name in self.sources)
+        return has_attribute or (self.statement.hands_over and not self.results)
 
     @property
     def parameters(self) -> set[str]:
@@ -142,6 +190,11 @@ class Execution:
         """The locks that its task holds."""
         own = (one for one in self.stack if one.visit.task == self.visit.task)
         return {block.lock for one in own for block in one.statement.blocks} - {""}
+
+    @property
+    def is_within_block(self) -> bool:
+        """True if its task is within a `with`, which may be a lock or a transaction."""
+        return any(x.statement.blocks for x in self.stack if x.visit.task == self.visit.task)
 
     @property
     def stack(self) -> list[Execution]:
@@ -183,7 +236,6 @@ def executions(steps: Iterable[Iterable[ExecutedLine]]) -> list[Execution]:
 def _link(run: Iterable[Execution]) -> None:
     """Follow the flow of data. Attributes go by their names alone."""
     written: dict[tuple[str, int], Execution] = {}
-    opened: dict[Statement, Execution] = {}
     for one in run:
         frame = one.visit.frame
         parameters = one.parameters
@@ -193,12 +245,7 @@ def _link(run: Iterable[Execution]) -> None:
                 one.sources[name] = source
         written |= {(name, 0 if name[0] == "." else frame): one for name in one.statement.writes}
         if one.caller is not None and isinstance(one.statement.node, ast.Return):
-            one.caller.result = one
-        if one.statement.is_block:
-            opened[one.statement] = one
-        for block in filter(opened.__contains__, one.statement.blocks):
-            if block.writes & one.statement.writes:  # as when it fills a transaction
-                opened[block].sources[f"line {one.statement.line}"] = one
+            one.caller.results.append(one)
 
 
 def _statements(file: str) -> dict[int, Statement]:
@@ -223,7 +270,7 @@ def _by_line(file: str, tree: ast.Module) -> dict[int, Statement]:
             reads |= {_name(node.target)} if isinstance(node, ast.AugAssign) else set()
             writes = frozenset(filter(None, map(_written, parts)))
             awaits = any(isinstance(one, ast.Await) for one in parts)
-            computes = isinstance(node, ast.If | ast.AugAssign) or any(map(_computes, parts))
+            computes = any(map(_computes, parts)) or _has_own_value(node)
             blocks = tuple(
                 x for x in heads if x.node.lineno < node.lineno <= (x.node.end_lineno or 0)
             )
@@ -235,20 +282,50 @@ def _by_line(file: str, tree: ast.Module) -> dict[int, Statement]:
     return found
 
 
+def _has_own_value(node: ast.stmt) -> bool:
+    """True for `total += step.size` and `state = "open"`, but not for `total += amount`."""
+    match node:
+        case ast.AugAssign(value=value):
+            return not isinstance(value, ast.Name)
+        case ast.Assign(value=value) | ast.AnnAssign(value=value) | ast.Return(value):
+            return isinstance(value, ast.Constant | ast.JoinedStr | ast.UnaryOp)
+    return False
+
+
 def _computes(node: ast.expr) -> bool:
-    """True for an operator, a built-in function or a literal other than a text or a key."""
+    """True for an operator other than `not`, a built-in function, or a literal that is no key."""
     match node:
         case ast.Constant(value):
             return not isinstance(value, str)
-        case ast.Call(ast.Name(name)):
-            return name in vars(builtins)
+        case ast.Call(ast.Name(name)) if name in vars(builtins):
+            return True
         case ast.Dict(keys=keys):
             return not keys or None in keys
-        case ast.Tuple([]) | ast.List() | ast.Set() | ast.Starred() | ast.UnaryOp():
+        case ast.UnaryOp(operator):
+            return not isinstance(operator, ast.Not)
+        case ast.Tuple([]) | ast.List() | ast.Set() | ast.Starred():
             return True
         case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
             return True
-    return isinstance(node, _COMPUTING)
+    return isinstance(node, _COMPUTING) or bool(_texts(node))
+
+
+def _texts(node: ast.expr) -> list[str]:
+    """The literal texts among the arguments of a call, but for keys."""
+    if not isinstance(node, ast.Call) or _name(node):
+        return []
+    values = (getattr(argument, "value", None) for argument in node.args)
+    return [value for value in values if isinstance(value, str)]
+
+
+def _calls_unknown(node: ast.expr) -> bool:
+    """True for a call that may write anything."""
+    match node:
+        case ast.Call(ast.Name(name)):
+            return name not in vars(builtins)
+        case ast.Call(ast.Attribute(_, method)):
+            return method not in _BUILT_IN_METHODS
+    return isinstance(node, ast.Await)
 
 
 def _expressions(node: ast.AST) -> Iterator[ast.expr]:

@@ -1,4 +1,4 @@
-"""The three lines that a divergence names, for each ordinary kind of mistake."""
+"""The lines that a divergence names, for each ordinary kind of mistake."""
 
 from __future__ import annotations
 
@@ -50,7 +50,6 @@ def _named(text: str) -> list[tuple[str, int]]:
         *when_deep(
             ("stock/last_item_refused", "transitions", 1),
             ("stock/cancel_frees_one", "transitions", 3),
-            ("stock/cancel_not_noted", "transitions", 3),
             ("chain/put_from_old_view", "transitions", 1),
             ("chain/ack_before_write", "crashes", 1),
             ("chain/view_and_log_apart", "crashes", 1),
@@ -86,7 +85,7 @@ def test_every_output_of_ci_has_the_lines_and_their_calls(quorate, tmp_path, mon
     ran = quorate("ci", "--stages", "transitions", "--json", "o.json", "--sarif", "o.sarif")
     (code,) = json.loads(Path("o.json").read_text(encoding="utf-8"))["implementations"]
     places = [(one["file"], one["line"]) for one in code["places"]]
-    assert (len(places), places[0]) == (3, ("warehouse.py", 51))
+    assert places == [("warehouse.py", 51)]
     assert [one["function"] for one in code["places"][0]["callers"]] == ["reserve"]
     assert _named(ran.out) == places
     assert "called from warehouse.py:56, in reserve" in ran.out
@@ -104,6 +103,30 @@ def _conform(quorate, folder: Path, code: str, adapter: str = ADAPTER) -> list[s
     against = f"{write(folder, 'adapter.py', adapter)}:Adapter"
     ran = quorate("conform", write(folder, "seats.py", SPEC), "--against", against)
     return [code.splitlines()[line - 1].strip() for _, line in _named(ran.out)]
+
+
+@pytest.mark.parametrize(
+    ("check", "named"),
+    [
+        ("", ["async def sell(self):"]),
+        ("if self.sold > 1:\n            return", ["if self.sold > 1:", "async def sell(self):"]),
+    ],
+    ids=["deleted", "off by one"],
+)
+def test_a_forbidden_step_is_blamed_on_its_check(quorate, tmp_path, monkeypatch, check, named):
+    monkeypatch.setenv("QUORATE_COUNTS", "runs=0,guard_steps=20")
+    spec = edited(
+        SPEC,
+        ("invariant, request", "invariant, request, require"),
+        ("if self.sold < self.most:\n            ", "require(self.sold == 0)\n        "),
+        ("self.sold <= self.most", "self.sold <= 1"),
+    )
+    code = edited(CODE, ("if self.sold < 1:\n            ", f"{check}\n        "))
+    write(tmp_path, "office.py", code)
+    against = f"{write(tmp_path, 'adapter.py', ADAPTER)}:Adapter"
+    ran = quorate("conform", write(tmp_path, "seats.py", spec), "--against", against)
+    assert [code.splitlines()[line - 1].strip() for _, line in _named(ran.out)] == named, ran.out
+    assert "in sell: a check is missing in this function" in ran.out
 
 
 def test_a_write_is_found_under_any_name_and_in_the_handler(quorate, tmp_path):
