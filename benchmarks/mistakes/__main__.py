@@ -26,7 +26,7 @@ from quorate.support.system import memory_folder
 from .planting import (
     EXAMPLES,
     PROJECTS,
-    changed_lines,
+    is_changed,
     known_misses,
     planted,
     projects_in,
@@ -34,11 +34,12 @@ from .planting import (
 
 
 class Score(NamedTuple):
-    """The result for a mistake. `rank` is that of the changed line among the named ones, or 0."""
+    """The result for a mistake. `rank` is that of the changed line among the `named`, or 0."""
 
     kind: str
     is_red: bool
     rank: int
+    named: int
     is_expected: bool
 
 
@@ -76,8 +77,8 @@ def _scored(project: Path, patch: Path, setup: Setup) -> Score:
     kind = _kind(patch)
     status, results, seconds = _ci(project, patch.stem, setup=setup)
     first: Any = next((result for result in results if result["standing"] == "surprising"), {})
-    named = [(place["file"], place["line"]) for place in first.get("places", ())]
-    rank = next((at for at, place in enumerate(named, 1) if place in changed_lines(text)), 0)
+    named = first.get("places", ())
+    rank = next((at for at, place in enumerate(named, 1) if is_changed(place, text, project)), 0)
     stage = (first.get("result") or {}).get("stage") or "-"
     word = "red" if status == 1 else f"status {status}"
     print(
@@ -87,7 +88,7 @@ def _scored(project: Path, patch: Path, setup: Setup) -> Score:
     )
     name = f"{project.name}/{patch.stem}"
     is_expected = is_as_listed(name, status) if setup.expects_misses else status == 1
-    return Score(kind, status == 1, rank if status == 1 else 0, is_expected)
+    return Score(kind, status == 1, rank if status == 1 else 0, len(named), is_expected)
 
 
 def is_as_listed(name: str, status: int) -> bool:
@@ -114,7 +115,8 @@ def _mistakes(projects: Sequence[Path], only: str, wanted: str, setup: Setup) ->
         red = sum(score.is_red for score in some)
         print(
             f"{kind:<11} {red} of {len(some)} red, the changed line "
-            f"named for {len(ranks)}, and first for {ranks.count(1)}"
+            f"named for {len(ranks)}, and first for {ranks.count(1)}; "
+            f"{sum(score.named for score in some)} lines named in all"
         )
     return all(score.is_expected for score in scores)
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import ast
 import re
 import shutil
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
+from typing import Any
 
 from quorate.cli.scaffolding.native.plan import renew
 from quorate.support import programs
@@ -68,3 +70,34 @@ def changed_lines(patch: str) -> set[tuple[str, int]]:
             added |= {(file, number)} if line.startswith("+") else set()
             number += 1
     return added or beside
+
+
+def is_changed(place: Mapping[str, Any], patch: str, project: Path) -> bool:
+    """True if one of the `places` of a result is a line that a patch has changed in a project.
+
+    A function in which something is said to be missing counts only if the patch adds no line, and
+    deletes one from that function.
+    """
+    if not place.get("missing"):
+        return (place["file"], place["line"]) in changed_lines(patch)
+    deleted = []
+    file = ""
+    number = 0
+    for line in patch.splitlines():
+        if line.startswith(("--- ", "+++ ")):
+            file = line.split()[1].partition("/")[2]
+        elif hunk := re.match(r"@@ -(\d+)", line):
+            number = int(hunk[1])
+        elif line.startswith("+"):
+            return False
+        elif not line.startswith("\\"):
+            if line.startswith("-") and file == place["file"]:
+                deleted.append(number)
+            number += 1
+    tree = ast.parse((project / place["file"]).read_text(encoding="utf-8"))
+    return any(
+        node.name == place["function"] and node.lineno < number <= (node.end_lineno or 0)
+        for node in ast.walk(tree)
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
+        for number in deleted
+    )
