@@ -8,7 +8,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Literal
 
-from quorate.support.streams import audible
+from quorate.support.outputs.streams import audible
 
 from .observer import Observer, ProgressMeter, figures_line
 

@@ -11,7 +11,7 @@ from quorate.harness.replay import PARTED
 from quorate.reports.json_objects import Json, nodes_json
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.streams import muted
+from quorate.support.outputs.streams import muted
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.formatting import step_text
 

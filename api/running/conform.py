@@ -49,9 +49,9 @@ from quorate.support.omissions import (
     as_limits,
 )
 from quorate.support.omissions.lists import worded_for
+from quorate.support.outputs.streams import muted
 from quorate.support.plurals import counted
 from quorate.support.results import Status, needs_more_runs
-from quorate.support.streams import muted
 from quorate.support.suggestions import unknown
 from quorate.support.system import usable_cores
 from quorate.traces.formatting import step_text
@@ -70,7 +70,6 @@ from ..folders import DEFAULT_TRACE_DIR
 from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code
 from .causes import DivergenceCause, cause_of
 from .code_claims import claims_at_end, known_broken
-from .code_output import printed_in
 from .coroutines import past_finally
 from .instances import CORRECT, build, implementation, runnable, under_python
 from .results import inputs_of, sign
@@ -280,6 +279,8 @@ class ConformanceReport:
 
     def printed(self, group: DivergenceGroup) -> tuple[str, ...]:
         """The code's output in the run of a divergence. The first call runs the code again."""
+        from quorate.checkers.code.places.printed import printed_in  # A pass has no use for it.
+
         number = self.result.groups.index(group)
         parts = group.first.reason_parts
         hangs = group.first.outcome is Outcome.INCONCLUSIVE or (parts and parts.fate is Fate.HANGS)

@@ -35,9 +35,9 @@ from quorate.language.retries import with_capacity
 from quorate.reports.summaries import ReplaySummary
 from quorate.support.errors import UsageError
 from quorate.support.omissions.lists import worded_for
+from quorate.support.outputs.streams import muted
 from quorate.support.processes import CannotFork
 from quorate.support.results import Status
-from quorate.support.streams import muted
 from quorate.traces import itf
 from quorate.traces.claims.lifted import LiftedTrace
 from quorate.traces.formatting import step_text

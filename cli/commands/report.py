@@ -87,8 +87,8 @@ def command(
     details: list[ScreenSection] = list(told[1:])
     contents = result.evidence
     if is_verbose() or result.status in (Status.HOLDS, Status.INCONCLUSIVE):
-        models = dict.fromkeys(job.model for job in contents.judged)
-        details += project_table(contents.judged, list(models))
+        names = dict.fromkeys(job.model for job in contents.judged)
+        details += project_table(contents.judged, list(names))
     details.append(project_limits(contents.judged, contents.further_omissions))
     if contents.since:
         details += review_details(contents.review, with_models=len(contents.protocols) > 1)

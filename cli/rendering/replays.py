@@ -19,9 +19,9 @@ from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
 from quorate.reports.evidence.tried import line_rows, table
 from quorate.reports.evidence.words import lines_that_ran
 from quorate.support.omissions import sentences
+from quorate.support.outputs.streams import muted
 from quorate.support.plurals import counted
 from quorate.support.results import Status
-from quorate.support.streams import muted
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.contrasts import contrast
 from quorate.traces.display.diagram import sketch, steps_heading

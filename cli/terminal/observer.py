@@ -13,7 +13,7 @@ from importlib import import_module
 from quorate.api.observer import DoubtNote, Observer, ProgressMeter, current_observer
 from quorate.support.escaping import plain
 from quorate.support.omissions import Omission
-from quorate.support.streams import own_stderr
+from quorate.support.outputs.streams import own_stderr
 
 from .interrupts import began, is_quorate_command
 from .progress import ProgressDisplay

@@ -16,7 +16,7 @@ from quorate.support.escaping import plain
 from quorate.support.files import from_here
 from quorate.support.limits import Deadline
 from quorate.support.memory import size
-from quorate.support.streams import own_stderr
+from quorate.support.outputs.streams import own_stderr
 from quorate.support.system import machine_memory
 
 from .detail import is_quiet

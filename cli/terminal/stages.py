@@ -17,7 +17,7 @@ from dataclasses import dataclass
 
 from quorate.support.escaping import plain
 from quorate.support.lifeline import start_watchdog
-from quorate.support.streams import own_stderr
+from quorate.support.outputs.streams import own_stderr
 from quorate.support.system import register_at_fork
 
 _SILENCE = 1.0  # seconds before a new stage is reported

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 
 from ..limits import Cause, Limit, cause_of, kind_of
-from ..streams import own_stderr
+from ..outputs.streams import own_stderr
 from .classes import OmissionClass, Shown
 from .interfaces import Interface
 from .kinds import OmissionKind

@@ -24,7 +24,7 @@ from .. import lifeline
 from ..errors import UsageError
 from ..installation import PACKAGES, ROOT
 from ..limits import Deadline
-from ..streams import muted
+from ..outputs.streams import muted
 from ..system import require_unix
 from ..version import VERSION
 from . import local

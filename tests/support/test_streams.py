@@ -7,7 +7,7 @@ import os
 import subprocess
 import sys
 
-from quorate.support.streams import audible, muted, own_stderr
+from quorate.support.outputs.streams import audible, muted, own_stderr
 
 
 def test_a_muted_block_drops_all_but_our_own_messages(capfd):

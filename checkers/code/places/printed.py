@@ -18,6 +18,10 @@ from quorate.support.passwords import without_passwords
 from quorate.support.processes import CannotFork, ForkPool, ProcessDied, redirect_output
 from quorate.traces.trace import Trace
 
+from ..conformance.larger.keys import search as keys
+from ..conformance.saved_cases import repeated_case
+from ..conformance.transitions import timed_runs
+
 _MOST_BYTES = 64 * 1024  # at the end of the output, where the failure is
 _SECONDS = 60.0
 
@@ -44,10 +48,6 @@ def _run_of(
     trace: Trace, instance: Instance, adapter: Adapter, flaws: tuple[str, ...]
 ) -> Callable[[], object]:
     """The function that takes the steps of a trace once."""
-    from quorate.checkers.code.conformance.larger.keys import search as keys
-    from quorate.checkers.code.conformance.saved_cases import repeated_case
-    from quorate.checkers.code.conformance.transitions import timed_runs
-
     if trace.meta.overlap is not None:
         return partial(repeated_case, instance, adapter, flaws, trace)
     if trace.meta.keys is not None:
