@@ -17,6 +17,7 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
 from quorate.checkers.specs.sampling.machines import StateMachine
+from quorate.support.files import encodable
 from quorate.support.omissions import doubt_lines, limit_lines
 from quorate.support.plurals import counted
 from quorate.traces.claims.explanation import Explanation
@@ -85,13 +86,14 @@ def render(contents: ReportContents) -> str:
 
 def _render(contents: ReportContents, *, is_packed: bool) -> str:
     cases = [case for protocol in contents.protocols for case in protocol.cases]
-    return template("page.html").render(
+    page = template("page.html").render(
         contents=contents,
         total=SimpleNamespace(cases=len(cases), states=sum(states(case) or 0 for case in cases)),
         style=inlined(REPORT_STYLES),
         script=inlined(SCRIPTS),
         unpacking=inlined(("unpack.js",)) if is_packed else "",
     )
+    return encodable(page)
 
 
 def template(name: str) -> Template:
@@ -217,7 +219,7 @@ def _body(definition: str) -> str:
 
 def _packed(part: str) -> str:
     """Compress a part of the page, as `unpack.js` reads it."""
-    return base64.encodebytes(gzip.compress(part.encode(), mtime=0)).decode()
+    return base64.encodebytes(gzip.compress(encodable(part).encode(), mtime=0)).decode()
 
 
 def _figure(number: int | None) -> str:

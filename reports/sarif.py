@@ -15,6 +15,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from urllib.parse import quote
 
+from quorate.support.files import encodable
 from quorate.support.omissions import CodeLine, Omission, SourceLine, limit_lines
 from quorate.support.omissions.lists import doubt_text
 from quorate.support.version import VERSION
@@ -133,7 +134,7 @@ def _doubt_rule(doubt: Omission) -> Json:
 
 
 def _doubt(doubt: Omission, rule: int) -> Json:
-    fingerprint = hashlib.sha256(str(doubt).encode()).hexdigest()
+    fingerprint = hashlib.sha256(encodable(str(doubt)).encode()).hexdigest()
     place = doubt.place or SourceLine(".", 1)
     return {
         "ruleId": _doubt_name(doubt),
@@ -161,7 +162,7 @@ def _fingerprint(finding: ReportedFinding, trace: Trace | None) -> str:
     actions = [label.action for label in trace.labels] if trace is not None else []
     instance = finding.judged.instance if trace is None else ""
     facts = (finding.judged.model, instance, finding.about, *actions)
-    return hashlib.sha256("\0".join(facts).encode()).hexdigest()
+    return hashlib.sha256(encodable("\0".join(facts)).encode()).hexdigest()
 
 
 def _flows(finding: ReportedFinding, trace: Trace) -> Iterator[Json]:

@@ -102,6 +102,15 @@ def _errors(encoding: str, keep_stray: bool) -> str:
     return "surrogateescape" if keep_stray and encoding == "utf-8" else "strict"
 
 
+def encodable(text: str) -> str:
+    r"""The text with an escape such as `\udce9` for each lone surrogate, which UTF-8 cannot hold.
+
+    Any message or value of a user's code may have one. In a string of JSON or of Python, the escape
+    reads back as the same character.
+    """
+    return text if text.isascii() else text.encode(errors="backslashreplace").decode()
+
+
 def encode_like(text: str, original: bytes) -> bytes:
     """Undo `decode`: a text with the encoding, mark and stray bytes of the file that it is from."""
     encoding, mark = _encoding(original)
@@ -153,9 +162,8 @@ def write_whole(path: Path, text: str | bytes, *, is_durable: bool = False) -> N
 
     It replaces any file. What a user gets as an output goes through `outputs`, which does not.
     """
-    with written_whole(
-        path, text.encode() if isinstance(text, str) else text, is_durable=is_durable
-    ):
+    data = encodable(text).encode() if isinstance(text, str) else text
+    with written_whole(path, data, is_durable=is_durable):
         pass
 
 

@@ -16,7 +16,7 @@ from itertools import count
 from pathlib import Path
 
 from ..errors import UsageError
-from ..files import LARGEST, decode, encode_like, lines_of, write_whole, written_whole
+from ..files import LARGEST, decode, encodable, encode_like, lines_of, write_whole, written_whole
 from . import forms
 from .forms import OutputForm
 
@@ -54,6 +54,7 @@ def write_outputs(texts: Mapping[Path, str], form: OutputForm, *, is_durable: bo
     Without a checksum, nothing shows whether an output was edited, so it is kept as `.old`. If the
     first file is such a one, the others are taken to have been written with it.
     """
+    texts = {path: encodable(text) for path, text in texts.items()}
     is_unsealed = _is_unsealed(_content(next(iter(texts))), form)
     for path in texts:
         if not is_unsealed and (why := objection(path, form)):

@@ -19,6 +19,7 @@ from quorate.language.values.core import State
 from quorate.language.values.labels import Label
 from quorate.language.values.tla import TlaValues
 from quorate.language.values.universe import Universe
+from quorate.support.files import encodable
 from quorate.support.omissions import SourceLine
 from quorate.support.outputs import forms, write_output
 from quorate.support.passwords import without_passwords
@@ -152,7 +153,7 @@ def _block(item: Mapping[str, Json], indent: str) -> str:
 
 
 def _compact(item: Json) -> str:
-    return json.dumps(item, ensure_ascii=False)
+    return encodable(json.dumps(item, ensure_ascii=False))
 
 
 def write_atomically(path: Path, text: str) -> None:
@@ -160,9 +161,8 @@ def write_atomically(path: Path, text: str) -> None:
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
         write_output(path, text, forms.TRACE, is_durable=True)
-    except (OSError, UnicodeError) as error:
-        reason = error.strerror if isinstance(error, OSError) else str(error)
-        raise TraceError(f"cannot write the trace {path}: {reason}") from None
+    except OSError as error:
+        raise TraceError(f"cannot write the trace {path}: {error.strerror}") from None
 
 
 def decode(document: ItfDocument, ir: SpecIR, universe: Universe) -> Trace:
