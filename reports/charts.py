@@ -15,10 +15,11 @@ _HEIGHT = 150
 _BASE = 130
 _TOP = 16
 _CURVE = 220
-_ROW = 22
-_BAR = 14
-_NAMES = 170
-"""Room for the names of instances."""
+_ROW = 27
+_LABEL = 14
+_BAR = 7
+_NAME = 45
+"""Letters of an instance's name. It stands above its bar, since its width depends on the font."""
 
 
 @dataclass(frozen=True)
@@ -56,16 +57,14 @@ def by_size(sizes: Sequence[tuple[str, int]]) -> SvgChart:
     """A logarithmic bar chart of states per instance, smallest first."""
     ordered = sorted(sizes, key=lambda one: one[1])
     longest = math.log10(max(10, ordered[-1][1]))
-    longest_bar = WIDTH - _NAMES - 70
     drawn = []
     bars = []
     for number, (name, count) in enumerate(ordered):
         top = number * _ROW
-        length = max(2.0, longest_bar * math.log10(max(count, 1)) / longest)
-        shown = name if len(name) <= 28 else name[:27] + "…"
-        bars.append(f"M{_NAMES} {top + 1}h{length:.1f}v{_BAR}h{-length:.1f}z")
-        drawn.append(_text(_NAMES - 8, top + _BAR - 2, shown, "end"))
-        drawn.append(_text(_NAMES + length + 6, top + _BAR - 2, f"{count:,}"))
+        length = max(2.0, WIDTH * math.log10(max(count, 1)) / longest)
+        shown = name if len(name) <= _NAME else name[: _NAME - 1] + "…"
+        drawn.append(_text(0, top + _LABEL - 3, f"{shown}: {count:,}"))
+        bars.append(f"M0 {top + _LABEL}h{length:.1f}v{_BAR}h{-length:.1f}z")
     first = ordered[0]
     last = ordered[-1]
     text = (

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 from functools import cached_property
@@ -16,10 +16,10 @@ from quorate.support.omissions import (
     Omission,
     OmissionKind,
     as_limits,
-    limits_among,
-    sentences,
+    merged,
     within,
 )
+from quorate.support.omissions.omission import BaseKind
 from quorate.support.results import Status
 from quorate.traces.itf.document import ItfDocument
 from quorate.traces.itf.untyped import as_trace
@@ -36,9 +36,14 @@ from .summaries import NodeSummary, NodeVerdict
 
 GOOD = ("holds", "reached")
 NOT_CHECKED = "not checked"
+NOT_COMPARED = "not compared"
+DESIGN_HAS_ERROR = "the design has an error"
+NO_VALUE = "bounds"
+"""The name and kind of the "violation" with which a search reports an error in the spec."""
 _VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, NOT_CHECKED)
 _OF_ONE_SEARCH = OmissionKind.OTHER_PARAMETERS, OmissionKind.FLAW
 """Limits that apply to a single search, but not to the report as a whole."""
+_REPLAYS = "the replays of counterexamples"
 
 
 @dataclass(frozen=True)
@@ -49,6 +54,27 @@ class FlawDescription:
     switch: str
     text: str
     source: str
+
+
+@dataclass(frozen=True)
+class MissingPart:
+    """A part of the page that an error has kept from being gathered."""
+
+    name: str
+    error: str
+
+
+@dataclass(frozen=True)
+class ReportedLimit:
+    """Some things of one kind that were not checked, and the `meaning` of that.
+
+    `where` names the instances, if the others do not have the limit.
+    """
+
+    kind: BaseKind
+    text: str
+    meaning: str
+    where: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -69,8 +95,33 @@ class ReportedInstance:
 
     @property
     def is_broken(self) -> bool:
-        """True if a violation was expected or found."""
-        return self.judged.expected != "holds" or self.shown is not None
+        """True if a violation was expected or found. An error in the spec is none."""
+        is_expected = self.judged.expected in (Verdict.VIOLATED.value, Verdict.ERROR.value)
+        return is_expected or bool(self.shown and self.violated)
+
+    @property
+    def error(self) -> str:
+        """The error that stands in place of a verdict, or an empty string."""
+        return error_of(self.judged)
+
+    @property
+    def violated(self) -> str:
+        """The claim that was seen to be violated, whatever the manifest expects; or else empty."""
+        violations = self.judged.check.violations
+        names = [one.property for one in violations if not (self.error and one.kind == NO_VALUE)]
+        if self.shown and not self.error:
+            return self.shown.property
+        return next((name for name in (self.judged.violates or "", *names) if name in names), "")
+
+    @property
+    def why_undecided(self) -> str:
+        """The reason why its search has left claims without a verdict."""
+        if self.error:
+            return DESIGN_HAS_ERROR
+        violations = self.judged.check.violations
+        if violations and not self.judged.reason:
+            return f"the search stopped at a violation of {violations[0].property}"
+        return self.judged.reason or "the search gave no verdict on it"
 
     @property
     def is_proof(self) -> bool:
@@ -96,11 +147,11 @@ class FaultDescription:
 
 @dataclass(frozen=True)
 class ConformanceRow:
-    """A conformance result: `driven` of the instance's `edges` agreed.
+    """A conformance result: of the instance's `edges`, `driven` agreed and `differing` did not.
 
     `answer` is the verdict, `notes` list differences and omissions, and `shown` is the shortest run
     to a divergence. `overlapped` is true if races were tried, too, and `same_node` if that
-    includes those within a node. `tried` is the work of the campaign, in words.
+    includes those within a node. `tried` is the campaign's other work, in words.
     """
 
     implementation: str
@@ -121,6 +172,7 @@ class ConformanceRow:
     sources: Mapping[str, Mapping[int, str]] | None = None
     """The lines to show of each file of the `evidence`, by their numbers, if that is asked for."""
     switched_off: tuple[SwitchedOff, ...] = ()
+    differing: int = 0
 
     @property
     def key(self) -> str:
@@ -139,11 +191,6 @@ class NodeClaims:
         """The claims that were judged, including those that exist only for running code."""
         coverage = self.test.result.coverage
         return (*coverage.judged, *coverage.judged_in_part)
-
-    @property
-    def limits(self) -> list[str]:
-        """The things that the campaign has not checked."""
-        return [str(limit) for limit in limits_among(self.test.omissions)]
 
     def verdict(self, claim: str) -> tuple[str, str]:
         """A word for a claim, and its scope or reason."""
@@ -251,22 +298,13 @@ class ProtocolReport:
     """The files that the spec is read from, with those that it imports."""
     commit: DesignCommit | None = None
     is_built_in: bool = False
+    missing: tuple[MissingPart, ...] = ()
+    """The parts that could not be gathered. Their fields are empty, which then means nothing."""
 
     @property
     def found(self) -> tuple[ReportedInstance, ...]:
         """The instances that a counterexample is expected of, or was found in."""
         return tuple(one for one in self.cases if one.is_broken)
-
-    @property
-    def mistakes(self) -> dict[str, list[ReportedInstance]]:
-        """The first instance of each flaw, by the claim that it breaks."""
-        found: dict[str, list[ReportedInstance]] = {}
-        seen = set()
-        for case in self.cases:
-            if case.flaws and case.shown and case.flaws not in seen:
-                seen.add(case.flaws)
-                found.setdefault(case.shown.property, []).append(case)
-        return found
 
     def blamed(self, address: str) -> JobResult | None:
         """The result of the code whose line is quoted beside the run that has this address."""
@@ -322,20 +360,25 @@ class ProtocolReport:
         return [*(one.judged for one in self.cases), *(j for one in self.code for j in one.judged)]
 
     @property
-    def not_checked(self) -> dict[str, tuple[str, ...]]:
-        """Map each gap in coverage to the instances it applies to; empty means all."""
-        notes: dict[str, list[str]] = {}
-        failing = (case.judged.result for case in self.found if not case.flaws)
-        closed = {str(gap) for result in failing for gap in _gaps_closed_by(result)}
-        partial: set[str] = set()
-        for case in self.clean:
-            gaps = [gap for gap in case.judged.omissions if gap.kind not in _OF_ONE_SEARCH]
-            own = sentences(gap for gap in gaps if str(gap) in closed)
-            partial.update(own)
-            for note in (*sentences(gap for gap in gaps if str(gap) not in closed), *own):
-                notes.setdefault(note, []).append(case.judged.instance)
-        partial.update(note for note, of in notes.items() if len(of) < len(self.clean))
-        return {note: tuple(of) if note in partial else () for note, of in notes.items()}
+    def searched(self) -> list[JobResult]:
+        """The checks of the design as it is, without those that have ended in an error."""
+        return [case.judged for case in self.cases if not (case.flaws or case.error)]
+
+    @property
+    def not_checked(self) -> list[ReportedLimit]:
+        """The limits of the design's checks, unless another of them makes up for one."""
+        closed = {str(gap) for job in self.searched for gap in _gaps_closed_by(job.result)}
+        gaps = (gap for job in self.searched for gap in job.omissions)
+        left_out = {gap for gap in gaps if gap.kind in _OF_ONE_SEARCH or str(gap) in closed}
+        return _limits(self.searched, left_out)
+
+    def not_checked_in(self, code: ImplementationResults) -> list[ReportedLimit]:
+        """The limits of an implementation's campaign, and then those of its replays alone."""
+        limits = _limits([job for job in code.judged if not job.readings])
+        replays = [job for job in code.judged if job.readings]
+        known = {limit.text for limit in limits}
+        further = (limit for limit in _limits(replays) if limit.text not in known)
+        return [*limits, *(replace(limit, where=(_REPLAYS,)) for limit in further)]
 
     @property
     def remarks(self) -> tuple[str, ...]:
@@ -366,6 +409,25 @@ class ProtocolReport:
         asked = [(one, one.judged.result.properties.get(name)) for one in self.cases]
         for status in (Status.HOLDS, Status.VIOLATED, Status.INCONCLUSIVE):
             yield tuple(one for one, answer in asked if answer and answer.status is status)
+
+
+def _limits(jobs: Sequence[JobResult], left_out: Container[Omission] = ()) -> list[ReportedLimit]:
+    """The limits of some results, with one entry for all those that mean the same."""
+    by_variant: dict[BaseKind, list[tuple[Omission, str]]] = {}
+    for job in jobs:
+        for limit in job.omissions:
+            if not (limit.is_doubt or limit in left_out):
+                by_variant.setdefault(limit.variant, []).append((limit, job.instance))
+    instances = {job.instance for job in jobs}
+    limits = []
+    for variant, entries in by_variant.items():
+        texts = dict.fromkeys(map(str, merged(limit for limit, _ in entries)))
+        where = tuple(dict.fromkeys(instance for _, instance in entries))
+        where = () if instances == set(where) else where
+        # The meaning of this kind only repeats that something was not checked.
+        meaning = "" if variant is OmissionKind.OUT_OF_SCOPE else variant.meaning
+        limits.append(ReportedLimit(variant.kind, "; ".join(texts), meaning, where))
+    return limits
 
 
 def _gaps_closed_by(result: CheckResult) -> Iterator[Omission]:
@@ -413,6 +475,11 @@ class PropertyRow:
         if holds:
             return "limited" if self.failures else "reached" if self.is_witness else "holds"
         return "inconclusive" if any(not one.flaws for one in self.undecided) else NOT_CHECKED
+
+    @property
+    def why_undecided(self) -> tuple[str, ...]:
+        """The reasons why instances without flaws have no verdict on the property."""
+        return tuple(dict.fromkeys(one.why_undecided for one in self.undecided if not one.flaws))
 
     @property
     def is_unchecked(self) -> bool:
@@ -587,6 +654,17 @@ class ReportContents:
             if protocol.review:  # Nobody has asked for it, so it need not be finished.
                 found += within(f"review of {protocol.name}", as_limits(protocol.review.omissions))
         return found
+
+
+def error_of(check: JobResult) -> str:
+    """The error that has kept a check from its verdict, unless the manifest expects it.
+
+    A search also ends at an expression without a value, as after a typo in a claim. It lists that
+    among its violations, but no claim was found to be false.
+    """
+    if check.verdict is not Verdict.ERROR or check.expected == Verdict.ERROR.value:
+        return check.problem
+    return check.reason
 
 
 def states(case: ReportedInstance) -> int | None:

@@ -32,12 +32,13 @@ from quorate.traces.participants.events import (
     message_text,
 )
 from quorate.traces.state_edits import edits
-from quorate.traces.trace import Outcome, Trace
+from quorate.traces.trace import OF_RUNS, Outcome, Trace, TraceMeta
 
 TRUE = "+"
 FALSE = "-"
 NONE = "."
 """Characters that encode a property's value in a row."""
+_OF_THE_END = ("always_possible", "deadlock", "bounds", "assertion", *OF_RUNS)
 
 
 @dataclass(frozen=True)
@@ -104,6 +105,8 @@ class CounterexampleView:
     """A trace to step through. `processes` are the lanes of its diagram, `trapped` says why there
     is no next state, where that is what it shows, and `implementation` is what `lanes` are of.
     A lasso has `loop`, as its trace does, and the `reasons` why it refutes the claim.
+    `command` has found the trace, and `replay` repeats it on the code. If the code could not be
+    compared with it, there are no `lanes`, and `not_compared` says why.
     """
 
     property: str
@@ -120,6 +123,17 @@ class CounterexampleView:
     implementation: str = ""
     loop: int | None = None
     reasons: tuple[str, ...] = ()
+    replay: str = ""
+    not_compared: str = ""
+    recorded_failure: str = ""
+    """The way in which code has failed on it, if a test of code has saved the trace."""
+
+    @builtins.property
+    def ending(self) -> str:
+        """The failure at its end, if neither the claims in that state nor a lane show it."""
+        if self.recorded_failure and not self.lanes:
+            return self.recorded_failure
+        return self.claim if self.kind in _OF_THE_END else ""
 
     @builtins.property
     def why(self) -> Explanation | None:
@@ -164,7 +178,17 @@ def counterexample(
         trapped="" if trace.meta.trap is None else trace.meta.trap.trap.message,
         loop=trace.loop,
         reasons=tuple(trace.meta.note.splitlines()) if trace.is_lasso else (),
+        recorded_failure=_recorded_failure(trace.meta),
     )
+
+
+def _recorded_failure(meta: TraceMeta) -> str:
+    if not (meta.engine == "conform" and meta.note):
+        return ""
+    if meta.forbidden is None:
+        return f"the code differed here: {meta.note}"
+    step = step_text(meta.forbidden)
+    return f"the code differed next, in {step}, which the design forbids: {meta.note}"
 
 
 def run_of_nodes(trace: Trace, hosts: Sequence[str], why: Explanation | None) -> CounterexampleView:

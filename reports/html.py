@@ -32,7 +32,15 @@ from .evidence.words import evidence_lines
 from .judged import CiVerdict
 from .measures import dependency_rows, method_text
 from .pictures.layout import LINE, machine_layout
-from .problems import assurance, broken_by_code, problems, promise, quoted_claim
+from .problems import (
+    assurance,
+    broken_by_code,
+    claims_by_verdict,
+    consequence,
+    problems,
+    promise,
+    quoted_claim,
+)
 from .repository import short_name
 
 PAGE = Path(__file__).parent / "page"
@@ -144,7 +152,11 @@ def _environment() -> Environment:
         first_sentence=_first_sentence,
         body=_body,
         broken_by_code=broken_by_code,
+        claims_by_verdict=claims_by_verdict,
+        consequence=consequence,
         sentence=_sentence,
+        command=_command,
+        message=_message,
     )
     return environment
 
@@ -192,7 +204,29 @@ def _between_tags(text: str) -> Markup:
 
 def _prose(text: str) -> Markup:
     """Escape text, and set what it has in backticks as code."""
-    return Markup(re.sub(r"`([^`]+)`", r"<code>\1</code>", html.escape(text, quote=False)))
+    pieces = re.split(r"`([^`]+)`", text)
+    return Markup("").join(
+        _code(piece) if number % 2 else _between_tags(piece) for number, piece in enumerate(pieces)
+    )
+
+
+def _code(text: str) -> Markup:
+    if text.startswith(("quorate ", "--")):
+        return _command(text)
+    return Markup("<code>{}</code>").format(_between_tags(text))
+
+
+def _command(text: str) -> Markup:
+    """A command, whose lines end neither at a hyphen nor between an option and its value."""
+    words = re.findall(r"--\S+ [^-\s]\S*|\S+", text)
+    spans = (Markup("<span>{}</span>").format(_between_tags(word)) for word in words)
+    return Markup('<code class="command">{}</code>').format(Markup(" ").join(spans))
+
+
+def _message(text: str) -> Markup:
+    """An error or a note. The lines after the first keep their columns, for a caret or a table."""
+    first, _, rest = text.partition("\n")
+    return _prose(first) + (Markup("<pre>{}</pre>").format(_between_tags(rest)) if rest else "")
 
 
 def _breakable(text: str) -> Markup:
@@ -228,7 +262,7 @@ def _figure(number: int | None) -> str:
 
 def _charts(protocol: ProtocolReport) -> tuple[SvgChart | None, SvgChart | None]:
     """States by depth, and by instance; None where there are too few for a chart."""
-    correct = [one for one in protocol.clean if not one.flaws]
+    correct = [one for one in protocol.clean if not (one.flaws or one.error)]
     with_levels = (one for one in correct if one.judged.result.search.levels)
     deepest = max(with_levels, key=lambda one: states(one) or 0, default=None)
     levels = deepest.judged.result.search.levels if deepest else ()

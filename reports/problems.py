@@ -13,16 +13,21 @@ from quorate.support.results import stopping_reason
 from quorate.traces.differences import FieldDiff
 from quorate.traces.trace import Outcome
 
-from .contents import GOOD, PropertyRow, ProtocolReport, ReportedInstance
+from .contents import GOOD, NO_VALUE, PropertyRow, ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
 from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, FurtherWork, JobResult
 from .summaries import ConformanceSummary, FlawVerdict, NodeSummary, ReplayPair, ViolationSummary
 
 WRONG = "wrong"
+ERROR = "error"
 OPEN = "open"
 KNOWN = "known"
-"""A problem is new, or it is not decided if there is one, or the manifest lists it."""
+"""A problem is new, or an error has kept a check from its verdict, or it is not decided if there
+is a problem, or the manifest lists it.
+"""
+
+BROKEN_BY_CODE = "broken by the code"
 
 PROVISOS = {
     OmissionKind.CONSTRAINT: "as far as a constraint let the search go",
@@ -67,7 +72,7 @@ def problems(protocols: Sequence[ProtocolReport]) -> list[ReportedProblem]:
     for protocol in protocols:
         for problem in (*_of_design(protocol), *_of_code(protocol)):
             once.setdefault((protocol.name, problem.weight, problem.claim or problem.text), problem)
-    order = (WRONG, OPEN, KNOWN)
+    order = (WRONG, ERROR, OPEN, KNOWN)
     return sorted(
         once.values(), key=lambda problem: (order.index(problem.weight), not problem.has_run)
     )
@@ -96,8 +101,12 @@ def assurance(protocols: Sequence[ProtocolReport]) -> str:
         clauses.append(f"{counted(undecided, 'more is', 'more are')} not decided")
     if unchecked := sum(claim.is_unchecked for claim in claims):
         clauses.append(f"{counted(unchecked, 'more was', 'more were')} not checked")
-    if broken := sum(claim.verdict in ("violated", "unreached", "limited") for claim in claims):
-        clauses.append(f"{counted(broken, 'more fails', 'more fail')} where that is expected")
+    if broken := [claim for claim in claims if claim.failures]:
+        is_expected = all(
+            case.judged.violates == claim.claim.name for claim in broken for case in claim.failures
+        )
+        where = " where that is expected" if is_expected else ""
+        clauses.append(f"{counted(len(broken), 'more fails', 'more fail')}{where}")
     told = "; ".join(clauses)
     if not code:
         return f"{told}."
@@ -122,6 +131,12 @@ def _code_clause(protocols: Sequence[ProtocolReport]) -> str:
     """The clause about the code; empty if its tests are not complete."""
     if any(problem.weight == KNOWN for protocol in protocols for problem in _of_code(protocol)):
         return "some code is known to differ from the design"
+    verdicts = {code.ci_verdict for protocol in protocols for code in protocol.code}
+    if CiVerdict.FAILED in verdicts:
+        is_all = verdicts == {CiVerdict.FAILED}
+        return f"{'the' if is_all else 'some'} code could not be compared with the design"
+    if verdicts - {CiVerdict.EXPECTED}:
+        return ""
     driven = [test for protocol in protocols for test in protocol.conformed]
     if not driven:
         jobs = (job for protocol in protocols for job in protocol.judged)
@@ -156,7 +171,12 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
             continue
         if judged.ci_verdict is CiVerdict.FAILED:
             told = f"The design could not be checked: {judged.problem}"
-            yield ReportedProblem(WRONG, told, link, judged.place)
+            yield ReportedProblem(ERROR, told, link, judged.place)
+        elif case.error:
+            yield _error(case, link)
+            for violation in judged.check.violations:
+                if violation.kind != NO_VALUE and violation.property != judged.violates:
+                    yield _violation(protocol, case, violation, WRONG, link)
         elif judged.stopping_doubts:
             told = _undecided(protocol, judged, f"The check of {judged.instance}")
             yield ReportedProblem(OPEN, told, link)
@@ -176,12 +196,34 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     yield from _of_trials(protocol)
 
 
+def _error(case: ReportedInstance, link: str) -> ReportedProblem:
+    """The problem of a search that has ended at an expression without a value."""
+    flawed = f", with t{_mistake(case)[1:]}," if case.flaws else ""
+    lengths = (one.length for one in case.judged.check.violations if one.kind == NO_VALUE)
+    steps = _when(next(lengths, None))
+    where = f"in the instance {case.judged.instance}"
+    told = f"The design{flawed} has an error {steps}: {case.error} ({where})."
+    return ReportedProblem(ERROR, told, link, has_run=case.shown is not None, claim=case.error)
+
+
+def _when(length: int | None) -> str:
+    """The end of a run of so many states. A first state that fails has no run."""
+    return f"after {counted(length - 1, 'step')}" if length and length > 1 else "at the very start"
+
+
+def consequence(protocol: ProtocolReport, claim: str) -> str:
+    """The words that follow "the design" if a search has reported a claim as violated."""
+    return "runs into an error" if claim == NO_VALUE else f"breaks {promise(protocol, claim)}"
+
+
 def _of_trials(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     findings = protocol.review.findings if protocol.review else ()
     reviewed = {finding.subject for finding in findings if finding.kind.is_violation}
     for premise in protocol.premises:
         if premise.is_violation and premise.breaks not in reviewed:
             told = f"{premise.told}, the claim {promise(protocol, premise.breaks)} is broken."
+            if premise.breaks == NO_VALUE:
+                told = f"{premise.told}, the design {consequence(protocol, premise.breaks)}."
             yield ReportedProblem(WRONG, told, f"{protocol.name}/assumptions")
 
 
@@ -244,7 +286,7 @@ def _violation(
     kind = violation.kind
     length = violation.length
     said = promise(protocol, name)
-    steps = "at the very start" if length == 1 else f"after {counted((length or 1) - 1, 'step')}"
+    steps = _when(length)
     if kind.startswith("sometimes"):
         told = f"can never do what it should be able to: {said}"
     elif kind == "postcondition":
@@ -279,7 +321,7 @@ def _of_code(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
             subject = f"The code ({code.name})"
             if judged.ci_verdict is CiVerdict.FAILED:
                 told = f"{subject} could not be compared with the design: {judged.problem}"
-                yield ReportedProblem(WRONG, told, link, judged.place)
+                yield ReportedProblem(ERROR, told, link, judged.place)
             elif judged.ci_verdict is CiVerdict.INCONCLUSIVE:
                 yield ReportedProblem(OPEN, _undecided(protocol, judged, subject), link)
             elif bugs := gravest_first(judged.stopping_doubts):
@@ -296,6 +338,8 @@ def _undecided(protocol: ProtocolReport, judged: JobResult, subject: str) -> str
     if judged.stopping_doubts:
         return f"{subject} does not pass: {stopping_reason(judged.stopping_doubts)}."
     reason = judged.reason
+    if judged.evidence is None:
+        return f"{subject} was not compared with the design: {reason}."
     case = _case_of(protocol, judged)
     if not (judged.readings and case and case.flaws):
         return f"{subject} was compared only in part: {reason}."
@@ -326,6 +370,27 @@ def broken_by_code(protocol: ProtocolReport) -> dict[str, str]:
         names = [case.judged.violates or ""] if case and _follows(judged) else _broken(judged)
         found |= dict.fromkeys(names, _run_address(protocol, judged))
     return found
+
+
+def claims_by_verdict(protocol: ProtocolReport) -> dict[str, list[str]]:
+    """The names of the claims under the word for their verdict, for the first screen.
+
+    A design without instances has only the verdicts on its free nodes.
+    """
+    verdicts = [(row.verdict, row.claim.name) for row in protocol.claims]
+    if campaigns := protocol.only_nodes.values():
+        declared = [name for _, name in verdicts]
+        verdicts = [
+            (campaign.verdict(name)[0], name)
+            for campaign in campaigns
+            for name in (*declared, *campaign.names)
+        ]
+    else:
+        verdicts[:0] = ((BROKEN_BY_CODE, name) for name in broken_by_code(protocol) if name)
+    names: dict[str, list[str]] = {}
+    for word, name in dict.fromkeys(verdicts):
+        names.setdefault(word, []).append(name)
+    return names
 
 
 def _run_address(protocol: ProtocolReport, judged: JobResult) -> str:

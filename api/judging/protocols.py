@@ -7,8 +7,7 @@ import time
 from collections.abc import Sequence
 from dataclasses import replace
 
-from quorate.language.base.diagnostics import SpecErrors
-from quorate.reports.contents import ProtocolReport
+from quorate.reports.contents import DESIGN_HAS_ERROR, ProtocolReport, error_of
 from quorate.reports.evidence.sources import code_sources, without_source
 from quorate.reports.judged import JobResult
 from quorate.reports.summaries import CheckSummary
@@ -20,12 +19,12 @@ from quorate.support.system import usable_cores
 from ..catalog.configuration import CiConfiguration
 from ..catalog.manifest import Manifest
 from ..observer import progress_meter
-from ..running.engines import INDUCTION, PROVE
+from ..running.engines import EXPLORE, INDUCTION, PROVE
 from .acceptance import gated, with_acceptances
 from .further_work import of_report
-from .implementations import has_attached_code
+from .implementations import code_cases, has_attached_code
 from .project import judge_cases, judge_implementations
-from .report_data import ReportLimits, protocol_of, without_more
+from .report_data import ALL_PARTS, ReportLimits, lacking, only_verdicts, protocol_of
 from .specs import cases_of, proof_of, unchecked_specs
 
 
@@ -49,7 +48,11 @@ def contents_of(
     cases += [proof_of(manifest) for manifest in manifests if manifest.inductive]
     began = time.perf_counter()
     judged = list(map(_as_unasked, judge_cases(cases, configuration, cache=cache)))
-    code = judge_implementations(manifests, judged, configuration, cache=cache, began=began)
+    sound = [manifest for manifest in manifests if not _has_only_errors(manifest, judged)]
+    code = judge_implementations(sound, judged, configuration, cache=cache, began=began)
+    unsound = [manifest for manifest in manifests if manifest not in sound]
+    untested = code_cases(unsound, (), slow=configuration.slow)
+    code += [case.unanswered(DESIGN_HAS_ERROR) for case in untested]
     code += unchecked_specs(manifests)
     both = with_acceptances([*judged, *code, *further], manifests, configuration)
     if not source:
@@ -60,13 +63,23 @@ def contents_of(
     with progress_meter() as progress:
         for number, made in apart(work, of_each, configuration.workers or usable_cores()):
             if isinstance(made, ProcessDied):
-                made = without_more(*of_each[number], str(made))
+                made = lacking(only_verdicts(*of_each[number]), ALL_PARTS, made)
             manifest = manifests[number]
             doubted = gated(list(of_report(manifest, made)), manifest, configuration)
             made = replace(made, untested=(*made.untested, *doubted))
             protocols[number] = _with_listings(made) if source else made
             progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")
     return tuple(protocols[number] for number in range(len(manifests)))
+
+
+def _has_only_errors(manifest: Manifest, judged: Sequence[JobResult]) -> bool:
+    """True if each check of a design without flaws has ended in an error.
+
+    Its code is then not tested, since neither a pass nor a difference would say anything about it.
+    """
+    own = (job for job in judged if job.model == manifest.name and job.engine == EXPLORE)
+    errors = [error_of(job) for job in own if not manifest.instance(job.instance).flaws]
+    return bool(errors) and all(errors)
 
 
 def _with_listings(protocol: ProtocolReport) -> ProtocolReport:
@@ -85,7 +98,4 @@ def _protocol(
     given: tuple[Manifest, Sequence[JobResult]], effort: ReportLimits, *, cache: bool
 ) -> ProtocolReport:
     manifest, judged = given
-    try:
-        return protocol_of(manifest, judged, effort, cache=cache)
-    except (UsageError, SpecErrors) as error:
-        return without_more(manifest, judged, str(error))
+    return protocol_of(manifest, judged, effort, cache=cache)

@@ -5,7 +5,7 @@ class EmbeddedStepper extends Stepper {
 
   reveal(row) {
     const box = row.getBoundingClientRect();
-    const top = this.element.querySelector(".toolbar").offsetHeight + this.element.querySelector(".names").offsetHeight;
+    const top = this.bar.offsetHeight + this.element.querySelector(".names").offsetHeight;
     if (box.top < top || box.bottom > innerHeight) scrollBy(0, Math.min(box.top - top, Math.max(box.bottom - innerHeight, 0)));
   }
 }

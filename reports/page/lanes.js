@@ -2,7 +2,18 @@
 // so a row may be as high as its text needs, and paper may break between any two.
 
 const MARKS = { crash: "✕", restart: "↻", timeout: "◷", partition: "⊘", heal: "⊙" };
-const LIFE = { crash: "down", restart: "up", partition: "apart", heal: "up" };
+const OF_THE_NETWORK = ["drop", "duplicate", "partition", "heal"];
+const LEGEND = [
+  [".plate", "crash", "✕ crash"],
+  [".plate", "restart", "↻ restart"],
+  [".plate", "timeout", "◷ timeout"],
+  [".plate", "partition", "⊘ partition"],
+  [".plate", "heal", "⊙ the partition heals"],
+  [".message", "drop", "dashed arrow: the message is lost"],
+  [".down", "event", "dotted line: crashed, and no step since"],
+  [".apart", "event", "dashed line: cut off"],
+  [".flight", "event", "thin blue line: a message on its way"],
+];
 const TRACKS = 6; // for messages in flight, on each side of a life line
 
 /** The strips of a trace's steps. */
@@ -11,9 +22,16 @@ function drawLanes(trace) {
   const x = (name) => (100 * (processes.indexOf(name) + 0.5)) / processes.length;
   const strips = steps.map((step) => make("span", { class: `strip event ${step.kind}` }));
   for (const name of processes) {
-    let way = "up"; // dotted while a process is down, dashed while it is cut off
+    let way = "up";
+    let isDown = false;
+    let isApart = false;
     for (const step of steps) {
-      const next = (step.target === name && LIFE[step.kind]) || way;
+      if (step.target === name) {
+        // A crash may include the restart: a process that takes a step is up.
+        if (!OF_THE_NETWORK.includes(step.kind)) isDown = step.kind === "crash";
+        if (step.kind === "partition" || step.kind === "heal") isApart = step.kind === "partition";
+      }
+      const next = isDown ? "down" : isApart ? "apart" : "up";
       const pieces = next === way ? [way] : [`${way} above`, `${next} below`];
       strips[step.number].append(...pieces.map((piece) => make("i", { class: `life ${piece}`, style: `left:${x(name)}%` })));
       way = next;
@@ -25,6 +43,12 @@ function drawLanes(trace) {
     else strips[step.number].append(make("i", { class: MARKS[step.kind] ? "plate" : "dot", style: `left:${x(step.target)}%` }, MARKS[step.kind]));
   }
   return strips;
+}
+
+/** The meaning of the signs that some strips have; null if they need none. */
+function drawLegend(strips) {
+  const used = LEGEND.filter(([sign, kind]) => strips.some((strip) => strip.classList.contains(kind) && strip.querySelector(sign)));
+  return used.length ? make("p", { class: "legend" }, used.map((entry) => entry.at(-1)).join(" · ")) : null;
 }
 
 /** A message runs down beside its sender from the step that sent it, and then across. */

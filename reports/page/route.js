@@ -22,7 +22,8 @@ function stepperOf(article) {
 
 let current = null; // the stepper that keys are for
 
-function follow() {
+/** Show what the address names. `scrolled` is where the reader was, on coming back to it. */
+function follow(scrolled = null) {
   const { target, page, step } = parseAddress(location.hash);
   // A single protocol stands below the overview.
   for (const one of PAGES) hide(one, PAGES.length > 2 && one !== page);
@@ -33,7 +34,8 @@ function follow() {
   if (current) current.show(step ?? 0);
   const place = article && step !== null && wasHere === article ? null : target;
   wasHere = article;
-  if (place === page && (PAGES.length > 2 || page === PAGES[0])) window.scrollTo(0, 0);
+  if (scrolled !== null) window.scrollTo(0, scrolled);
+  else if (place === page && (PAGES.length > 2 || page === PAGES[0])) window.scrollTo(0, 0);
   else place?.scrollIntoView({ block: "start" });
   document.title = page.dataset.title;
 }
@@ -86,12 +88,20 @@ function setUpScheme() {
 
 document.documentElement.classList.add("scripted");
 setUpScheme();
-window.addEventListener("hashchange", follow);
+window.addEventListener("hashchange", () => follow(history.state?.scrolled ?? null));
+document.addEventListener("click", (event) => {
+  const link = event.target.closest("a[href^='#']");
+  if (!link) return;
+  // The browser cannot restore the position itself: that part of the page is hidden when it tries.
+  history.replaceState({ scrolled: scrollY }, "");
+  if (link.hash === location.hash) follow(); // No event comes for that, but a fold may be closed again.
+});
 window.addEventListener("beforeprint", preparePrint);
 document.querySelectorAll("table.data").forEach(labelCells);
 listenToKeys((event) => current?.onKey(event));
 document.addEventListener("beforematch", (event) => {
   const found = event.target.closest("article.trace, main > section");
-  if (found) location.hash = found.id;
+  // A link into a hidden part has this event too, and its address must stay.
+  if (found && !found.contains(parseAddress(location.hash).target)) location.hash = found.id;
 });
 follow();

@@ -18,6 +18,7 @@ function drawState(trace, number, article) {
     return [...parts, make("p", { class: "trapped" }, why ? why.textContent : "There is no next state.")];
   }
   if (others.length) parts.push(make("p", { class: "trapped" }, `✗ ${reasons.length ? "Also violated" : "Violated"} here: ${others.join(", ")}`));
+  if (trace.ending && number === trace.steps.length - 1) parts.push(make("p", { class: "trapped" }, trace.ending.textContent));
   if (trace.loop !== null && number === trace.steps.length - 1) {
     const end = trace.loop === number ? "Nothing more happens, for ever." : `This is state ${trace.loop} again: the loop repeats for ever.`;
     parts.push(make("p", { class: "trapped" }, end));
@@ -66,7 +67,9 @@ function stateTable(trace, state) {
     const row = (title, values) => make("tr", {}, make("th", { scope: "row" }, ...breakable(title)), ...values.map(drawCell));
     const wanted = columns ? keys.join(" ") : "";
     if (wanted !== heading || !table.lastChild) {
-      const head = columns ? make("thead", {}, make("tr", {}, make("td"), ...keys.map((key) => make("th", { scope: "col" }, key)))) : null;
+      // Without a heading of their own, values would seem to belong to the node above them.
+      const titles = columns ? keys : table.lastChild ? ["value"] : null;
+      const head = titles && make("thead", {}, make("tr", {}, make("td"), ...titles.map((title) => make("th", { scope: "col" }, title))));
       table.append(make("table", {}, make("colgroup", {}, make("col"), make("col", { span: columns ? keys.length : 1 })), head, make("tbody")));
     }
     heading = wanted;
@@ -107,6 +110,7 @@ function drawCell(cell) {
 
 const WORDS = { "+": "holds", "-": "violated", ".": "no value here" };
 const REACHED = { "+": "true here", "-": "not here", ".": "no value here" };
+const AWAITED = { "+": "its goal is reached", "-": "its goal is not reached", ".": "is about whole runs" };
 
 function truthList(trace, number) {
   if (!trace.properties.length) return "";
@@ -114,10 +118,11 @@ function truthList(trace, number) {
   const before = number > 0 ? trace.steps[number - 1].truth : truth;
   const items = trace.properties.map((one, index) => {
     const value = truth[index];
-    const broken = one.breakable && value === "-";
-    const symbol = one.breakable ? { "+": "✓", "-": "✗", ".": "–" }[value] : { "+": "●", "-": "○", ".": "–" }[value];
-    const word = (one.breakable ? WORDS : REACHED)[value];
-    const turned = before[index] !== value && before[index] !== "." && number > 0;
+    const refuted = number === trace.steps.length - 1 && one.name === trace.ending?.dataset.claim;
+    const broken = refuted || (one.breakable && value === "-");
+    const symbol = broken ? "✗" : { "+": one.breakable ? "✓" : "●", "-": "○", ".": "–" }[value];
+    const word = refuted ? "violated" : (one.breakable ? WORDS : one.isWitness ? REACHED : AWAITED)[value];
+    const turned = !refuted && before[index] !== value && before[index] !== "." && number > 0;
     const name = make("span", { class: "name" }, one.name);
     return {
       rank: broken ? 0 : one.breakable ? 1 : 2,

@@ -12,11 +12,13 @@ class Stepper {
     this.element = make(
       "div",
       { class: "stepper", style: `--lanes:${this.trace.processes.length};--marks:${this.trace.lanes.length}` },
-      this.toolbar(),
-      make("div", { class: "run" }, make("div", { class: "names" }, this.head()), this.list),
+      make("div", { class: "run" }, make("div", { class: "names" }, this.head()), this.list, drawLegend(strips)),
       this.panel,
     );
     article.querySelector("table.steps").before(this.element);
+    // At the top of the article, the buttons stick to the top of the window from the first step on.
+    this.bar = this.toolbar();
+    article.prepend(this.bar);
     article.classList.add("stepping");
     NARROW.addEventListener("change", () => this.number < 0 || this.show(this.number));
   }
@@ -33,7 +35,7 @@ class Stepper {
   toolbar() {
     const button = (text, title, go) => {
       const node = make("button", { type: "button", title, "aria-label": title }, text);
-      node.addEventListener("click", go);
+      node.addEventListener("click", () => this.underPointer(go));
       return node;
     };
     this.where = make("output", {});
@@ -58,6 +60,14 @@ class Stepper {
     );
   }
 
+  /** Act on a click. The page does not scroll if that would take the button from under the pointer. */
+  underPointer(act) {
+    const scrolled = scrollY;
+    const top = this.bar.getBoundingClientRect().top;
+    act();
+    if (Math.abs(this.bar.getBoundingClientRect().top - top) > 2) scrollTo(scrollX, scrolled);
+  }
+
   head() {
     const { processes, lanes } = this.trace;
     const longest = Math.max(...processes.flatMap((name) => name.split(" ")).map((word) => word.length));
@@ -76,6 +86,7 @@ class Stepper {
       return make("span", { class: `lane ${mark}`, title: name, role: "img", "aria-label": name }, SYMBOLS[mark]);
     });
     const notes = this.falls(step).map((name) => `✗ ${name} violated`);
+    if (step.number === this.last && this.trace.ending) notes.push(this.trace.ending.textContent);
     if (step.number >= firstRepeated(this.trace)) notes.push(this.circles ? "∞ repeats for ever" : "∞ nothing more happens");
     const what = make(
       "span",

@@ -7,6 +7,7 @@
 const SYMBOLS = { same: "=", parts: "≠", none: "" };
 const MARKS_OF = { "=": "same", "≠": "parts" };
 const BROKEN_KINDS = ["always", "step", "refinement", "inductive"];
+const WITNESS_KINDS = ["sometimes", "sometimes_step"];
 
 /** An element with attributes and children; text is always text, never markup. */
 function make(tag, attributes = {}, ...children) {
@@ -35,12 +36,13 @@ function readTrace(article) {
     variables: readGlossary(article, "variables"),
     actions: readGlossary(article, "steps"),
     claim: table.dataset.claim,
+    ending: table.querySelector(".ending"), // the failure of the run as a whole
     loop: "loop" in table.dataset ? Number(table.dataset.loop) : null,
     processes: words("processes"),
     nodes: words("nodes"),
     properties: words("properties").map((text) => {
       const [name, kind] = text.split(/:(?=\w+$)/);
-      return { name, kind, breakable: BROKEN_KINDS.includes(kind) };
+      return { name, kind, breakable: BROKEN_KINDS.includes(kind), isWitness: WITNESS_KINDS.includes(kind) };
     }),
     lanes: [...table.tHead.querySelectorAll("th.lane")].map((head) => head.textContent.trim()),
     steps: withTruth([...table.tBodies[0].rows].map(readStep)),

@@ -106,6 +106,15 @@ class Page(HTMLParser):
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.elements.append((tag, dict(attrs)))
 
+    def having(self, name: str) -> list[dict[str, str | None]]:
+        """The attributes of each element that has a class."""
+        return [of for _, of in self.elements if name in (of.get("class") or "").split()]
+
+    def dead_links(self) -> set[str]:
+        """The addresses on the page that name nothing on it."""
+        named = {link.removeprefix("#").partition("/step-")[0] for link in self.values("href")}
+        return named - set(self.values("id"))
+
     def values(self, attribute: str) -> list[str]:
         """All values of an attribute."""
         return [found for _, of in self.elements if (found := of.get(attribute)) is not None]

@@ -8,12 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from quorate.reports.contents import ProtocolReport
+from quorate.checkers.result import Verdict
+from quorate.reports.contents import ModelAssumption, ProtocolReport, ReportedInstance
 from quorate.reports.html import render
+from quorate.reports.judged import PropertySource
 from quorate.reports.problems import assurance
 from quorate.reports.repository import PACKAGE
 from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, edited
-from quorate.tests.reports.pages import Page, commit, contents, lock
+from quorate.tests.reports.pages import Page, commit, contents, job_result, lock
 
 
 @pytest.fixture(scope="module")
@@ -84,7 +86,8 @@ def text_of(page: str) -> str:
 
 
 def opening(page: str) -> str:
-    """The text from the verdict on."""
+    """The text from the verdict on, without the list of the claims' verdicts."""
+    page = re.sub(r'<ul class="tally">.*?</ul>', "", page)
     return text_of("<body>" + page[page.index('<p class="verdict') :]).strip()
 
 
@@ -225,3 +228,56 @@ def test_code_is_not_blamed_for_a_flaw_that_plays_no_part(tmp_path: Path) -> Non
     assert opening(page).startswith("✗ One thing is wrong The design breaks the claim")
     assert "but so does the design without the flaw" in page
     assert "the code has this mistake: it follows the flawed" not in page
+
+
+def figures(protocol: ProtocolReport) -> list[str]:
+    """The steps of the design, those that were tried, and those that agree."""
+    share = render(contents(protocol)).partition('class="share"')[2].partition("</small>")[0]
+    return re.findall(r"<b>(\d+)</b>", share)
+
+
+@pytest.mark.slow
+def test_steps_that_were_not_tried_are_told_from_those_that_differ(protocols, tmp_path):
+    cut_short = dataclasses.replace(protocols[0].conformed[0], driven=2)
+    assert figures(dataclasses.replace(protocols[0], conformed=(cut_short,))) == ["6", "2", "2"]
+    keeps = ADAPTER.replace("self.lock.holders.remove(client)", "None")
+    assert figures(lock(tmp_path, code=keeps)) == ["6", "6", "3"]
+
+
+def test_a_run_on_the_code_has_the_command_that_runs_the_code(protocols, page):
+    words = protocols[0].cases[1].shown.replay.split()
+    assert (words[:2], words[3:5]) == (["quorate", "replay"], ["--against", "real"])
+    assert "<span>replay</span>" in page
+    assert "<span>--against real</span>" in page
+
+
+def test_the_limits_of_the_design_and_of_the_code_stand_in_no_fold(protocols):
+    protocol = protocols[0]
+    page = render(contents(protocol))
+    section = page[page.index('id="lock/limits"') :].partition("<details")[0]
+    design, code = (Page(part).values("data-kind") for part in section.split('data-of="code"'))
+    assert {"deadlock", "liveness"} <= set(design)
+    limits = (limit for job in protocol.code[0].judged for limit in job.omissions)
+    assert set(code) == {limit.kind.name.lower() for limit in limits if not limit.is_doubt} != set()
+
+
+def test_an_assumption_names_the_claim_that_needs_it(protocols):
+    premise = ModelAssumption("limit=0", "", ("exclusive",), "With limit=1", breaks="exclusive")
+    page = render(contents(dataclasses.replace(protocols[0], premises=(premise,))))
+    assert "<code>exclusive</code>" in page.partition("limit=0")[2].partition("<td>")[0]
+
+
+def test_an_undecided_claim_has_the_reason_of_its_search():
+    job = job_result("any", "large", Verdict.INCONCLUSIVE, {"safe": "inconclusive"})
+    claim = PropertySource("safe", "always", "It is safe.", "", 0)
+    case = ReportedInstance(dataclasses.replace(job, claims=(claim,), reason="no fair run"))
+    page = render(contents(ProtocolReport("any", "", "", (), (case,))))
+    assert "no fair run" in page.partition('class="data claims"')[2].partition("</table>")[0]
+
+
+def test_a_listing_marks_the_lines_that_it_leaves_out(protocols):
+    (row,) = protocols[0].conformed
+    sources = {file.file: {1: "a", 2: "b", 9: "c"} for file in row.evidence.files[:1]}
+    rows = (dataclasses.replace(row, sources=sources),)
+    page = Page(render(contents(dataclasses.replace(protocols[0], conformed=rows))))
+    assert len(page.having("gap")) == 1

@@ -447,4 +447,4 @@ def test_the_index_is_no_greener_than_the_page_of_a_design(monkeypatch: pytest.M
     monkeypatch.setattr("quorate.reports.html.problems", lambda _: [empty])
     page = render(contents(design, replace(design, name="other")))
     index = page.partition('class="data index"')[2].partition("</table>")[0]
-    assert ("✓" in index, "1 wrong" in index) == (False, True)
+    assert ("symbol good" in index, "1 wrong" in index) == (False, True)

@@ -16,6 +16,7 @@ from quorate.language.values.labels import Label
 from quorate.reports.contents import ConformanceRow, ProtocolReport
 from quorate.reports.html import render
 from quorate.reports.problems import assurance
+from quorate.support.omissions import OmissionKind
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.cli.specs import LOCK, MANIFEST, edited, write
 from quorate.tests.reports.pages import contents, lock, pictured
@@ -343,6 +344,6 @@ def test_a_claim_that_must_fail_without_a_flaw_has_been_checked(is_flaw: bool) -
     if not is_flaw:
         manifest = edited(manifest, ('flaws = ["steal"]\n', ""))
         spec = edited(LOCK, ("self.steal or", "self.mode is Mode.GREEDY or"))
-    gaps = lock(Path.cwd(), spec, manifest).not_checked
-    assert gaps["claims not asked for: exclusive"] == (() if is_flaw else ("three",))
-    assert gaps["progress (liveness)"] == ()
+    kinds = {limit.kind for limit in lock(Path.cwd(), spec, manifest).not_checked}
+    assert (OmissionKind.UNASKED_PROPERTY in kinds) is is_flaw
+    assert OmissionKind.LIVENESS in kinds

@@ -256,7 +256,7 @@ def test_every_form_says_what_was_tried(quorate):
     assert quorate("report", "--out", "out.html", "--trials", 0).status == ran.status == 0
     files = (Path(f"out.{one}").read_text() for one in ("xml", "md", "json", "html"))
     for text in (ran.out, quorate("conform", "shelf").out, *files):
-        assert "10 of 10" in text
+        assert "10 of 10" in text or text.count("<b>10</b>") == 3
         assert "never ran" in text or '"function": "Store.repair"' in text
         assert "crashes inside steps and races" in text
     assert ran.out.count("variables that were not compared") == 1

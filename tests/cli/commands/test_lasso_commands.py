@@ -133,7 +133,7 @@ def test_reports_show_the_loop(quorate):
     page = Path("page.html").read_text(encoding="utf-8")
     for text in ("∞ back to state", "∞ nothing more happens", "answered(True)"):
         assert text in page
-    for text in ('"row">weakly<small>', "found to hold even with it", "some run satisfies"):
+    for text in ('"row">weakly <span', "found to hold even with it", "some run satisfies"):
         assert text in page
     assert "A protocol as state variables" not in page  # the docstring of Spec
 

@@ -38,7 +38,7 @@ def test_what_cannot_be_loaded_is_on_the_page_too(
     config = write(tmp_path, "ci.toml", 'manifests = ["manifest.toml"]')
     ran = quorate("report", "--config", str(config), "--out", "page.html", *QUICK)
     assert ran.status == 2
-    assert "Only verdicts are available" in Path("page.html").read_text()
+    assert 'class="problems missing"' in Path("page.html").read_text()
 
 
 @pytest.mark.slow
@@ -223,9 +223,9 @@ def test_each_assumption_stands_once_with_what_breaks_without_it(quorate: Quorat
     harmless = "In a, nothing breaks. In b, nothing breaks."
     meaning = "twice means: it may come again"
     assert [one.removesuffix(". See how") for one in told] == [
-        "arrives weak fairness of arrive In a, the design breaks delivered",
+        "arrives for delivered weak fairness of arrive In a, the design breaks delivered",
         f"twice=false {meaning} In a with twice=true, the design breaks once",
-        f"greets weak fairness of wave made for delivered {harmless}",
+        f"greets for delivered weak fairness of wave {harmless}",
     ]
     assert ran.out.count("weak fairness of wave") == 1
     assert 'id="mail/without/2"' in ran.out
@@ -240,7 +240,7 @@ def test_a_spec_without_a_manifest_is_tried_with_its_flaws(quorate: Quorate, loc
     first = rows(ran.out, "assumptions")[0]
     assert first.startswith("The mistake steal is not made a client takes the lock while")
     assert "In the instance clients-3 with this mistake, the design breaks" in first
-    command = re.search("<code>quorate (check .*?)</code>", ran.out)
+    command = re.search("quorate (check .*?)</code>", re.sub("</?span>", "", ran.out))
     assert quorate(*command[1].split()).status == 1
 
 

@@ -1,5 +1,6 @@
 """`quorate review` on weaknesses that lie just beyond an instance, or in its assumptions."""
 
+import re
 import shlex
 from pathlib import Path
 
@@ -100,7 +101,8 @@ def test_the_report_opens_with_such_a_violation_unless_the_manifest_expects_it(r
     Path("manifest.toml").write_text(MANIFEST.format("Epochs"))
     ran = quorate("report", "spec.py", "--out", "-", "--workers", 1, "--trials", 600)
     assert "fenced holds in small, but is broken with max_takeovers=2" in ran.out
-    assert "--instance small --set max_takeovers=2 --property fenced</code>" in ran.out
+    command = "--instance small --set max_takeovers=2 --property fenced</code>"
+    assert command in re.sub("</?span>", "", ran.out)
     known = KNOWN.format("max_takeovers = 2", "fenced")
     Path("manifest.toml").write_text(MANIFEST.format("Epochs") + known)
     assert review(EPOCHS).status == 0

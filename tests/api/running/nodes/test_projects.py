@@ -213,7 +213,7 @@ def test_without_instances_the_claims_have_the_verdicts_on_the_code(project, cod
     table = page.partition("Verdict on the code")[2].partition("</table>")[0]
     for claim, verdict in verdicts.items():
         assert verdict in table.partition(f"<code>{claim}</code>")[2].partition("<tr>")[0]
-    assert "the design itself" in page
+    assert 'data-of="design">\n<li data-kind="all">' in page
     assert "Every instance has" not in page
     assert "0 instances" not in page
     assert '<th scope="row"><code>' not in table  # Each claim begins with its description.
