@@ -9,7 +9,7 @@ from typing import NamedTuple
 from urllib.parse import urlencode
 
 from quorate.checkers.specs.stepping.guards import disabled_steps
-from quorate.checkers.specs.stepping.navigator import NamedPath, StateNavigator
+from quorate.checkers.specs.stepping.navigator import NamedPath, StateNavigator, text_of
 from quorate.language.declare.processes import ALL_ENDED
 from quorate.language.values.labels import Trap
 from quorate.support.files import from_here
@@ -43,11 +43,19 @@ class NextStepChoice(NamedTuple):
     failure: str = ""
 
 
-def address(trace: str, path: NamedPath | None, at: int) -> str:
-    """The address of a step of a path; without a path, of the recorded `trace`."""
+def address(
+    trace: str, path: NamedPath | None, at: int, navigator: StateNavigator | None = None
+) -> str:
+    """The address of a step of a path; without a path, of the recorded `trace`.
+
+    If the `navigator` has several first states, the address has the mark of the path's own.
+    """
     pairs: list[tuple[str, object]] = [("trace", trace)] if trace else []
     if path is not None:
-        pairs += [("start", path.start), *(("step", name) for name in path.steps)]
+        pairs.append(("start", path.start))
+        if navigator and len(navigator.starts) > 1:
+            pairs.append(("first", navigator.start_mark(path.start)))
+        pairs += (("step", name) for name in path.steps)
     return "#" + urlencode([*pairs, ("at", at)], safe="(),=")
 
 
@@ -83,7 +91,7 @@ def next_part(
 
     def link(to: NamedPath) -> str:
         ahead = to == path.first(len(to.steps))  # The rest of the path is kept until it branches.
-        return address(opened, path if ahead else to, len(to.steps))
+        return address(opened, path if ahead else to, len(to.steps), navigator)
 
     state = trace.states[at]
     goes_on = navigator.goes_on(state)
@@ -96,6 +104,7 @@ def next_part(
         forbidden=[one for one in disabled if one[0] != ALL_ENDED],
         graph=picture(navigator, path.first(at), trace.states[: at + 1]),
         link=link,
+        text_of=text_of,
         from_here=from_here,
     )
 
@@ -112,7 +121,7 @@ def _moves(
     already = navigator.violated([trace.states[at]])
     for name, step in list(navigator.moves(trace.states[at]).items())[:MOST_MOVES]:
         meaning = glossary.steps.get(step.label.action, "")
-        move = NextStepChoice(name, link(path.then(name)), meaning)
+        move = NextStepChoice(text_of(name), link(path.then(name)), meaning)
         if isinstance(step.target, Trap):
             found.append(move._replace(failure=step.target.message))
             continue

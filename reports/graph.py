@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby, islice, pairwise, takewhile
 
-from quorate.checkers.specs.stepping.navigator import NamedPath, StateNavigator
+from quorate.checkers.specs.stepping.navigator import NamedPath, StateNavigator, text_of
 from quorate.language.values.core import State
 
 WIDTH = 720
@@ -74,7 +74,7 @@ def picture(
 
 def _label(path: NamedPath, letters: int) -> list[str]:
     """The last step in lines, broken between words; only its action if the rest has no room."""
-    step = path.steps[-1] if path.steps else "start"
+    step = text_of(path.steps[-1]) if path.steps else "start"
     for text in (step, step.partition("(")[0]):
         lines = [""]
         for word in re.split(r"(?<=[_( =])", text):
@@ -107,7 +107,7 @@ def _lines(
     for state in places:
         for name, step in navigator.moves(state).items():
             if isinstance(step.target, tuple) and step.target in places and step.target != state:
-                names.setdefault((state, step.target), []).append(name)
+                names.setdefault((state, step.target), []).append(text_of(name))
     return tuple(
         (
             _outline(*places[source], *places[target]),

@@ -2,16 +2,26 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
 
 from quorate.checkers.result import Verdict
 from quorate.checkers.specs.stepping import conditions
-from quorate.checkers.specs.stepping.navigator import DEADLOCK, SOUGHT, NamedPath, StateNavigator
+from quorate.checkers.specs.stepping.navigator import (
+    DEADLOCK,
+    SOUGHT,
+    NamedPath,
+    StateNavigator,
+    text_of,
+)
 from quorate.language.instance import Instance
 from quorate.reports.contents import SpecGlossary
+from quorate.support.errors import UsageError
+from quorate.support.files import partition_place
 from quorate.support.limits import Limit, LimitReached
 from quorate.support.omissions import Omission
 from quorate.traces import itf
@@ -20,9 +30,11 @@ from quorate.traces.itf.retaking import decoded
 from quorate.traces.trace import Trace, TraceMeta, stored
 
 from ..catalog.layers import select_layer
+from ..catalog.loading import split_module
 from ..catalog.locations import located
 from ..catalog.model import Model
-from ..catalog.registry import find
+from ..catalog.named_code import model_reference
+from ..catalog.registry import find, spec_place
 from . import replay
 from .coroutines import as_checked, has_variant
 from .instances import runnable, under_python
@@ -46,6 +58,16 @@ def open_trace(path: Path, model: str | None) -> OpenedInstance:
     """The instance of a saved trace. Raises UsageError, SpecErrors."""
     loaded = replay.load(path, model)
     return OpenedInstance(loaded.model, loaded.instance, loaded.trace)
+
+
+def _files_of(model: str, trace: Path) -> set[Path]:
+    return {file.resolve() for file in model_reference(model, trace).places}
+
+
+def _class_in(model: str) -> str:
+    """The class that the name of a model gives, if any. A module has a configuration there."""
+    _, colon, name = partition_place(model)
+    return name if colon and not split_module(model) else ""
 
 
 @dataclass
@@ -88,22 +110,63 @@ class OpenedInstance:
             roles=self.model.roles,
         )
 
-    def walked(self, start: int | None, steps: tuple[str, ...]) -> tuple[NamedPath, Trace, str]:
-        """A path, its run, and a remark if the spec does not take all its steps.
+    def walked(
+        self, start: int | None, steps: tuple[str, ...], mark: str = ""
+    ) -> tuple[NamedPath, Trace, str]:
+        """A path, its run, and a remark if that is not the one that was asked for.
 
-        Without a `start`, it is the recorded one.
+        Without a `start`, it is the recorded one. `mark` is that of its first state, if known.
         """
-        path = NamedPath(start or 0, steps)
+        navigator = self.navigator
+        first = navigator.marked_start(mark, start or 0) if mark else start or 0
+        path = NamedPath((start or 0) if first is None else first, steps)
         if self.recorded is not None:
-            own, lost = self.navigator.path_of(self.recorded)
+            own, lost = navigator.path_of(self.recorded)
             if start is None or path == own:
                 note = f"The spec no longer takes step {lost} as this trace has recorded it."
                 return own, self.recorded, note if lost else ""
-        trace = self.navigator.follow(path, self.meta)
+        trace = navigator.follow(path, self.meta)
+        notes = []
+        if first is None:
+            notes.append("The first state of this path is gone, so it begins in another.")
         taken = len(trace.labels) + (trace.meta.trap is not None)
-        if taken == len(path.steps):
-            return path, trace, ""
-        return path, trace, f"Step {taken + 1} of this path is not possible: {path.steps[taken]}."
+        if taken < len(path.steps):
+            notes.append(self._not_taken(taken + 1, text_of(path.steps[taken]), trace))
+        return path, trace, " ".join(notes)
+
+    def _not_taken(self, number: int, step: str, trace: Trace) -> str:
+        possible = () if trace.meta.trap else self.navigator.moves(trace.states[-1])
+        if step in map(text_of, possible):
+            return f"Step {number} of this path, {step}, has other outcomes now: choose one."
+        return f"Step {number} of this path is not possible: {step}."
+
+    def is_model_of(self, written: str, trace: Path) -> bool:
+        """True if a trace that names its model as `written` is of this spec.
+
+        A trace has the name that its command was given: that of the manifest, or the spec's file.
+        """
+        names = [self.model.name, self.written_as]
+        if Path(written) in map(Path, names):  # with either slash
+            return True
+        with suppress(UsageError):
+            if manifest := self.model.manifest:
+                names += manifest.name, spec_place(manifest)
+            classes = {"", self.model.spec_name, *map(_class_in, names)}
+            files = {file for name in names for file in _files_of(name, trace)}
+            is_same_file = not files.isdisjoint(_files_of(written, trace))
+            return written in names or (is_same_file and _class_in(written) in classes)
+        return False
+
+    def quoted_names(self, condition: str) -> list[str]:
+        """The nodes and members of enumerations that a condition has in quotes, and so as texts."""
+        universe = self.instance.universe
+        named: dict[str, object] = {
+            node.name: node for nodes in universe.nodes.values() for node in nodes
+        }
+        for kind in universe.enums.values():
+            named |= kind.__members__
+        quoted = dict.fromkeys(re.findall(r"""(?<=["'])\w+(?=["'])""", condition))
+        return [name for name in quoted if named.get(name, name) != name]
 
     def with_goal(self, text: str) -> tuple[OpenedInstance, str]:
         """An instance in which a claim, a deadlock or a condition can be sought, and its name."""

@@ -30,6 +30,7 @@ class WebUiRequest:
     """A request about step `at` of a path, which is the recorded one if it has no `start`.
 
     `trace` names a saved trace whose instance is meant. A view is `whole` if the path is new.
+    `first` is the mark of the path's first state, since an edit may change its number, `start`.
     `text` is the goal of a search, which is `anew` from the first states, or a trace's name.
     """
 
@@ -41,13 +42,14 @@ class WebUiRequest:
     whole: bool = False
     text: str = ""
     anew: bool = False
+    first: str = ""
 
     @classmethod
     def of(cls, kind: str, query: str) -> WebUiRequest:
         """Read a question from the page's address and its further fields. Raises UsageError."""
         fields = parse_qs(query)
         given: dict[str, Any] = {
-            name: fields[name][-1] for name in ("trace", "text") & fields.keys()
+            name: fields[name][-1] for name in ("trace", "text", "first") & fields.keys()
         }
         for name in ("start", "at") & fields.keys():
             text = fields[name][-1]

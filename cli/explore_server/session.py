@@ -38,6 +38,7 @@ class ExploreSession:
         self.model = first.model
         self._opened = {"": first}
         self._models: dict[Path, str] = {}
+        """The name of the model in each trace of the folder; empty if that is another model."""
 
     def answer(self, question: WebUiRequest) -> dict[str, Any]:
         """The answer, as JSON data. Raises UsageError, SpecErrors."""
@@ -45,7 +46,10 @@ class ExploreSession:
             if question.trace not in self._traces():
                 raise UsageError(f"{self._options.trace_dir} has no such trace of this model")
             path = self._options.trace_dir / question.trace
-            self._opened[question.trace] = open_trace(path, self.model.name)
+            # Under another name, it may be of another configuration of the same module.
+            is_named_alike = Path(self._models[path]) == Path(self._opened[""].written_as)
+            model = self.model.name if is_named_alike else None
+            self._opened[question.trace] = open_trace(path, model)
         opened = self._opened[question.trace]
         work: Callable[[OpenedInstance, WebUiRequest], dict[str, Any]]
         work = {"view": self._view, "search": self._search, "save": self._save}[question.kind]
@@ -53,17 +57,19 @@ class ExploreSession:
 
     def _traces(self) -> Iterator[str]:
         """Yield the names of the model's traces in the folder."""
-        names = Path(self.model.name), Path(self._opened[""].written_as)  # with either slash
         for path in sorted(self._options.trace_dir.glob(f"*{SUFFIX}")):
             if path not in self._models:
                 self._models[path] = ""
                 with contextlib.suppress(TraceError):
-                    self._models[path] = read_document(path).required_header().model
-            if Path(self._models[path]) in names:
+                    document = read_document(path)
+                    written = document.required_header().model
+                    if not document.is_of_nodes and self._opened[""].is_model_of(written, path):
+                        self._models[path] = written
+            if self._models[path]:
                 yield path.name
 
     def _view(self, opened: OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
-        path, trace, note = opened.walked(question.start, question.steps)
+        path, trace, note = opened.walked(question.start, question.steps, question.first)
         at = min(question.at, len(trace.labels) + (trace.meta.trap is not None))
         navigator = opened.navigator
         glossary = opened.glossary
@@ -86,8 +92,9 @@ class ExploreSession:
         }
 
     def _search(self, opened: OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
-        path, trace, _ = opened.walked(question.start, question.steps)
+        path, trace, _ = opened.walked(question.start, question.steps, question.first)
         here = path.first(min(question.at, len(trace.labels)))
+        quoted = opened.quoted_names(question.text)
         opened, goal = opened.with_goal(question.text.strip())
         seconds = self._options.seconds
         # Compiled code can begin only at the initial states.
@@ -102,12 +109,19 @@ class ExploreSession:
             seen = counted(limit.done, "state")
             found = None
             told = f"Not decided: it is in none of the nearest {seen}; {advice}."
+        remarks = [f'"{name}" in quotes is a text, and never equals {name}.' for name in quoted]
+        if quoted and found is None:  # The search says nothing about the state that was meant.
+            told = "Leave out the quotes, and search again."
+        if why := opened.navigator.undefined.get(goal):
+            remarks.append(f"In some states it has no value: {why}.")
         if found is None:
-            why = opened.navigator.undefined.get(goal)
-            return {"told": told + (f" In some states it has no value: {why}." if why else "")}
+            return {"told": " ".join([told, *remarks])}
         steps = counted(len(found.steps) - (0 if anew else len(here.steps)), "step")
-        link = address(question.trace, found, len(found.steps))
-        return {"told": f"The shortest way there takes {steps}.", "link": link}
+        link = address(question.trace, found, len(found.steps), opened.navigator)
+        return {
+            "told": " ".join([f"The shortest way there takes {steps}.", *remarks]),
+            "link": link,
+        }
 
     def _save(self, opened: OpenedInstance, question: WebUiRequest) -> dict[str, Any]:
         name = question.text.strip().removesuffix(SUFFIX)
@@ -116,6 +130,6 @@ class ExploreSession:
         path = self._options.trace_dir / f"{name}{SUFFIX}"
         if path.exists() or path.is_symlink():
             raise UsageError(f"{path} exists already: choose another name")
-        trace = opened.walked(question.start, question.steps)[1]
+        trace = opened.walked(question.start, question.steps, question.first)[1]
         itf.write(trace, path, opened.instance.ir, opened.instance.universe)
         return {"told": f"Saved as {path}."}

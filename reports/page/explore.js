@@ -3,6 +3,8 @@
 const $ = (id) => document.getElementById(id);
 const moves = make("div", { class: "moves" });
 const POLL = 500; // milliseconds
+const MOST_BRANCHES = 100;
+let branches = recalledBranches(); // the address and the text of each path that was left
 let stepper = null;
 let shown = null; // the address of the stepper's path
 let version = null; // of the spec's files
@@ -67,10 +69,33 @@ function build(answer, path) {
 /** Keep a link to the path that another one replaces. */
 function remember() {
   const href = `${shown}&at=${stepper.last}`;
-  const list = $("branches").lastChild;
-  [...list.querySelectorAll("a")].find((link) => link.getAttribute("href") === href)?.parentElement.remove();
-  list.prepend(make("li", {}, make("a", { href }, stepper.trace.steps.slice(1).map((step) => step.action).join(" → "))));
-  $("branches").hidden = false;
+  const asked = new URLSearchParams(shown.slice(1));
+  const names = asked.getAll("step");
+  // Steps that share their text have a digest in their name, and differ in what they write.
+  const told = (step) => (/ #\w+$/.test(names[step.number - 1]) ? `${step.text} [${written(step)}]` : step.text);
+  const written = (step) => step.changes.map((change) => `${change.variable}${change.keys[0] && `[${change.keys}]`}: ${change.added.join(", ") || `without ${change.removed}`}`).join("; ");
+  const origin = [asked.get("trace"), Number(asked.get("start")) ? `first state ${Number(asked.get("start")) + 1}` : null];
+  const text = [...origin.filter(Boolean), ...stepper.trace.steps.slice(1).map(told)].join(" → ");
+  branches = [[href, text], ...branches.filter(([other]) => other !== href)].slice(0, MOST_BRANCHES);
+  try {
+    sessionStorage.setItem(location.pathname, JSON.stringify(branches));
+  } catch {
+    // Without storage, the list lasts as long as the page.
+  }
+  listBranches();
+}
+
+function recalledBranches() {
+  try {
+    return JSON.parse(sessionStorage.getItem(location.pathname)) ?? [];
+  } catch {
+    return [];
+  }
+}
+
+function listBranches() {
+  $("branches").hidden = !branches.length;
+  $("branches").lastChild.replaceChildren(...branches.map(([href, text]) => make("li", {}, make("a", { href }, text))));
 }
 
 async function submit(event) {
@@ -116,4 +141,5 @@ for (const form of [$("search"), $("save")]) {
   form.addEventListener("keydown", (event) => event.key === "Escape" && event.target.blur());
 }
 listenToKeys(onKey);
+listBranches();
 show().then(watch);

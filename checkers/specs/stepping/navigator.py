@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import contextlib
-from collections import deque
-from collections.abc import Iterator, Sequence
+import hashlib
+import re
+from collections import Counter, deque
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
+from itertools import chain
 
 from quorate.language.base.kinds import PropertyKind, TrapKind
 from quorate.language.evaluation.traps import ASSERTIONS
@@ -15,9 +18,10 @@ from quorate.language.outline import judges_start
 from quorate.language.values.core import State
 from quorate.language.values.labels import Transition, Trap, Trapped
 from quorate.support.errors import UsageError
+from quorate.support.files import encodable
 from quorate.support.limits import Deadline, LimitReached
 from quorate.traces.claims.properties import property_values
-from quorate.traces.formatting import step_text
+from quorate.traces.formatting import show, step_text
 from quorate.traces.trace import Trace, TraceMeta, TrapStep
 
 SMALL = 150
@@ -48,6 +52,15 @@ class NamedPath:
         return NamedPath(self.start, self.steps[:count])
 
 
+def text_of(name: str) -> str:
+    """The name of a step for a reader, without the digest of its effect."""
+    return re.sub(r" #[0-9a-f]+$", "", name)
+
+
+def _digest(parts: Iterable[str]) -> str:
+    return hashlib.sha256(encodable("\n".join(sorted(parts))).encode()).hexdigest()[:8]
+
+
 class StateNavigator:
     """The states of an instance. Paths may also begin at `origin`. Raises OutOfCapacity."""
 
@@ -66,14 +79,46 @@ class StateNavigator:
         self.moves = lru_cache(maxsize=2048)(self._moves)
 
     def _moves(self, state: State) -> dict[str, Transition]:
-        """The steps out of a state by name: their text, and a number where that is the same."""
+        """The steps out of a state by name: their text, and their effect where the text is shared.
+
+        `Put(k)` may choose one of three values. A position among those steps would mean another
+        one after an edit of the spec, so each is named by a digest of what it writes.
+        """
+        steps = dict.fromkeys(self.semantics.successors(state) if self.goes_on(state) else ())
+        texts = [encodable(step_text(step.label)) for step in steps]
+        times = Counter(texts)
         found: dict[str, Transition] = {}
-        for one in dict.fromkeys(self.semantics.successors(state) if self.goes_on(state) else ()):
-            name = text = step_text(one.label)
-            while name in found:
-                name = f"{text} #{len(found) + 1}"
-            found[name] = one
+        for text, step in zip(texts, steps, strict=True):
+            name = text if times[text] == 1 else self._full_name(text, state, step)
+            while name in found:  # Nothing that a reader sees tells these two apart.
+                name += "0"
+            found[name] = step
         return found
+
+    def _full_name(self, text: str, state: State, step: Transition) -> str:
+        if isinstance(step.target, Trap):
+            return f"{text} #{_digest([step.target.message])}"
+        values = zip(self.ir.variables, state, step.target, strict=True)
+        written = (f"{variable.name}={show(new)}" for variable, old, new in values if old != new)
+        return f"{text} #{_digest(written)}"
+
+    def move(self, state: State, name: str) -> Transition | None:
+        """The step of a name. An edit may have removed the others that shared its text."""
+        moves = self.moves(state)
+        text = text_of(name)
+        if text in moves and self._full_name(text, state, moves[text]) == name:
+            return moves[text]
+        return moves.get(name)
+
+    def start_mark(self, start: int) -> str:
+        """A digest of a first state, by which it is found again after an edit of the spec."""
+        values = zip(self.ir.variables, self.starts[start % len(self.starts)], strict=True)
+        return _digest(f"{variable.name}={show(value)}" for variable, value in values)
+
+    def marked_start(self, mark: str, start: int) -> int | None:
+        """The number of the first state with a mark, which was `start`; None if it is gone."""
+        numbers = chain([start % len(self.starts)], range(len(self.starts)))
+        return next((number for number in numbers if self.start_mark(number) == mark), None)
 
     def goes_on(self, state: State) -> bool:
         """False if the spec's constraint ends all runs in a state."""
@@ -87,7 +132,7 @@ class StateNavigator:
         labels = []
         trap = None
         for name in path.steps:
-            step = self.moves(states[-1]).get(name)
+            step = self.move(states[-1], name)
             if step is None:
                 break
             if isinstance(step.target, Trap):
@@ -130,7 +175,7 @@ class StateNavigator:
                 and (one.target == step.target or isinstance(step.target, Trap))
             )
             name = next(same, None)
-            names.append(name or step_text(step.label))
+            names.append(name or encodable(step_text(step.label)))
             # A counterexample may end with a step beyond a bound, which is no move.
             if name is None and not self._is_cut(state, step):
                 lost.append(number)

@@ -11,6 +11,16 @@ from quorate.cli.explore_server.questions import ExploreOptions
 from quorate.cli.explore_server.server import ExploreServer
 from quorate.cli.explore_server.worker import SpecWorker
 
+STORE = r"""---- MODULE Store ----
+EXTENDS Naturals
+VARIABLES value, first
+Init == value = 0 /\ first \in {1, 2}
+Put == \E v \in 1..3 : value' = v /\ UNCHANGED first
+Next == Put
+====
+"""
+"""A module with two first states, and three steps that read the same."""
+
 
 @contextlib.contextmanager
 def served(model: str, traces: Path, *settings: str) -> Iterator[ExploreServer]:

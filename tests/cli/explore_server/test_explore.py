@@ -18,9 +18,11 @@ from quorate.cli.explore_server import session as sessions
 from quorate.cli.explore_server.questions import ExploreOptions, WebUiRequest
 from quorate.cli.explore_server.server import ExploreServer
 from quorate.support.errors import UsageError
-from quorate.tests.cli.explore_server.serving import running, served
-from quorate.tests.cli.specs import LOCK, edited, write
+from quorate.tests.cli.explore_server.serving import STORE, running, served
+from quorate.tests.cli.specs import ADAPTER, LOCK, MANIFEST, edited, write
 from quorate.tests.depth import quick_cases
+from quorate.tests.reports.pages import IMPLEMENTED
+from quorate.traces.itf.document import read_document
 
 UNCOMPILED = edited(LOCK, ("self.holds[client] = True", "self.holds[client] = bool(vars())"))
 BOTH = pytest.mark.parametrize("spec", [LOCK, UNCOMPILED], ids=["compiled", "cpython"])
@@ -217,6 +219,71 @@ def test_a_trace_opens_at_any_step_and_can_be_left(explore, monkeypatch):
     assert "receive_vote(…) needs message in self.network" in text(answer["next"])
     links = re.findall(r'<li><a href="([^"]+)"><kbd>', answer["next"])
     assert sorted(one.count("step=") for one in links)[-2:] == [2, 6]  # one keeps the trace's rest
+
+
+def module_session(*changes):
+    write(Path(), "Store.tla", edited(STORE, *changes))
+    write(Path(), "Store.cfg", "INIT Init NEXT Next")
+    options = ExploreOptions("Store.tla", None, (), (), None, Path("traces"), 120)
+    return sessions.ExploreSession(options)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("change", "last", "has_note"),
+    [
+        (("Next == ", "Next == (value' = 7 /\\ UNCHANGED first) \\/ "), (3, 2), False),
+        (("1..3", "0..3"), (3, 2), False),
+        (("1..3", "3..3"), (3, 2), False),
+        (("1..3", "{1, 2, 4}"), (0, 2), True),
+        (("{1, 2}", "{0, 1, 2}"), (3, 2), False),
+        (("{1, 2}", "{1, 4}"), (3, 4), True),
+    ],
+)
+def test_after_an_edit_a_path_is_the_same_or_has_a_note(quorate, change, last, has_note):
+    search = WebUiRequest("search", text="value = 3 /\\ first = 2", anew=True)
+    question = WebUiRequest.of("view", module_session().answer(search)["link"][1:] + "&whole=1")
+    session = module_session(change)
+    assert bool(session.answer(question)["note"]) is has_note
+    trace = session._opened[""].walked(question.start, question.steps, question.first)[1]
+    assert trace.named(-1) == dict(zip(("value", "first"), last, strict=True))
+
+
+def test_a_name_in_quotes_is_pointed_out(explore):
+    ask = explore(UNCOMPILED)
+    denial = ask("search", "text=limit < 0")["told"]
+    told = ask("search", 'text=any(c == "client2" and holds[c] for c in clients)')["told"]
+    assert denial not in told
+    assert '"client2"' in told
+    assert '"FAIR"' in ask("search", "text=mode != 'FAIR'")["told"]
+    assert ask("search", 'text="other" == "text"')["told"] == denial
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", ["lock", "lock.py:Lock"])
+def test_the_traces_of_other_commands_open_and_show_where_the_code_differed(quorate, model):
+    write(Path(), "lock.py", LOCK)
+    write(Path(), "adapter.py", edited(ADAPTER, ("self.lock.holders.remove(client)", "None")))
+    write(Path(), "manifest.toml", MANIFEST + IMPLEMENTED)
+    for name in ("lock", "./lock.py:Lock", "lock.py:Other"):
+        quorate("check", name, "--flaw", "steal", "--workers", 1)
+    assert quorate("conform", "lock", "--stages", "transitions", "--workers", 1).status == 1
+    folder = Path("quorate-traces")
+    session = sessions.ExploreSession(ExploreOptions(model, None, (), (), None, folder, 120))
+    links = dict(session.answer(WebUiRequest("view", whole=True))["traces"])
+    assert set(links) == {path.name for path in folder.iterdir() if "Other" not in path.name}
+    assert len(links) == 3
+    for name in links:
+        run = session.answer(WebUiRequest("view", trace=name, whole=True))["run"]
+        ending = run.rpartition("<tr")[2].partition("bad ending")[2].partition("</small>")[0]
+        assert ("holds[client" in ending) is ("conform" in name)
+
+
+@pytest.mark.slow
+def test_the_reasons_of_a_lasso_keep_their_lines(explore):
+    path = CORPUS / "lock-service-progress" / "no-queue.itf.json"
+    run = explore(trace=path)("view", "whole=1")["run"]
+    assert read_document(path).required_header().note in html.unescape(run)
 
 
 def answer_of(server, method, path, **headers):
