@@ -1,13 +1,16 @@
 """The pages in a headless browser: the stepper steps, links work, nothing is complained about.
 
-`make test-programs` installs Chromium; without it these tests are skipped.
+Each test runs in Chromium and in Firefox, which `make test-programs` installs. Clicks are those of
+the browser's mouse, and not events that a script makes up.
 """
 
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from dataclasses import replace
+from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -15,31 +18,34 @@ import pytest
 from playwright.sync_api import expect
 
 from quorate import api
+from quorate.api.catalog.built_in import CORPUS
 from quorate.api.catalog.targets import find_target, with_settings
+from quorate.api.running import replay
 from quorate.checkers.code.histories import check_history
 from quorate.checkers.code.stress.nemesis import InjectedFault
 from quorate.checkers.code.stress.run import StressRunResult
 from quorate.checkers.code.stress.schedule import ScheduledFault
+from quorate.checkers.result import Verdict
 from quorate.language.ir.nodes import Kind
 from quorate.language.values.labels import Label
 from quorate.reports import histories, timeline
-from quorate.reports.contents import ReportedInstance
-from quorate.reports.counterexample import run_of_nodes
+from quorate.reports.contents import ProtocolReport, ReportedInstance
+from quorate.reports.counterexample import CounterexampleView, counterexample, run_of_nodes
 from quorate.reports.html import render
+from quorate.reports.judged import PropertySource
 from quorate.support.omissions import OmissionKind
 from quorate.tests.api.test_figures import STALE_READ, climbed
 from quorate.tests.checkers.code.histories.generated import history
-from quorate.tests.cli.explore_server.serving import served
-from quorate.tests.cli.specs import LOCK, edited, write
+from quorate.tests.cli.explore_server.serving import STORE, served
+from quorate.tests.cli.specs import ADAPTER, LOCK, edited, write
 from quorate.tests.depth import by_depth
-from quorate.tests.reports.chromium import CHROMIUM, launched
-from quorate.tests.reports.pages import commit, contents, lock, pictured
+from quorate.tests.reports.browsers import CHROMIUM, FIREFOX, launched, program_of
+from quorate.tests.reports.pages import commit, contents, job_result, lock, pictured
 from quorate.traces import Trace, TraceMeta
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.skipif(CHROMIUM is None, reason="no Chromium: see `make test-programs`"),
-]
+pytestmark = pytest.mark.slow
+only_chromium = pytest.mark.parametrize("browser", [CHROMIUM], indirect=True, scope="module")
+"""In Firefox, Playwright can neither apply the styles for print nor switch scripts off."""
 
 PATIENCE = 60_000  # milliseconds
 STATE = ".state h5:visible"
@@ -55,10 +61,12 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> str:
     return page.as_uri()
 
 
-@pytest.fixture(scope="module")
-def browser() -> Iterator[Any]:
+@pytest.fixture(scope="module", params=[CHROMIUM, FIREFOX])
+def browser(request: pytest.FixtureRequest) -> Iterator[Any]:
     """A browser without a window."""
-    with launched() as one:
+    if program_of(request.param) is None:
+        pytest.skip(f"no {request.param}: see `make test-programs`")
+    with launched(request.param) as one:
         yield one
 
 
@@ -100,6 +108,48 @@ CUT_OFF = """() => [...document.querySelectorAll("body *")].filter((one) => {
 def shown(page: Any) -> str:
     """The heading of the state that is shown."""
     return str(page.locator(STATE).inner_text())
+
+
+def go_to(page: Any, place: str) -> None:
+    """Change the address, and wait until the page has followed it."""
+    page.evaluate(
+        """(place) => location.hash === place || new Promise((done) => {
+          addEventListener("hashchange", () => done(), { once: true });
+          location.hash = place;
+        })""",
+        place,
+    )
+
+
+def go_back(page: Any) -> None:
+    """Playwright's own `go_back` waits in vain in Firefox if only the fragment changes."""
+    page.evaluate(
+        """() => new Promise((done) => {
+          addEventListener("hashchange", () => requestAnimationFrame(() => done()), { once: true });
+          history.back();
+        })"""
+    )
+
+
+def opened(page: Any, folder: Path, *protocols: ProtocolReport, place: str = "") -> None:
+    """Show a report in a window of a small laptop."""
+    file = folder / "report.html"
+    file.write_text(render(contents(*protocols)), encoding="utf-8")
+    page.set_viewport_size({"width": 1280, "height": 800})
+    page.goto(file.as_uri() + place)
+
+
+def with_run(shown: CounterexampleView) -> ProtocolReport:
+    """The protocol `commit` with another counterexample."""
+    protocol = commit()
+    return replace(protocol, cases=(replace(protocol.cases[0], shown=shown),))
+
+
+def run_of(*steps: tuple[str, Kind]) -> CounterexampleView:
+    """A run of one server, which counts its steps."""
+    labels = tuple(Label(name, kind, (("node", "server"),)) for name, kind in steps)
+    states = tuple((number,) for number in range(len(steps) + 1))
+    return run_of_nodes(Trace(("count",), states, labels, TraceMeta("any")), ["server"], None)
 
 
 def test_the_stepper_steps(page: Any, address: str) -> None:
@@ -158,22 +208,138 @@ def test_a_row_says_what_changed(page: Any, address: str) -> None:
     assert rows.nth(6).locator(".written b").first.inner_text() == "decisions[participant1]"
 
 
-def test_the_design_stands_before_its_results(page: Any, address: str) -> None:
+def test_the_claims_stand_first_and_the_contents_lead_to_each_part(page: Any, address: str) -> None:
     page.goto(f"{address}#lock")
     assert page.locator("h2:visible").all_inner_texts() == [
-        "How it works",
         "Claims",
+        "How it works",
         "Assumptions, and what goes wrong without each",
         "The code",
         "Not checked",
         "Details",
     ]
-    assert not page.get_by_role("columnheader", name="Engine").is_visible()
-    page.locator("#lock figcaption a").first.press("Enter")
-    expect(page.get_by_role("columnheader", name="Engine")).to_be_visible()
-    page.goto(f"{address}#commit")
-    page.locator("#commit .glossary summary").press("Enter")
+    links = page.locator("#lock .contents a").all()
+    places = [link.get_attribute("href")[1:] for link in links]
+    assert {one.get_attribute("id") for one in page.locator("h2:visible").all()} <= set(places)
+    for link, place in zip(links, places, strict=True):
+        link.click()
+        expect(page.locator(f"[id='{place}']")).to_be_in_viewport()
+    go_to(page, "#commit")
+    page.locator("#commit .glossary summary").click()
     assert "VoteReply(sender, vote)" in page.locator("#commit [data-of=messages]").inner_text()
+
+
+def test_a_link_opens_its_fold_each_time(page: Any, address: str) -> None:
+    page.goto(f"{address}#lock")
+    table = page.get_by_role("columnheader", name="Engine")
+    for _ in range(2):
+        expect(table).to_be_hidden()
+        page.locator("a[href='#lock/instances']").click()
+        expect(table).to_be_visible()
+        page.locator("[id='lock/instances'] > summary").click()
+
+
+def test_many_claims_and_problems_leave_each_verdict_on_the_first_screen(page, tmp_path) -> None:
+    answers = {f"claim_{number}": "holds" if number % 3 else "violated" for number in range(30)}
+    claims = tuple(PropertySource(name, "always", "It is true.", "", 0) for name in answers)
+    job = replace(job_result("many", "small", Verdict.VIOLATED, answers), claims=claims)
+    broken = (ReportedInstance(replace(job, surprises=(f"{n}",))) for n in range(10))
+    opened(page, tmp_path, ProtocolReport("many", "Many", "", (), tuple(broken)))
+    assert page.locator(".problems li").count() == 10
+    for verdict in ("holds", "violated"):
+        group = page.locator(f".tally [data-verdict={verdict}]")
+        expect(group).to_be_in_viewport(ratio=1)
+        named = re.findall(r"claim_\d+", group.inner_text())
+        assert named == [name for name in answers if answers[name] == verdict]
+
+
+def test_the_next_button_stays_under_the_mouse(page: Any, tmp_path: Path) -> None:
+    opened(page, tmp_path, with_run(run_of(*[("add", Kind.INTERNAL)] * 24)))
+    page.locator(".flaws a").first.click()
+    expect(page.locator("output")).to_have_text("step 0 of 24")
+    box = page.get_by_role("button", name="Next step").bounding_box()
+    for number in range(1, 25):
+        page.mouse.click(box["x"] + 3, box["y"] + 3)
+        assert page.locator("output").inner_text() == f"step {number} of 24"
+    expect(page.locator(".rows .here")).to_be_in_viewport()
+
+    page.keyboard.press("Home")
+    page.evaluate(
+        "scrollBy(0, document.querySelector('.stepping').getBoundingClientRect().y - 600)"
+    )
+    box = page.get_by_role("button", name="Next step").bounding_box()
+    for _ in range(8):
+        page.mouse.click(box["x"] + 3, box["y"] + 3)
+    assert page.locator("output").inner_text() == "step 8 of 24"
+
+
+def test_a_link_of_the_index_opens_the_run_in_its_design(page: Any, tmp_path: Path) -> None:
+    steals = ADAPTER.replace('"steal" in flaws', "True")
+    opened(page, tmp_path, lock(tmp_path, code=steals), commit())
+    page.locator("#overview .problems a").first.click()
+    expect(page.locator("[id='lock/stolen'] .toolbar")).to_be_in_viewport()
+    assert page.evaluate("location.hash") == "#lock/stolen"
+
+
+def test_the_browser_goes_back_to_where_the_reader_was(page: Any, address: str) -> None:
+    page.goto(f"{address}#lock")
+    link = page.locator("#lock .flaws a").first
+    link.scroll_into_view_if_needed()
+    before = page.evaluate("scrollY")
+    link.click()
+    expect(page.locator(STATE)).to_be_in_viewport()
+    go_back(page)
+    assert page.evaluate("scrollY") == pytest.approx(before, abs=1)
+    assert before > 0
+
+
+def test_a_process_that_takes_a_step_is_up_again(page: Any, tmp_path: Path) -> None:
+    run = run_of(("reboot", Kind.CRASH), ("stand", Kind.INTERNAL), ("lead", Kind.INTERNAL))
+    opened(page, tmp_path, with_run(run), place="#commit/C07")
+    rows = page.locator(".rows > li").all()
+    assert [row.locator(".life.down").count() for row in rows] == [0, 1, 1, 0]
+    expect(page.locator(".legend")).to_contain_text("✕")
+
+
+def test_a_state_from_which_a_goal_is_out_of_reach_is_marked(page: Any, tmp_path: Path) -> None:
+    (path,) = (CORPUS / "two-phase-commit-system").glob("*blocking*")
+    loaded = replay.load(path)
+    opened(page, tmp_path, with_run(counterexample(loaded.trace, loaded.instance, {})))
+    page.locator(".flaws a").first.click()
+    rows = page.locator(".rows > li")
+    rows.nth(-2).click()
+    expect(page.locator(STATE)).not_to_contain_text("Initial")
+    assert page.locator(".truths .broken").count() == 0
+    page.get_by_role("button", name="Last state").click()
+    assert page.locator(".truths .broken .name").all_inner_texts() == ["non-blocking"]
+    assert rows.last.locator(".bad").count() == page.locator(".rows .bad").count() == 1
+
+
+def test_no_variable_stands_under_a_node_that_it_is_not_of(page: Any, address: str) -> None:
+    page.goto(f"{address}{STEP}2")
+    tables = page.locator(".variables table")
+    assert tables.count() > 1
+    assert all(table.locator("thead").count() == 1 for table in tables.all()[1:])
+    own = tables.filter(has=page.get_by_role("rowheader", name="coordinator", exact=True))
+    assert own.count() == 1
+    assert own.get_by_role("columnheader", name="participant1").count() == 0
+
+
+def test_names_errors_and_commands_keep_their_form(page: Any, tmp_path: Path) -> None:
+    names = ("two-participants-with-many-crashes-WWWW", "one")
+    jobs = [job_result("any", name, Verdict.HOLDS, {"safe": "holds"}) for name in names]
+    jobs.append(replace(jobs[0], instance="typo", problem="error\n1 | x = (\n  |     ^"))
+    protocol = ProtocolReport("any", "", "", (), tuple(map(ReportedInstance, jobs)))
+    protocol = replace(protocol, about=(f"`quorate check{' --time-limit 300' * 40}`",))
+    opened(page, tmp_path, protocol, place="#any/instances")
+    chart = page.locator(".chart").bounding_box()
+    for label in page.locator(".chart text").all():
+        box = label.bounding_box()
+        assert chart["x"] - 2 <= box["x"] < box["x"] + box["width"] <= chart["x"] + chart["width"]
+    font = "(node) => getComputedStyle(node).fontFamily"
+    assert "monospace" in page.locator(".problems").get_by_text("x = (").evaluate(font)
+    lines = "(nodes) => nodes.map((node) => node.getClientRects().length)"
+    assert set(page.locator("section .command span").evaluate_all(lines)) == {1}
 
 
 @pytest.mark.parametrize("size", [(1280, 720), (390, 800)])
@@ -192,6 +358,7 @@ def test_the_first_screen_has_the_name_the_verdict_and_the_picture(
     assert [arrow["x"], arrow["x"] + arrow["width"]] == pytest.approx(lines, abs=2)
 
 
+@only_chromium
 def test_a_long_doubt_leaves_the_picture_on_the_first_screen(page, tmp_path):
     protocol = pictured("two-phase-commit")
     doubt = OmissionKind.UNDECIDED_CLAIM.of(", ".join(f"claim{number}" for number in range(150)))
@@ -240,7 +407,7 @@ def test_nothing_is_cut_off(page: Any, address: str, width: int) -> None:
     page.goto(address)
     page.evaluate("document.querySelectorAll('details').forEach((one) => (one.open = true))")
     for place in ("#overview", "#lock/stolen", f"{STEP}2"):
-        page.evaluate("(place) => { location.hash = place; follow(); }", place)
+        go_to(page, place)
         assert page.evaluate(CUT_OFF) == []
     page.evaluate("document.querySelector('.label').style.cssText = 'white-space:pre;width:2em'")
     assert len(page.evaluate(CUT_OFF)) == 1
@@ -253,8 +420,8 @@ def test_a_divergence_stands_once_and_fits(page: Any, address: str, width: int) 
     step = page.locator("[id='commit/C07'] > .parting").get_attribute("data-step")
     long = "(one) => (one.textContent = 'RequestVoteReply(sender=server1,'.repeat(2))"
     page.locator("[id='commit/C07'] > .parting td code").first.evaluate(long)
-    for _ in range(2):
-        page.evaluate("(place) => { location.hash = place; follow(); }", f"{STEP}{step}")
+    go_to(page, f"{STEP}{step}")
+    page.locator(".rows .here > a").click()  # The same step is shown a second time.
     assert page.locator(".parting:visible").count() == 1
     assert page.evaluate(CUT_OFF) == []
 
@@ -269,7 +436,7 @@ def test_links_lead_to_what_they_name(page: Any, address: str) -> None:
     expect(page.locator(STATE)).to_have_text("2 take(client1)")
     page.locator(".rows li:visible a").nth(1).click()
     expect(page.locator(STATE)).to_have_text("1 take(client2)")
-    page.go_back()
+    go_back(page)
     expect(page.locator(STATE)).to_have_text("2 take(client1)")
 
 
@@ -286,6 +453,7 @@ def test_keys_are_explained_and_colours_can_be_chosen(page: Any, address: str) -
     assert page.get_by_role("dialog").count() == 0
 
 
+@only_chromium
 def test_paper_has_every_counterexample_with_its_changes(page: Any, address: str) -> None:
     page.goto(f"{address}#lock")
     assert page.pdf().startswith(b"%PDF")
@@ -337,6 +505,26 @@ def test_a_spec_is_explored_by_keyboard_and_reloads(page: Any, tmp_path: Any) ->
         page.goto("about:blank")
 
 
+def test_paths_that_were_left_read_differently_and_outlast_a_reload(page, tmp_path) -> None:
+    write(tmp_path, "Store.cfg", "INIT Init NEXT Next")
+    choices = page.locator(".moves:not([aria-busy]) .choices a")
+    left = page.locator("#branches a")
+    with served(str(write(tmp_path, "Store.tla", STORE)), tmp_path / "traces") as server:
+        page.goto(server.url)
+        for value in "123":
+            choices.filter(has=page.locator("ins", has_text=value)).click()
+            expect(page.locator(".variables ins")).to_have_text(value)
+            page.get_by_role("button", name="Previous step").click()
+            expect(choices.locator("del")).to_have_text(["0"] * 3)
+        page.reload()
+        page.locator("#branches summary").click()
+        assert len(set(left.all_inner_texts())) == 2
+        left.last.click()
+        expect(page.locator(".variables ins")).to_have_text("1")
+        page.goto("about:blank")
+
+
+@only_chromium
 def test_the_page_works_without_scripts(browser: Any, address: str) -> None:
     context = browser.new_context(java_script_enabled=False)
     tab = context.new_page()
@@ -368,6 +556,7 @@ def test_a_compressed_page_shows_the_same(page: Any, address: str, packed_addres
     assert texts[0] == texts[1]
 
 
+@only_chromium
 @pytest.mark.parametrize("has_scripts", [False, True], ids=["no scripts", "old browser"])
 def test_a_compressed_page_says_that_it_needs_scripts(
     browser: Any, packed_address: str, has_scripts: bool
@@ -474,7 +663,8 @@ def test_results_in_a_notebook_step_apart_and_leave_it_alone(page: Any, tmp_path
     page.set_viewport_size({"width": 900, "height": 720})
     page.goto(notebook.as_uri())
     first, second, third = (frame.content_frame for frame in page.locator("iframe").all())
-    first.locator(".rows > li > a").nth(1).click()
+    row = first.locator(".rows > li > a").nth(1).bounding_box()
+    page.mouse.click(row["x"] + 5, row["y"] + 5)  # In Firefox, a locator's own click scrolls.
     expect(first.locator("output")).to_have_text("step 1 of 20")
     page.keyboard.press("End")
     expect(first.locator("output")).to_have_text("step 20 of 20")

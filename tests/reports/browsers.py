@@ -1,4 +1,8 @@
-"""A headless Chromium that stays off the network. As a program, it takes the manual's pictures."""
+"""Headless browsers that stay off the network. As a program, it takes the manual's pictures.
+
+Playwright drives both as the system has installed them: Chromium by its own protocol, and Firefox
+by WebDriver BiDi. Each gets a profile that is thrown away.
+"""
 
 from __future__ import annotations
 
@@ -17,8 +21,13 @@ from quorate.checkers.specs.stepping.navigator import NamedPath
 from quorate.reports.exploring import address
 from quorate.tests.cli.explore_server.serving import served
 
-CHROMIUM = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "chrome"))), None)
-_QUIET = [
+CHROMIUM = "Chromium"
+FIREFOX = "Firefox"
+_PROGRAMS = {
+    CHROMIUM: ("chromium", "chromium-browser", "chrome"),
+    FIREFOX: ("firefox-esr", "firefox"),
+}
+_QUIET_CHROMIUM = [
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-gpu",
@@ -27,6 +36,24 @@ _QUIET = [
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
     "--no-first-run",
 ]
+_QUIET_FIREFOX: dict[str, str | float | bool] = {
+    "app.normandy.enabled": False,
+    "app.update.disabledForTesting": True,
+    "browser.region.network.url": "",
+    "browser.safebrowsing.downloads.enabled": False,
+    "browser.safebrowsing.malware.enabled": False,
+    "browser.safebrowsing.phishing.enabled": False,
+    "datareporting.healthreport.uploadEnabled": False,
+    "datareporting.policy.dataSubmissionEnabled": False,
+    "dom.push.connection.enabled": False,
+    "extensions.update.enabled": False,
+    "media.gmp-manager.updateEnabled": False,
+    "network.captive-portal-service.enabled": False,
+    "network.connectivity-service.enabled": False,
+    "network.dns.disabled": True,  # It also stops the services that this list does not know.
+    "network.trr.mode": 5,  # no DNS over HTTPS
+    "toolkit.telemetry.enabled": False,
+}
 _STEPS = (
     "request_commit()",
     "vote_yes(VoteRequest(to=participant1))",
@@ -35,10 +62,21 @@ _STEPS = (
 )
 
 
+def program_of(name: str) -> str | None:
+    """The file of a browser, if it is installed."""
+    return next(filter(None, map(shutil.which, _PROGRAMS[name])), None)
+
+
 @contextlib.contextmanager
-def launched() -> Iterator[Any]:
+def launched(name: str = CHROMIUM) -> Iterator[Any]:
+    program = program_of(name)
     with sync_playwright() as driver:
-        browser = driver.chromium.launch(executable_path=CHROMIUM, args=_QUIET)
+        if name == FIREFOX:
+            browser = driver.firefox.launch(
+                channel="moz-firefox", executable_path=program, firefox_user_prefs=_QUIET_FIREFOX
+            )
+        else:
+            browser = driver.chromium.launch(executable_path=program, args=_QUIET_CHROMIUM)
         yield browser
         browser.close()
 
@@ -71,8 +109,8 @@ def picture_of_report(file: Path) -> None:
         with launched() as browser:
             page = browser.new_page(viewport={"width": 1000, "height": 700})
             page.goto(Path(folder, "quorate-report.html").as_uri())
-            claims = page.locator("table.claims").bounding_box()
-            height = claims["y"] + claims["height"] + 24
+            diagram = page.locator("figure.sequence").bounding_box()
+            height = diagram["y"] + diagram["height"] + 8
             clip = {"x": 0, "y": 0, "width": 1000, "height": height}
             page.screenshot(path=file, clip=clip, full_page=True)
 
