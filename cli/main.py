@@ -66,8 +66,9 @@ def _fix_hash_seed() -> None:
 
 
 def _end(status: int, message: bytes) -> NoReturn:
+    streams = sys.modules.get("quorate.support.outputs.streams")  # An import may need memory.
     with contextlib.suppress(OSError):
-        os.write(2, message)
+        os.write(streams.own_stderr().fileno() if streams else 2, message)
     os._exit(status)
 
 

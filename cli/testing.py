@@ -25,7 +25,6 @@ from quorate.api.running.campaign_verdict import (
     decisive,
     differs,
     further_details,
-    output_lines,
 )
 from quorate.api.running.conform import ConformRequest
 from quorate.api.running.engines import CheckLimits
@@ -39,6 +38,7 @@ from quorate.reports.judged import JobResult
 from quorate.support.errors import UsageError
 from quorate.support.escaping import plain
 from quorate.support.omissions import Omission, OmissionKind, doubt_lines, within
+from quorate.support.outputs.streams import muted
 from quorate.support.results import CommandResult, Status
 from quorate.traces.claims.explanation import explain_violation
 from quorate.traces.display.render import diagram_text
@@ -151,9 +151,10 @@ def conformed(
     if (time_limit := options.get("time_limit")) is None:
         time_limit, doubted = _under_code_time(spec, doubted)
     options |= {"workers": 1, "time_limit": _positive(time_limit)}
-    result: api.Result[api.ConformanceReport | api.NodeReport] = api.conform(
-        spec, parameters, against=against, **options
-    )
+    with muted():
+        result: api.Result[api.ConformanceReport | api.NodeReport] = api.conform(
+            spec, parameters, against=against, **options
+        )
     report = _evidence(result, doubted)
     _require_no_doubt(result)
     if not isinstance(report, api.ConformanceReport):
@@ -185,7 +186,7 @@ def _parted(report: api.ConformanceReport) -> Iterator[str]:
         yield from cause_in(report, group)
         yield from further_details(report)
         yield diagram_text(group.trace)
-        yield from output_lines(report.printed(group), brief=False)
+        yield from (f"printed: {line}" for line in report.printed(group))
     yield from (f"not all was tried: {reason}" for reason in result.reasons)
     yield f"check again: {report.command}"
     if group is not None and (again := report.replayed(result.groups.index(group))):

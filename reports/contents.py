@@ -38,7 +38,7 @@ GOOD = ("holds", "reached")
 NOT_CHECKED = "not checked"
 NOT_COMPARED = "not compared"
 DESIGN_HAS_ERROR = "the design has an error"
-NO_VALUE = "bounds"
+SPEC_ERROR = "bounds"
 """The name and kind of the "violation" with which a search reports an error in the spec."""
 _VERDICTS = ("violated", "unreached", "inconclusive", "limited", *GOOD, NOT_CHECKED)
 _OF_ONE_SEARCH = OmissionKind.OTHER_PARAMETERS, OmissionKind.FLAW
@@ -108,7 +108,7 @@ class ReportedInstance:
     def violated(self) -> str:
         """The claim that was seen to be violated, whatever the manifest expects; or else empty."""
         violations = self.judged.check.violations
-        names = [one.property for one in violations if not (self.error and one.kind == NO_VALUE)]
+        names = [one.property for one in violations if not (self.error and one.kind == SPEC_ERROR)]
         if self.shown and not self.error:
             return self.shown.property
         return next((name for name in (self.judged.violates or "", *names) if name in names), "")

@@ -48,12 +48,12 @@ def address(
 ) -> str:
     """The address of a step of a path; without a path, of the recorded `trace`.
 
-    If the `navigator` has several first states, the address has the mark of the path's own.
+    With a `navigator`, the address has the mark of the path's first state.
     """
     pairs: list[tuple[str, object]] = [("trace", trace)] if trace else []
     if path is not None:
         pairs.append(("start", path.start))
-        if navigator and len(navigator.starts) > 1:
+        if navigator:
             pairs.append(("first", navigator.start_mark(path.start)))
         pairs += (("step", name) for name in path.steps)
     return "#" + urlencode([*pairs, ("at", at)], safe="(),=")

@@ -13,7 +13,7 @@ from quorate.support.results import stopping_reason
 from quorate.traces.differences import FieldDiff
 from quorate.traces.trace import Outcome
 
-from .contents import GOOD, NO_VALUE, PropertyRow, ProtocolReport, ReportedInstance
+from .contents import GOOD, SPEC_ERROR, PropertyRow, ProtocolReport, ReportedInstance
 from .counterexample import CounterexampleView
 from .findings import SPEC_FIRST, is_broken
 from .judged import CiVerdict, FurtherWork, JobResult
@@ -175,7 +175,7 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
         elif case.error:
             yield _error(case, link)
             for violation in judged.check.violations:
-                if violation.kind != NO_VALUE and violation.property != judged.violates:
+                if violation.kind != SPEC_ERROR and violation.property != judged.violates:
                     yield _violation(protocol, case, violation, WRONG, link)
         elif judged.stopping_doubts:
             told = _undecided(protocol, judged, f"The check of {judged.instance}")
@@ -199,7 +199,7 @@ def _of_design(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
 def _error(case: ReportedInstance, link: str) -> ReportedProblem:
     """The problem of a search that has ended at an expression without a value."""
     flawed = f", with t{_mistake(case)[1:]}," if case.flaws else ""
-    lengths = (one.length for one in case.judged.check.violations if one.kind == NO_VALUE)
+    lengths = (one.length for one in case.judged.check.violations if one.kind == SPEC_ERROR)
     steps = _when(next(lengths, None))
     where = f"in the instance {case.judged.instance}"
     told = f"The design{flawed} has an error {steps}: {case.error} ({where})."
@@ -213,7 +213,7 @@ def _when(length: int | None) -> str:
 
 def consequence(protocol: ProtocolReport, claim: str) -> str:
     """The words that follow "the design" if a search has reported a claim as violated."""
-    return "runs into an error" if claim == NO_VALUE else f"breaks {promise(protocol, claim)}"
+    return "runs into an error" if claim == SPEC_ERROR else f"breaks {promise(protocol, claim)}"
 
 
 def _of_trials(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
@@ -222,7 +222,7 @@ def _of_trials(protocol: ProtocolReport) -> Iterator[ReportedProblem]:
     for premise in protocol.premises:
         if premise.is_violation and premise.breaks not in reviewed:
             told = f"{premise.told}, the claim {promise(protocol, premise.breaks)} is broken."
-            if premise.breaks == NO_VALUE:
+            if premise.breaks == SPEC_ERROR:
                 told = f"{premise.told}, the design {consequence(protocol, premise.breaks)}."
             yield ReportedProblem(WRONG, told, f"{protocol.name}/assumptions")
 

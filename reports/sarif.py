@@ -105,7 +105,7 @@ def _result(
         "partialFingerprints": _fingerprints(fingerprint, _shown(finding)),
     }
     if inside := [one for one in finding.judged.lines if from_root(one.source_line)]:
-        places = (_location(one.source_line, one.text) for one in inside)
+        places = (_location(one.source_line, one.remark) for one in inside)
         result["relatedLocations"] = [{"id": at, **one} for at, one in enumerate(places, 1)]
         result["stacks"] = [_stack(one) for one in inside]
     if trace is not None and len(trace) > 1:
@@ -115,7 +115,7 @@ def _result(
 
 def _stack(line: CodeLine) -> Json:
     frames = (_location(one.source_line, f"in {one.function}") for one in (line, *line.callers))
-    return {"message": {"text": line.text}, "frames": [{"location": one} for one in frames]}
+    return {"message": {"text": line.remark}, "frames": [{"location": one} for one in frames]}
 
 
 def _doubt_name(doubt: Omission) -> str:

@@ -30,6 +30,7 @@ from . import keeper, lifeline
 from .coverage_py.forks import add_measurements, take_measurements
 from .errors import UsageError
 from .limits import NO_DEADLINE, Deadline, LimitReached, limited_overall
+from .outputs.streams import stream_on
 from .stalls import StallWatch, flush_streams
 from .system import fork_obstacle, is_held_up, processor_seconds, shared_memory
 
@@ -494,7 +495,7 @@ def redirect_output(descriptor: int) -> None:
     """Send all that a worker and its programs print to an open file."""
     os.dup2(descriptor, 1)
     os.dup2(descriptor, 2)
-    sys.stdout = sys.stderr = open(2, "w", buffering=1, closefd=False)  # noqa: SIM115
+    sys.stdout = sys.stderr = stream_on(2)
 
 
 def ending_of(exit_code: int) -> str:

@@ -8,13 +8,18 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from quorate.support.plurals import counted
+from quorate.support.suggestions import unknown
 
 from .manifest import ImplementationEntry, InstanceEntry
 
 if TYPE_CHECKING:
     from quorate.checkers.result import CheckResult
+    from quorate.support.errors import UsageError
 
     from .model import Model
+
+_WITHOUT_CLAIM = "bounds", "deadlock", "assertions"
+"""The violations that any spec can have."""
 
 
 def for_violated_part(
@@ -63,6 +68,14 @@ def unmet_counts(entry: InstanceEntry, result: CheckResult) -> list[str]:
         if expected is not None and expected != actual:
             found.append(f"{what}: expected {expected:,} ({entry.provenance}), got {actual}")
     return found
+
+
+def unknown_violation(entry: InstanceEntry, model: Model, result: CheckResult) -> UsageError | None:
+    """The error for an entry that expects the violation of a claim which the model lacks."""
+    claims = [*dict.fromkeys([*model.properties, *result.properties])]
+    if entry.violates is None or entry.violates in (*claims, *_WITHOUT_CLAIM):
+        return None
+    return unknown("claim", entry.violates, claims)
 
 
 def _looked_at(entry: InstanceEntry, result: CheckResult) -> bool:

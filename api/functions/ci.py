@@ -254,8 +254,18 @@ def _note_slow_code(manifests: Sequence[Manifest], configuration: CiConfiguratio
 
 
 def sorted_findings(judged: Sequence[JobResult]) -> list[ReportedFinding]:
-    """The findings of a project: errors first, and what is undecided last."""
-    return sorted(findings(judged), key=lambda finding: (finding.open, not finding.judged.problem))
+    """The findings of a project: errors first, and what is undecided last.
+
+    If a spec fails too, it comes before its code, which may only have run into that.
+    """
+    found = list(findings(judged))
+    failing = {x.judged.model for x in found if not (x.open or x.judged.implementation)}
+
+    def rank(finding: ReportedFinding) -> tuple[bool, bool, bool]:
+        job = finding.judged
+        return finding.open, bool(job.implementation) and job.model in failing, not job.problem
+
+    return sorted(found, key=rank)
 
 
 def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Sequence[JobResult]]:
@@ -268,8 +278,10 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
     elif found:
         outcome = "inconclusive" if found[0].open else "failed"
         reason = _in_one_line(found[0])
-        if len(found) > 1:
-            reason += f"; and {counted(len(found) - 1, 'more finding')}"
+        # The doubts about one spec or code are one finding, in however many jobs they arise.
+        others = {_subject(finding) for finding in found} - {_subject(found[0])}
+        if others:
+            reason += f"; and {counted(len(others), 'more finding')}"
     else:
         outcome = "passed"
         reason = f"{headline(judged, says_passed=False)}, {seconds:.1f} s"
@@ -281,6 +293,12 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
         covered=covered,
         omissions=omissions_of(judged),
     )
+
+
+def _subject(finding: ReportedFinding) -> tuple[str, ...]:
+    job = finding.judged
+    owner = job.model, job.implementation
+    return owner if finding.open and job.stopping_doubts else (*owner, finding.title, finding.text)
 
 
 def _in_one_line(finding: ReportedFinding) -> str:

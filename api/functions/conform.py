@@ -11,7 +11,6 @@ from quorate.harness.replay import PARTED
 from quorate.reports.json_objects import Json, nodes_json
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.outputs.streams import muted
 from quorate.traces.display.statements import statement_lines
 from quorate.traces.formatting import step_text
 
@@ -214,8 +213,7 @@ def conform(
     if runs is not None:
         implementation(model, asked.against, flaws)  # A name that is wrong has a better message.
         raise UsageError(f"--runs is for free nodes, and {asked.against} is an adapter")
-    with muted():
-        report, unsaved = run(model, settings, asked, folder, quiet=False)
+    report, unsaved = run(model, settings, asked, folder, quiet=False)
     say_unsaved(unsaved, folder, "traces")
     if (group := decisive(report.result)) is not None:
         # Both run the code again, which reading a result must not do.

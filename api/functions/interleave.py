@@ -5,7 +5,9 @@ from __future__ import annotations
 import inspect
 import sys
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -44,6 +46,8 @@ class InterleavingReport:
     program: str
     found: Interleaving
     saved: Path | None = None
+    printed: tuple[str, ...] = ()
+    """The program's output in a failing run that a search has found."""
 
     def document(self) -> dict[str, Any]:
         """The search as JSON data."""
@@ -107,8 +111,9 @@ def interleave(
     require_source(program)
     name = arguments.code_name(program)
     with importing_releases(arguments.names_of("releases", releases)) as unused:
+        function = _function_named(name)
         judged = judge_schedules(
-            _function_named(name),
+            function,
             schedule=schedule,
             time_limit=time_limit or TIME_LIMIT,
             schedules=schedules,
@@ -120,7 +125,8 @@ def interleave(
             libraries=libraries,
             preemptions=preemptions,
         )
-    found = judged.found
+        found = judged.found
+        printed = _printed(function, found) if schedule is None else ()
     saved = None
     if found.failure is not None:
         saved = schedule or _save(found, name, folder or DEFAULT_TRACE_DIR)
@@ -130,11 +136,23 @@ def interleave(
         status=ending.status,
         outcome=ending.value,
         reason=found.reason,
-        evidence=InterleavingReport(name, found, saved),
+        evidence=InterleavingReport(name, found, saved, printed),
         covered=covered,
         omissions=(*unused, *judged.omissions, OmissionKind.SAMPLE.of(f"all but {covered}")),
     )
     return InterleavedProgram.of(verdict)
+
+
+def _printed(function: Callable[[], object], found: Interleaving) -> tuple[str, ...]:
+    """Repeat a failing run for its output."""
+    if found.failure is None or found.was_interrupted:
+        return ()
+    from quorate.checkers.code.interleaving.search import interleave as repeat
+    from quorate.checkers.code.places.printed import printed_by
+
+    with suppress(KeyboardInterrupt):  # The verdict is known.
+        return printed_by(partial(repeat, function, saved=found.saved))
+    return ()
 
 
 def _verdict(found: Interleaving, *, is_search: bool) -> InterleavingVerdict:

@@ -33,7 +33,7 @@ from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.summaries import ConformanceSummary, FlawVerdict, ReplayPair
 from quorate.support.coverage_py.forks import is_measuring
 from quorate.support.errors import UsageError
-from quorate.support.limits import is_lasting
+from quorate.support.limits import Limit, is_lasting, kind_of
 from quorate.support.omissions import OmissionClass, OmissionKind, SourceLine, sentences
 from quorate.support.plurals import counted
 from quorate.support.processes import was_task_interrupted
@@ -397,7 +397,8 @@ def _why_undecided(report: conform.ConformanceReport) -> str:
     reasons = [*result.reasons, *(group.first.reason for group in result.groups)]
     is_blocked = any(omission.kind is OmissionKind.BLOCKED_CALL for omission in result.left_out)
     has_obstacle = NO_CODE in reasons or any(map(is_lasting, reasons))
-    if not (result.groups or is_blocked or has_obstacle):  # No size would change those.
+    has_limit = any(kind_of(reason) not in (None, Limit.INTERRUPT) for reason in result.reasons)
+    if has_limit and not (result.groups or is_blocked or has_obstacle):  # No size changes those.
         reasons.append("a smaller `instance` under [[implementations]] may help")
     return f"{result.transitions.covered:,} of {wanted}: {'; '.join(reasons)}"
 

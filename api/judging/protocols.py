@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import functools
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from quorate.reports.contents import DESIGN_HAS_ERROR, ProtocolReport, error_of
@@ -12,8 +13,9 @@ from quorate.reports.evidence.sources import code_sources, without_source
 from quorate.reports.judged import JobResult
 from quorate.reports.summaries import CheckSummary
 from quorate.support.errors import UsageError
+from quorate.support.limits import INTERRUPTED
 from quorate.support.omissions import as_limits
-from quorate.support.processes import ProcessDied, apart
+from quorate.support.processes import apart
 from quorate.support.system import usable_cores
 
 from ..catalog.configuration import CiConfiguration
@@ -26,6 +28,8 @@ from .implementations import code_cases, has_attached_code
 from .project import judge_cases, judge_implementations
 from .report_data import ALL_PARTS, ReportLimits, lacking, only_verdicts, protocol_of
 from .specs import cases_of, proof_of, unchecked_specs
+
+_Judged = tuple[Manifest, Sequence[JobResult]]
 
 
 def contents_of(
@@ -59,17 +63,30 @@ def contents_of(
         both = list(map(without_source, both))
     of_each = [(one, [job for job in both if job.model == one.name]) for one in manifests]
     work = functools.partial(_protocol, effort=effort or ReportLimits(), cache=cache)
-    protocols: dict[int, ProtocolReport] = {}
-    with progress_meter() as progress:
+    protocols = []
+    for manifest, made in zip(manifests, _gathered(work, of_each, configuration), strict=True):
+        doubted = gated(list(of_report(manifest, made)), manifest, configuration)
+        made = replace(made, untested=(*made.untested, *doubted))
+        protocols.append(_with_listings(made) if source else made)
+    return tuple(protocols)
+
+
+def _gathered(
+    work: Callable[[_Judged], ProtocolReport],
+    of_each: Sequence[_Judged],
+    configuration: CiConfiguration,
+) -> Iterator[ProtocolReport]:
+    """The report on each protocol. If its process dies or is interrupted, its verdicts stand."""
+    done: dict[int, ProtocolReport | Exception] = {}
+    with suppress(KeyboardInterrupt), progress_meter() as progress:
         for number, made in apart(work, of_each, configuration.workers or usable_cores()):
-            if isinstance(made, ProcessDied):
-                made = lacking(only_verdicts(*of_each[number]), ALL_PARTS, made)
-            manifest = manifests[number]
-            doubted = gated(list(of_report(manifest, made)), manifest, configuration)
-            made = replace(made, untested=(*made.untested, *doubted))
-            protocols[number] = _with_listings(made) if source else made
-            progress.say(f"{len(protocols)} of {len(manifests)} replayed: {made.name}")
-    return tuple(protocols[number] for number in range(len(manifests)))
+            done[number] = made
+            progress.say(f"{len(done)} of {len(of_each)} replayed: {of_each[number][0].name}")
+    for number, judged in enumerate(of_each):
+        outcome = done.get(number, InterruptedError(INTERRUPTED))
+        if isinstance(outcome, Exception):
+            outcome = lacking(only_verdicts(*judged), ALL_PARTS, outcome)
+        yield outcome
 
 
 def _has_only_errors(manifest: Manifest, judged: Sequence[JobResult]) -> bool:
@@ -94,8 +111,5 @@ def _as_unasked(job: JobResult) -> JobResult:
     return job
 
 
-def _protocol(
-    given: tuple[Manifest, Sequence[JobResult]], effort: ReportLimits, *, cache: bool
-) -> ProtocolReport:
-    manifest, judged = given
-    return protocol_of(manifest, judged, effort, cache=cache)
+def _protocol(given: _Judged, effort: ReportLimits, *, cache: bool) -> ProtocolReport:
+    return protocol_of(*given, effort, cache=cache)

@@ -26,8 +26,8 @@ from quorate.language.ir.capacity import CapacityLimitReached
 from quorate.language.ir.nodes import Kind
 from quorate.reports.contents import (
     DESIGN_HAS_ERROR,
-    NO_VALUE,
     NOT_COMPARED,
+    SPEC_ERROR,
     ConformanceRow,
     FaultDescription,
     FlawDescription,
@@ -372,7 +372,7 @@ def _obstacle(loaded: replay.LoadedTrace, implementation: str, judged: Iterable[
     own = [job for job in judged if job.implementation == implementation and not job.is_untested]
     if own and not any(job.evidence for job in own):
         return _headline(own[0].problem or own[0].reason)
-    if loaded.trace.meta.property_kind == NO_VALUE:  # Any right code follows such a run.
+    if loaded.trace.meta.property_kind == SPEC_ERROR:  # Any right code follows such a run.
         return DESIGN_HAS_ERROR
     return ""
 

@@ -22,7 +22,7 @@ from quorate.support.omissions import SourceLine
 from quorate.traces.itf.document import ItfDocument
 
 from ..cache.entries import source_digest
-from ..catalog.expectations import for_violated_part, unmet_expectations
+from ..catalog.expectations import for_violated_part, unknown_violation, unmet_expectations
 from ..catalog.locations import actions, entry_in
 from ..catalog.manifest import DEADLOCK, InstanceEntry, Manifest
 from ..catalog.model import Model
@@ -150,6 +150,8 @@ def judge(
     violated = [violation.property for violation in report.result.violations]
     entry = for_violated_part(case.entry, report.model, violated)
     found = () if limited else tuple(unmet_expectations(entry, report.result))
+    if found and (misspelt := unknown_violation(entry, report.model, report.result)):
+        return case.failed(f"violates: {misspelt}")
     # A busy machine may be their obstacle.
     opinions = report.result.compilation.second_opinion, report.result.compilation.coroutines
     has_obstacle = any(opinion and opinion.obstacle for opinion in opinions)

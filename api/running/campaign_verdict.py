@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import asdict
 
 from quorate.checkers.code.conformance import Conformance, DivergenceGroup
@@ -24,7 +24,7 @@ from .causes import DivergenceCause
 from .conform import ConformanceReport
 
 _TABLE = "the table shows only the lines where a task waits or ends"
-_PRINTED = 8  # lines of the code's output, so that the run still fits on the screen
+
 _COVERED = {"edges": "transitions", "actions": "actions", "paths": "pairs of transitions"}
 
 
@@ -158,15 +158,6 @@ def cause_lines(cause: DivergenceCause) -> Iterator[str]:
     yield from cause.claims.lines()
     for line in cause.lines:
         yield from line.described()
-
-
-def output_lines(printed: Sequence[str], *, brief: bool = True) -> Iterator[str]:
-    """The code's output in a failing run under a heading, if it has any."""
-    shown = printed[-_PRINTED:] if brief else printed
-    if shown:
-        part = "the end of what" if len(shown) < len(printed) else "what"
-        yield f"{part} the code printed in this run"
-        yield from (f"  | {line}" for line in shown)
 
 
 def differs(report: ConformanceReport) -> Iterator[str]:

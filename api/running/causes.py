@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from quorate.checkers.code.places.locating import DivergenceLocator, entered, path_like
+from quorate.checkers.code.places.printed import printed_in
 from quorate.harness.coroutines import strict_awaiting
 from quorate.harness.evidence.ownership import ImplementationCode
 from quorate.harness.lockstep.line_tracing import LineTrace
@@ -22,6 +23,7 @@ from quorate.traces.statements import StatementRow
 from quorate.traces.trace import Trace, stored
 
 from ..catalog.model import Model
+from ..catalog.releases.remote import RemoteAdapter
 from ..observer import running_user_code
 from .code_claims import ClaimBrokenByCode as ClaimBrokenByCode
 from .code_claims import ClaimsInCode, claims_after, claims_at
@@ -72,6 +74,17 @@ def cause_of(
     steps = tuple(map(entered, seen.visits))
     statements = seen.statements if seen.label else ()
     return DivergenceCause(lines, claims.broken, steps, claims, statements)
+
+
+def printed_along(
+    model: Model, against: str, instance: Instance, trace: Trace, flaws: tuple[str, ...]
+) -> tuple[str, ...]:
+    """Run a trace again, and return what the code prints and logs in it."""
+    adapter, flaws = implementation(model, against, flaws)
+    if not isinstance(adapter, RemoteAdapter):
+        with suppress(KeyboardInterrupt):  # The verdict is known.
+            return printed_in(trace, instance, adapter, flaws)
+    return ()
 
 
 def locator_of(

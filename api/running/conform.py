@@ -42,14 +42,12 @@ from quorate.support.annotations import annotations_of
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import (
-    Cause,
     Omission,
     OmissionKind,
     Variant,
     as_limits,
 )
 from quorate.support.omissions.lists import worded_for
-from quorate.support.outputs.streams import muted
 from quorate.support.plurals import counted
 from quorate.support.results import Status, needs_more_runs
 from quorate.support.suggestions import unknown
@@ -68,7 +66,7 @@ from ..catalog.releases.remote import RemoteAdapter
 from ..catalog.settings import CheckSettings, instance_options, integer_ranges, stored
 from ..folders import DEFAULT_TRACE_DIR
 from ..observer import ProgressMeter, current_observer, progress_meter, running_user_code
-from .causes import DivergenceCause, cause_of
+from .causes import DivergenceCause, cause_of, printed_along
 from .code_claims import claims_at_end, known_broken
 from .coroutines import past_finally
 from .instances import CORRECT, build, implementation, runnable, under_python
@@ -89,10 +87,7 @@ STEP_LIMIT = 10.0
 _SAVED = 8  # failures that run before a campaign
 _CORES = 8  # workers by default; more would spend their time on starting
 _UNREACHED = OmissionKind.UNDRIVEN_ACTION, OmissionKind.UNREFUSED_ACTION
-_SMALL_PASS = replace(
-    OmissionKind.OUT_OF_SCOPE.of("the runs after the small pass", cause=Cause.CHOSEN),
-    own_remedy="leave out --quick",
-)
+_SMALL_PASS = Variant.SMALL_PASS.of("the runs after the small pass")
 _HIGHER_OPTION = "give a higher --time-limit, or a higher `time_limit` in Python"
 _HIGHER_SETTING = "remove `code_time` from [tool.quorate], or raise it from {}"
 
@@ -263,7 +258,7 @@ class ConformanceReport:
         is_of_code = group.first.outcome not in (Outcome.INCONCLUSIVE, Outcome.ADAPTER_ERROR)
         if is_of_code and number not in self._causes:
             self._causes[number] = DivergenceCause()
-            with suppress(KeyboardInterrupt), muted():  # The verdict is known.
+            with suppress(KeyboardInterrupt):  # The verdict is known.
                 trace = group.trace if group.guard is None else group.guard.attempt
                 cause = cause_of(
                     self.model, self.asked.against, self.instance, trace, self.settings.flaws
@@ -279,18 +274,14 @@ class ConformanceReport:
 
     def printed(self, group: DivergenceGroup) -> tuple[str, ...]:
         """The code's output in the run of a divergence. The first call runs the code again."""
-        from quorate.checkers.code.places.printed import printed_in  # A pass has no use for it.
-
         number = self.result.groups.index(group)
         parts = group.first.reason_parts
         hangs = group.first.outcome is Outcome.INCONCLUSIVE or (parts and parts.fate is Fate.HANGS)
         if not hangs and number not in self._printed:  # A hang would take as long again.
-            self._printed[number] = ()
-            adapter, flaws = implementation(self.model, self.asked.against, self.settings.flaws)
             trace = group.trace if group.guard is None else group.guard.attempt
-            with suppress(KeyboardInterrupt):  # The verdict is known.
-                if not isinstance(adapter, RemoteAdapter):
-                    self._printed[number] = printed_in(trace, self.instance, adapter, flaws)
+            self._printed[number] = printed_along(
+                self.model, self.asked.against, self.instance, trace, self.settings.flaws
+            )
         return self._printed.get(number, ())
 
     def statements(self, group: DivergenceGroup) -> tuple[StatementRow, ...]:

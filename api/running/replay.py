@@ -35,7 +35,6 @@ from quorate.language.retries import with_capacity
 from quorate.reports.summaries import ReplaySummary
 from quorate.support.errors import UsageError
 from quorate.support.omissions.lists import worded_for
-from quorate.support.outputs.streams import muted
 from quorate.support.processes import CannotFork
 from quorate.support.results import Status
 from quorate.traces import itf
@@ -190,7 +189,7 @@ def _fails_in_transitions(loaded: LoadedTrace, against: str) -> bool:
     if lift_of(loaded.model, against):
         return True
     adapter, flaws = implementation(loaded.model, against, loaded.trace.meta.flaws)
-    with running_user_code(), muted():
+    with running_user_code():
         design = correct_design(loaded, against) or loaded.design(frozenset(flaws))
         found = conform(design, adapter, flaws=flaws, max_states=_STATES, stages=["transitions"])
     return bool(found.groups)

@@ -58,7 +58,7 @@ def explanation_lines(result: CheckResult) -> Iterator[str]:
     if known := result.search.explanation:
         yield from known.lines()
     if known and not known.sampled:
-        yield "the causes were not looked into: a search of a minute leaves time for that"
+        yield "with a search of a minute or more, Quorate also says what makes the spec so large"
     elif known and not known.advice:
         yield "no smaller check was found"
     if result.bounds.growing:

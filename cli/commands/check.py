@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -44,7 +44,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
-from ..terminal.own_process import continue_in_fork
+from ..terminal.own_process import continue_in_fork, muting_code
 from ..terminal.status import guarded
 
 _ENGINE_HELP = (
@@ -54,7 +54,7 @@ _ENGINE_HELP = (
     "bmc: runs up to a length, with a solver. induction: show that invariants are inductive. "
     "prove: the same, for any number of nodes."
 )
-_DEPTH_HELP = "Most steps of a run. A search that has to go deeper is inconclusive."
+_DEPTH_HELP = "Greatest depth of a search, beyond which it is inconclusive, or length of a run."
 _OPERATOR_HELP = "Also start nodes with the address or the folder of another cluster (simulate)."
 RunsOption = Annotated[int | None, int_option("Number of random runs (swarm, stateful).")]
 SeedOption = Annotated[
@@ -173,7 +173,7 @@ def command(
         continue_in_fork()
     inputs = RunInputs(model, instance, {}, tuple(flaw or ()), workers or 1)
     with builds_finished_last(), _answering_limits(output, inputs, engine):
-        with doubts_said_once() as shown:
+        with doubts_said_once() as shown, muting_code() if against else nullcontext():
             result = check(
                 model,
                 set_,

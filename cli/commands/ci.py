@@ -16,7 +16,6 @@ from quorate.api.catalog.named_code import replay_command
 from quorate.api.functions import ci as function
 from quorate.api.functions.ci import JudgedProject, sorted_findings
 from quorate.api.results import Result
-from quorate.api.running.campaign_verdict import output_lines
 from quorate.api.running.pitfalls import PITFALLS
 from quorate.api.running.replay import load
 from quorate.reports.annotations import in_github, without_commands, workflow_commands
@@ -42,6 +41,7 @@ from quorate.traces.trace import Trace
 
 from ..rendering.campaigns import earlier_steps
 from ..rendering.changes import review_details
+from ..rendering.output import output_section
 from ..rendering.projects import project_limits, project_table
 from ..terminal import options
 from ..terminal.detail import is_verbose
@@ -177,7 +177,7 @@ def _details(
     for text, promise in promise_sentences(review, with_models=several) if review else ():
         yield Text(text, style="red" if promise.fails and not promise.accepted else "yellow")
     found = sorted_findings(judged)
-    if found and (several or is_verbose()):
+    if found and is_verbose():
         yield result.covered
     shown = _shown_models(judged)
     has_failure = bool(found) and not found[0].open
@@ -189,14 +189,19 @@ def _details(
     if window().strict and not is_verbose() and has_failure:
         # The doubts stand above already, and their entries would crowd out the counterexample.
         found = [finding for finding in found if not _is_acceptable(finding)]
-    yield from _findings(found, result.reason)
+    is_interposed = is_verbose() or any(not doubt.accepted for doubt in result.doubts)
+    yield from _findings(found, result.reason, has_titles=is_interposed or len(found) > 1)
+    if has_failure and several and not is_verbose():
+        yield result.covered
     yield project_limits([job for job in judged if job.model in shown])
     if review is not None:
         yield from review_details(review, with_models=several)
     yield from _other_models(judged, shown)
 
 
-def _findings(found: Sequence[ReportedFinding], verdict: str) -> Iterator[ScreenSection]:
+def _findings(
+    found: Sequence[ReportedFinding], verdict: str, *, has_titles: bool
+) -> Iterator[ScreenSection]:
     """Each finding with its command. Only the first counterexample is drawn."""
     is_drawn = False
     for finding in found:
@@ -206,13 +211,12 @@ def _findings(found: Sequence[ReportedFinding], verdict: str) -> Iterator[Screen
         if finding.judged.interrupted and finding.open:  # The table says how far it came.
             continue
         said = verdict if finding is found[0] else ""
-        yield from _described(finding, verdict=said, has_title=len(found) > 1 or is_verbose())
+        yield from _described(finding, verdict=said, has_title=has_titles)
         trace = None if is_drawn and not finding.judged.implementation else finding.trace()
         if trace is not None and not is_drawn:
             yield from _steps(finding, trace)
             is_drawn = True
-        printed = output_lines(finding.judged.printed, brief=not is_verbose())
-        yield from (f"  {line}" for line in printed)
+        yield from output_section(finding.judged.printed, indent="  ")
         yield from _commands(finding, trace)
 
 
@@ -239,19 +243,21 @@ def _described(finding: ReportedFinding, *, verdict: str, has_title: bool) -> It
     """A finding, without a first line that the verdict has already."""
     claims = [claim for claim in finding.judged.claims if claim.name == finding.about]
     place = "".join(f"  ({claim.file}:{claim.line})" for claim in claims if claim.file)
-    if has_title or place:
-        style = "bold yellow" if finding.open else "bold red"
-        yield Text.assemble((f"\n{finding.title}", style), place)
     lines = finding.text.splitlines()
     lines[1:1] = [claim.text for claim in claims if claim.text]
     is_error = finding.judged.ci_verdict is CiVerdict.FAILED  # Its excerpt needs the heading.
     is_said = lines[0].removeprefix("inconclusive: ") in verdict and not (is_error and lines[1:])
-    yield from (f"  {line}" for line in (lines[1:] if is_said else lines))
+    if is_error and not lines[1:] and (entry := finding.judged.described):
+        lines.append(f"it is listed at {entry.file}:{entry.line}")
+    if (has_title or place) and lines[is_said:]:
+        style = "bold yellow" if finding.open else "bold red"
+        yield Text.assemble((f"\n{finding.title}", style), place)
+    yield from (f"  {line}" for line in lines[is_said:])
 
 
 def _steps(finding: ReportedFinding, trace: Trace) -> Iterator[ScreenSection]:
     test = finding.judged.evidence
-    if isinstance(test, ConformanceSummary) and test.race and not is_verbose():
+    if isinstance(test, ConformanceSummary) and test.race is not None and not is_verbose():
         yield from (f"  {line}" for line in earlier_steps(trace))  # Its table has the others.
         return
     if trace.meta.overlap or trace.meta.keys:

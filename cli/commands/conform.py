@@ -22,6 +22,7 @@ from ..rendering.campaigns import conformance_details
 from ..rendering.nodes import node_details
 from ..terminal.options import (
     AGAINST_HELP,
+    STAGES_HELP,
     CampaignSeedOption,
     CfgOption,
     FailFastOption,
@@ -31,14 +32,13 @@ from ..terminal.options import (
     QuickOption,
     SetOption,
     SoakOption,
-    StagesOption,
     TraceDirOption,
     int_option,
     seconds_option,
     text_option,
 )
 from ..terminal.outputs import JsonOutput
-from ..terminal.own_process import continue_in_fork
+from ..terminal.own_process import continue_in_fork, muting_code
 from ..terminal.screen import ScreenSection, show
 from ..terminal.status import guarded
 
@@ -59,11 +59,15 @@ _WORKERS_HELP = (
     "`Control.SCHEDULED` or free nodes, and otherwise 1."
 )
 _INSTANCE_HELP = "Test only in this instance. Default without --set: all small ones that hold."
+_STAGES_HELP = f"{STAGES_HELP} With --instance, --set or --cover, all but larger."
 _BEYOND_HELP = "Try every step that the spec forbids, not only those that would break a claim."
-_STATES_HELP = f"Stop as inconclusive if the spec has more than N states. Default: {STATES:,}."
+_STATES_HELP = (
+    "Stop as inconclusive if the spec has more than N states. "
+    f"Default without --instance, --set and --time-limit: {STATES:,}."
+)
 _TIME_HELP = (
     "Stop after this time; work that is left makes the result inconclusive. "
-    "Default: the project's `code_time`, or no limit."
+    "Default without --instance, --set and --max-states: the project's `code_time`, if it has one."
 )
 _EMPTY_KEYS: tuple[tuple[object, str], ...] = (
     (None, "instance control stage claims least_steps overlaps larger command evidence"),
@@ -106,7 +110,7 @@ def command(
     beyond: Annotated[bool, typer.Option("--beyond", help=_BEYOND_HELP)] = False,
     schedules: Annotated[int | None, int_option(_SCHEDULES_HELP)] = None,
     runs: Annotated[int | None, int_option("Number of runs of free nodes.")] = None,
-    stages: StagesOption = None,
+    stages: Annotated[str | None, text_option("A,B", _STAGES_HELP)] = None,
     seed: CampaignSeedOption = None,
     workers: Annotated[int | None, int_option(_WORKERS_HELP, most=MOST_WORKERS)] = None,
     max_states: Annotated[int | None, int_option(_STATES_HELP)] = None,
@@ -121,27 +125,28 @@ def command(
     """Model-based testing: make code take a model's steps, and compare the states after each."""
     output = JsonOutput(json)
     continue_in_fork(partial(_unanswered, model, ConformRequest(against or "", cover), json))
-    result = conform(
-        model,
-        set_,
-        flaws=flaw,
-        against=against,
-        instance=instance,
-        cfg=cfg,
-        cover=cover,
-        beyond=beyond,
-        schedules=schedules,
-        runs=runs,
-        stages=stages,
-        seed=seed,
-        workers=workers,
-        max_states=max_states,
-        time_limit=time_limit,
-        fail_fast=fail_fast,
-        quick=quick,
-        soak=soak,
-        trace_dir=trace_dir,
-    )
+    with muting_code():
+        result = conform(
+            model,
+            set_,
+            flaws=flaw,
+            against=against,
+            instance=instance,
+            cfg=cfg,
+            cover=cover,
+            beyond=beyond,
+            schedules=schedules,
+            runs=runs,
+            stages=stages,
+            seed=seed,
+            workers=workers,
+            max_states=max_states,
+            time_limit=time_limit,
+            fail_fast=fail_fast,
+            quick=quick,
+            soak=soak,
+            trace_dir=trace_dir,
+        )
     return show(result, output, _details)
 
 

@@ -12,6 +12,7 @@ from quorate.api.functions.export import OF_TRACES, TLA, ExportReport, export
 from quorate.api.results import Result
 from quorate.support.escaping import plain
 
+from ..terminal.detail import Verbosity, detailed
 from ..terminal.options import (
     FlawOption,
     InstanceOption,
@@ -62,7 +63,8 @@ def command(
     )
     report = result.evidence
     if result.omissions:  # Scripts read the names of the files from stdout.
-        present(result, lambda _: (), sys.stderr, whole=True)
+        with detailed(Verbosity.FULL):  # It has no -v with which to ask for the limits.
+            present(result, lambda _: (), sys.stderr, whole=True)
     if to == TLA:
         with tolerating_closed_output():
             sys.stdout.write(plain("".join(f"{path}\n" for path in report.files)))

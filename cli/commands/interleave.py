@@ -19,6 +19,7 @@ from quorate.checkers.code.interleaving.search import TIME_LIMIT
 from quorate.support.omissions import INTERRUPTION, Omission
 from quorate.support.results import CommandResult
 
+from ..rendering.output import output_section
 from ..terminal.detail import is_verbose
 from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import (
@@ -36,6 +37,7 @@ from ..terminal.status import guarded
 
 EPILOG = "Exit status: 0 nothing found, 1 failed, 2 wrong input, 3 nothing shown or not scheduled."
 
+_NO_RACE = "nothing ran at the same time: let the function start several tasks or threads"
 _PROGRAM = "A function without arguments, as path/to/file.py:name or package.module:name."
 _FAULT = (
     "Also inject cancel[=FUNCTION], reset, partition[=FUNCTION], crash=FUNCTION (a loss of"
@@ -103,6 +105,9 @@ def _details(report: InterleavingReport, releases: list[str]) -> Iterator[Screen
     words = [report.program, *(f"--with={release}" for release in releases)]
     yield " ".join(words)
     yield from report.found.lines(window().width, whole=is_verbose())
+    yield from output_section(report.printed)
+    if report.found.failure is None and report.found.different == 1 < report.found.schedules:
+        yield _NO_RACE
     if report.found.failure is not None and not is_verbose():
         yield NotChecked(report.found.omissions)
     if report.saved is not None:

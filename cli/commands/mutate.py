@@ -40,6 +40,8 @@ if TYPE_CHECKING:
     from quorate.checkers.specs.mutation.judging import MutantVerdict
 
 _WORKERS_HELP = "Parallel jobs (with --against). Default: all cores."
+_AGAINST_HELP = "Mutate this implementation and its adapter, not the spec. All must be in Python."
+_STRENGTHEN = "add a claim or a witness that each of these mistakes would break"
 _SURVIVE = "survive"
 _GUARDS = "needless guards: no claim fails without them"
 _WITHOUT_EFFECT = "without effect"
@@ -60,9 +62,7 @@ def command(
         list[str] | None,
         text_option("NAME", "Instance to check. Default: all fast ones that hold."),
     ] = None,
-    against: Annotated[
-        str | None, text_option("NAME", "Mutate this implementation and its adapter, not the spec.")
-    ] = None,
+    against: Annotated[str | None, text_option("NAME", _AGAINST_HELP)] = None,
     most: Annotated[int | None, int_option("Maximum number of mutants (with --against).")] = None,
     tests: Annotated[
         list[str] | None,
@@ -129,6 +129,8 @@ def _details(report: MutationReport, omissions: Sequence[Omission]) -> Iterator[
     renewals = (mutant.change.then for mutant in result.left if mutant.change)
     for renewal in filter(None, dict.fromkeys(renewals)):
         yield f"after a change of the algorithm, run `{renewal}`"
+    if report.against is None and any(_title(mutant) == _SURVIVE for mutant in result.left):
+        yield f"\n{_STRENGTHEN}"
     if result.stale:
         yield heading("stale reasons: these mutants are now detected or no longer exist")
     for entry in result.stale:

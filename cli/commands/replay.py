@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -29,6 +29,7 @@ from quorate.traces.itf.document import read_document
 
 from ..rendering.nodes import described_on_nodes
 from ..rendering.replays import outcome_of, replay_details
+from ..terminal.detail import is_verbose
 from ..terminal.hash_seed import with_hash_seed
 from ..terminal.options import (
     AGAINST_HELP,
@@ -40,7 +41,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
-from ..terminal.own_process import continue_in_fork
+from ..terminal.own_process import continue_in_fork, muting_code
 from ..terminal.screen import present
 from ..terminal.status import guarded
 
@@ -127,9 +128,15 @@ def replay_all(
         described.append(outcome_of(finished, alone=len(paths) == 1, first_wrong=first_wrong))
 
     on_replay = None if output.on_stdout else describe
-    result = replay(
-        traces, against=against, model=model, fixed=fixed, trace_dir=trace_dir, on_replay=on_replay
-    )
+    with nullcontext() if is_verbose() else muting_code():
+        result = replay(
+            traces,
+            against=against,
+            model=model,
+            fixed=fixed,
+            trace_dir=trace_dir,
+            on_replay=on_replay,
+        )
     if not output.on_stdout:
         described += described_on_nodes(result.evidence)
     if described:

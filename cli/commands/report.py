@@ -38,7 +38,7 @@ from ..terminal.options import (
     path_option,
 )
 from ..terminal.outputs import OutputTarget
-from ..terminal.own_process import continue_in_fork
+from ..terminal.own_process import continue_in_fork, muting_code
 from ..terminal.screen import ScreenSection, present
 from ..terminal.status import guarded
 
@@ -67,19 +67,20 @@ def command(
     out = out or DEFAULT_OUT
     output = OutputTarget(str(out), "--out", forms.PAGE)
     continue_in_fork()
-    result = api.report(
-        models or None,
-        set_,
-        out=None,
-        config=config,
-        cfg=cfg,
-        slow=slow,
-        workers=workers,
-        cache=cache,
-        since=since,
-        trials=trials,
-        source=source,
-    )
+    with muting_code():
+        result = api.report(
+            models or None,
+            set_,
+            out=None,
+            config=config,
+            cfg=cfg,
+            slow=slow,
+            workers=workers,
+            cache=cache,
+            since=since,
+            trials=trials,
+            source=source,
+        )
     command = shlex.join(["quorate", *sys.argv[1:]])
     result = replace(result, evidence=replace(result.evidence, command=command))
     written = output.write_text(result.page())  # It may go to stdout.
@@ -87,8 +88,8 @@ def command(
     details: list[ScreenSection] = list(told[1:])
     contents = result.evidence
     if is_verbose() or result.status in (Status.HOLDS, Status.INCONCLUSIVE):
-        names = dict.fromkeys(job.model for job in contents.judged)
-        details += project_table(contents.judged, list(names))
+        code = [job for job in contents.judged if job.implementation]  # The verdict has the design.
+        details += project_table(code, list(dict.fromkeys(job.model for job in code)))
     details.append(project_limits(contents.judged, contents.further_omissions))
     if contents.since:
         details += review_details(contents.review, with_models=len(contents.protocols) > 1)

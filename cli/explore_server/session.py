@@ -110,8 +110,8 @@ class ExploreSession:
             found = None
             told = f"Not decided: it is in none of the nearest {seen}; {advice}."
         remarks = [f'"{name}" in quotes is a text, and never equals {name}.' for name in quoted]
-        if quoted and found is None:  # The search says nothing about the state that was meant.
-            told = "Leave out the quotes, and search again."
+        if quoted and found is None:  # The search may say nothing about the state that was meant.
+            told = f"If you meant the name, leave out the quotes. As it is written: {told}"
         if why := opened.navigator.undefined.get(goal):
             remarks.append(f"In some states it has no value: {why}.")
         if found is None:

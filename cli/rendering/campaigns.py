@@ -14,7 +14,6 @@ from quorate.api.running.campaign_verdict import (
     coverage_line,
     decisive,
     divergence_words,
-    output_lines,
     statement_table,
     summary,
     timeline_lines,
@@ -27,7 +26,7 @@ from quorate.checkers.code.stages import CampaignStage
 from quorate.reports.evidence.tried import campaign_rows, table
 from quorate.support.plurals import counted
 from quorate.traces.display.diagram import sketch, steps_heading
-from quorate.traces.display.fitting import Line, clipped
+from quorate.traces.display.fitting import Line
 from quorate.traces.display.render import trace_lines
 from quorate.traces.formatting import step_text
 from quorate.traces.trace import Trace
@@ -35,6 +34,7 @@ from quorate.traces.trace import Trace
 from ..terminal.detail import is_verbose
 from ..terminal.screen import NotChecked, ScreenSection, heading, more, to_copy, window
 from .checks import title
+from .output import output_section
 
 
 def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
@@ -88,12 +88,16 @@ def _one_divergence(report: ConformanceReport, group: DivergenceGroup) -> Iterat
     elif trace.meta.keys is not None:
         yield from timeline_lines(group)
     elif trace.labels or trace.meta.forbidden:
-        yield Text(f"\n{steps_heading(trace)}", style="dim")
+        is_of_code = group.guard is not None  # The spec has no such run.
+        words = (
+            "the steps, and what each changes in the code" if is_of_code else steps_heading(trace)
+        )
+        yield Text(f"\n{words}", style="dim")
         yield partial(sketch, trace, fails=True)
     yield from statement_table(report, group, window().width)
-    if printed := list(output_lines(report.printed(group))):
+    if printed := report.printed(group):
         yield ""
-        yield from (clipped(line, window().width) for line in printed)
+        yield from output_section(printed)
     yield ""
     yield NotChecked(report.omissions)
     if again := report.replayed(result.groups.index(group)):
@@ -198,7 +202,7 @@ def _group(report: ConformanceReport, number: int) -> Iterator[Line]:
         yield from statement_table(report, group, window().width, whole=True)
         yield ""
         yield from trace_lines(replace(trace, meta=replace(trace.meta, note="")), window().width)
-        yield from output_lines(report.printed(group), brief=False)
+        yield from output_section(report.printed(group))
         yield ""
     elif trace.labels:
         yield f"  after: {', '.join(map(step_text, trace.labels))}"

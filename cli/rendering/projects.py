@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from quorate.checkers.result import PropertyVerdict, Verdict
@@ -10,18 +11,14 @@ from quorate.reports.evidence.tried import Row, campaign_rows, line_rows, table
 from quorate.reports.implementations import ImplementationResults, implementations, instances
 from quorate.reports.judged import CiVerdict, JobResult
 from quorate.reports.markdown import tally
-from quorate.support.omissions import Omission, OmissionKind
+from quorate.reports.problems import PROVISOS
+from quorate.support.omissions import Omission, OmissionKind, merged
 from quorate.support.plurals import counted
 
 from ..terminal.detail import is_verbose
 from ..terminal.screen import NotChecked
 
-_PROVISOS = {
-    OmissionKind.BOUND: "within bounds",
-    OmissionKind.CONSTRAINT: "within a constraint",
-    OmissionKind.TRUSTED_VIEW: "if the VIEW is sound",
-    OmissionKind.TRUSTED_SYMMETRY: "if the SYMMETRY is sound",
-}
+_PROVISOS = {OmissionKind.BOUND: "within bounds", **PROVISOS}
 
 
 def project_table(judged: Sequence[JobResult], models: Sequence[str]) -> Iterator[str]:
@@ -43,18 +40,25 @@ def _design(checks: Sequence[JobResult]) -> Iterator[str]:
     holding = [job for job in expected if job.verdict is Verdict.HOLDS]
     violated = [job for job in expected if job.verdict is Verdict.VIOLATED]
     if holding:
-        verdicts = (item for job in holding for item in job.result.properties.items())
-        claims = {name for name, verdict in verdicts if verdict is PropertyVerdict.HOLDS}
-        hold = counted(len(claims), "claim holds", "claims hold") if claims else "nothing fails"
-        kinds = {omission.kind for job in holding for omission in job.omissions}
-        provisos = (words for kind, words in _PROVISOS.items() if kind in kinds)
-        yield ", ".join([f"{hold} in {counted(len(holding), 'instance')}", *provisos])
-    if flaws := {flaw for job in violated for flaw in job.check.inputs.flaws}:
+        yield _holding(holding)
+    if flaws := {job.check.inputs.flaws for job in violated} - {()}:
         yield f"{counted(len(flaws), 'known flaw is', 'known flaws are')} caught"
     if limits := sum(not job.check.inputs.flaws for job in violated):
         yield f"{counted(limits, 'instance fails', 'instances fail')} as the manifest expects"
     if others := [job for job in checks if job not in (*holding, *violated)]:
         yield tally(others)
+
+
+def _holding(checks: Sequence[JobResult]) -> str:
+    """The claims that hold in some instances, with all on which that rests."""
+    verdicts = (item for job in checks for item in job.result.properties.items())
+    claims = Counter(name for name, verdict in verdicts if verdict is PropertyVerdict.HOLDS)
+    hold = counted(len(claims), "claim holds", "claims hold") if claims else "nothing fails"
+    is_in_all = all(times == len(checks) for times in claims.values())
+    where = f"{'in' if is_in_all else 'in one or more of'} {counted(len(checks), 'instance')}"
+    limits = merged(omission for job in checks for omission in job.omissions)
+    provisos = (_PROVISOS[x.kind].format(x.subject) for x in limits if x.kind in _PROVISOS)
+    return ", ".join([f"{hold} {where}", *dict.fromkeys(provisos)])
 
 
 def _code_rows(code: ImplementationResults) -> Iterator[Row]:
@@ -63,14 +67,13 @@ def _code_rows(code: ImplementationResults) -> Iterator[Row]:
     campaign = code.campaign
     nodes = code.nodes
     is_wrong = code.ci_verdict in (CiVerdict.FAILED, CiVerdict.SURPRISING)
-    has_figures = not (is_wrong or any(job.diverges for job in code.judged))
-    if (
-        not has_figures
-        or not (campaign or nodes)
-        or any(x.expected == "wrong" for x in code.judged)
-    ):
-        is_cut_off = not is_wrong and any(job.interrupted for job in code.judged)
-        yield Row("", "interrupted before it had a result" if is_cut_off else code.word)
+    has_failed = is_wrong or any(job.diverges for job in code.judged)
+    has_figures = bool(campaign or nodes) and not has_failed
+    has_known_bugs = any(job.expected == "wrong" for job in code.judged)
+    if not (has_figures or has_failed) and any(job.interrupted for job in code.judged):
+        yield Row("", "interrupted before it had a result")
+    elif has_known_bugs or not has_figures:
+        yield Row("", code.word)
     if has_figures and campaign:
         yield from campaign_rows(campaign.result, brief=brief)
     elif has_figures and nodes:

@@ -10,7 +10,7 @@ from rich.text import Text
 
 from quorate.api.catalog.settings import assignments, non_defaults
 from quorate.api.running.campaign_verdict import difference_lines
-from quorate.api.running.causes import cause_of
+from quorate.api.running.causes import cause_of, printed_along
 from quorate.api.running.replay_verdict import FinishedReplay, ReplayedFile
 from quorate.harness.flaw_findings import FlawEvidence
 from quorate.harness.judgement import CodeGrade, has_mistake
@@ -19,7 +19,6 @@ from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
 from quorate.reports.evidence.tried import line_rows, table
 from quorate.reports.evidence.words import lines_that_ran
 from quorate.support.omissions import sentences
-from quorate.support.outputs.streams import muted
 from quorate.support.plurals import counted
 from quorate.support.results import Status
 from quorate.traces.claims.explanation import explain_violation
@@ -33,6 +32,7 @@ from quorate.traces.trace import Outcome
 
 from ..terminal.detail import is_quiet, is_verbose
 from ..terminal.screen import NotChecked, ScreenSection, more, verdict, window
+from .output import output_section
 
 
 def outcome_of(one: FinishedReplay, *, alone: bool, first_wrong: bool) -> ReplayedFile:
@@ -72,6 +72,7 @@ def _details(
             yield from more("the steps of the trace")
         else:
             yield from _steps(replayed)
+        yield from output_section(_printed(replayed))
         return
     status = replayed.reading.mark.status if replayed.reading else replayed.status
     head = verdict(replayed.word, status, replayed.reason)
@@ -84,6 +85,18 @@ def _details(
         yield Text("  ") + clipped(head, window().width - 2)
     if is_verbose():
         yield from _steps(replayed)
+
+
+def _printed(replayed: FinishedReplay) -> tuple[str, ...]:
+    """The output of code that is wrong in this run. Under `-v`, the replay has passed it on."""
+    reading = replayed.reading
+    loaded = replayed.loaded
+    is_wrong = reading is not None and reading.mark is CodeGrade.BAD
+    if is_verbose() or not (is_wrong and replayed.against) or replayed.result.lifted is not None:
+        return ()
+    return printed_along(
+        loaded.model, replayed.against, loaded.instance, loaded.trace, loaded.trace.meta.flaws
+    )
 
 
 def _account(replayed: FinishedReplay) -> Iterator[Line]:
@@ -152,8 +165,7 @@ def _cause(replayed: FinishedReplay) -> Iterator[str]:
     yield from replayed.claims.lines()
     loaded = replayed.loaded
     flaws = loaded.trace.meta.flaws
-    with muted():  # The replay has shown what the code prints.
-        cause = cause_of(loaded.model, replayed.against, loaded.instance, loaded.trace, flaws)
+    cause = cause_of(loaded.model, replayed.against, loaded.instance, loaded.trace, flaws)
     for line in cause.lines:
         yield from line.described()
     if not replayed.result.statements:

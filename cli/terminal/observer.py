@@ -13,7 +13,7 @@ from importlib import import_module
 from quorate.api.observer import DoubtNote, Observer, ProgressMeter, current_observer
 from quorate.support.escaping import plain
 from quorate.support.omissions import Omission
-from quorate.support.outputs.streams import own_stderr
+from quorate.support.outputs.streams import own_stderr, stream_on
 
 from .interrupts import began, is_quorate_command
 from .progress import ProgressDisplay
@@ -76,7 +76,8 @@ def stdout_is_ours() -> Iterator[None]:
             handle = os.dup(1)
             os.dup2(sys.stderr.fileno(), 1)
     try:
-        with contextlib.redirect_stdout(sys.stderr):
+        # Code that wraps `sys.stdout` anew closes it, which must not close our stderr.
+        with contextlib.redirect_stdout(sys.stderr if handle is None else stream_on(2)):
             yield
     finally:
         if handle is not None:

@@ -195,9 +195,10 @@ PropertyOption = Annotated[list[str] | None, text_option("NAME", _PROPERTY, "--p
 _DEADLOCK = "Look for deadlocks. Default: on with a @process; else as an instance or a .cfg says."
 DeadlockOption = Annotated[bool | None, typer.Option("--deadlock/--no-deadlock", help=_DEADLOCK)]
 WorkersOption = Annotated[int, int_option("Number of parallel workers.", most=64)]
-JobsOption = Annotated[int | None, int_option("Parallel jobs. Default: all cores.", most=64)]
-_STAGES = "Stages that test code: transitions, larger, crashes, overlaps, guards. Default: all."
-StagesOption = Annotated[str | None, text_option("A,B", _STAGES)]
+_JOBS = "Number of parallel jobs. Default: the project's `workers`, or all cores."
+JobsOption = Annotated[int | None, int_option(_JOBS, most=64)]
+STAGES_HELP = "Stages that test code: transitions, larger, crashes, overlaps, guards. Default: all."
+StagesOption = Annotated[str | None, text_option("A,B", STAGES_HELP)]
 _CAMPAIGN_SEED = "Seed of the random runs, crashes and schedules on code. Default: 0."
 CampaignSeedOption = Annotated[int | None, int_option(_CAMPAIGN_SEED, 0, (1 << 31) - 1)]
 _FAIL_FAST = "Stop testing an implementation at its first failure."

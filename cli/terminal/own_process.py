@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import os
+import tempfile
 from collections.abc import Callable, Sequence
-from contextlib import closing
-from typing import NoReturn
+from contextlib import AbstractContextManager, closing, suppress
+from typing import IO, NoReturn
 
 from quorate.support.coverage_py.forks import inherit_data_file
 from quorate.support.limits import LimitReached
 from quorate.support.omissions import Omission, doubt_lines
+from quorate.support.outputs.streams import last_lines, muted
+from quorate.support.passwords import without_passwords
 from quorate.support.results import Status
 from quorate.support.system import fork_obstacle
 
@@ -20,6 +23,14 @@ from .status import quit_with, share_status
 
 Unanswered = Callable[[str, Sequence[Omission]], object]
 """Writes the JSON object of a command that has no result, from the reason and the doubts."""
+_LAST_WORDS = 8  # lines
+_output: list[IO[bytes]] = []
+"""The file that both processes share for the code's output."""
+
+
+def muting_code() -> AbstractContextManager[None]:
+    """Keep the code's output off the terminal. Its end is shown if the command's fork dies."""
+    return muted(next(iter(_output), None))
 
 
 def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
@@ -32,6 +43,8 @@ def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
 
     has_quit = share_status()
     was_speaking = stages.speaks()
+    with suppress(OSError):  # On a full disk, the output is dropped.
+        _output.append(tempfile.TemporaryFile())  # noqa: SIM115 - it ends with the process
     fork = SupervisedFork()
     if fork.start():
         inherit_data_file()
@@ -43,8 +56,11 @@ def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
         with closing(fork):
             fork.wait(lambda _: None)
     except WorkerStalled as stall:
+        _say_last_words()
         _give_up(stall, stall_doubts(stall), unanswered)
     code = fork.exit_code
+    if not has_quit():
+        _say_last_words()
     # Only the statuses of a verdict are in doubt: `os._exit(0)` in the code is no pass.
     if code in tuple(Status) and (has_quit() or code not in (Status.HOLDS, Status.VIOLATED)):
         os._exit(code or 0)
@@ -52,6 +68,14 @@ def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
     if not isinstance(error, LimitReached):
         raise error
     _give_up(error, (), unanswered)
+
+
+def _say_last_words() -> None:
+    for file in _output:
+        if lines := last_lines(file, 4096)[-_LAST_WORDS:]:
+            stages.erase(always=True)
+            quoted = (f"  | {without_passwords(line)}" for line in lines)
+            say("\n".join(["the last that the code printed", *quoted]))
 
 
 def _give_up(error: LimitReached, doubts: Sequence[Omission], unanswered: Unanswered) -> NoReturn:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 COLLISION = (
     "all sessions have the random seed 0, and the code agrees only the first time that a seed is "
-    "used; if it leaves files under random names, let `start` give it a new folder"
+    "used; if it leaves files under random names, give it a new folder in each run"
 )
 
 

@@ -147,7 +147,7 @@ class LassoExitTester:
             raise _goes_on(f"{text} in state {at}")
         reason = f"trying {text} changed state {at}"
         if runner.setup.adapter.control is Control.SCHEDULED:
-            reason += ", and a session with `Control.SCHEDULED` cannot go back to that state"
+            reason += ", and code on the scheduled loop cannot go back to that state"
         else:
             reason += "; to go on, the session needs a method `fork`"
         raise ReplayStopped(Outcome.INCONCLUSIVE, reason)

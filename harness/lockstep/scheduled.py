@@ -138,7 +138,7 @@ class _ReplayAttempt:
         if self.has_drawn and not is_own:
             raise NondeterministicStep(
                 f"{os.fsdecode(path)} is older than the session, and all sessions have the random "
-                "seed 0; let `start` give the code a new folder"
+                "seed 0; give the code a new folder in each run"
             ) from error
 
     async def begin(self, initial: Named) -> None:
@@ -275,7 +275,7 @@ class _ReplayAttempt:
                 self.loop.note_unretrieved()
                 # A session may run in a daemon, and then its threads are daemons by default.
                 if self.loop.has_unfinished_threads(with_daemons=True):
-                    note_omission(OmissionKind.UNFINISHED_THREAD.of("the adapter's `close`"))
+                    note_omission(OmissionKind.UNFINISHED_THREAD.of("the end of a run"))
 
 
 class ScheduledSession:

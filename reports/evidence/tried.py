@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 _UNTESTED = "not tested"
 _RANGES = 6  # of lines that never ran; more would not fit into two lines of a terminal
-_UNITS = {CoverageGoal.ACTIONS: " actions", CoverageGoal.PATHS: " pairs of steps"}
+_UNITS = {CoverageGoal.ACTIONS: " actions", CoverageGoal.PATHS: " paths of up to two steps"}
 
 
 class Row(NamedTuple):
@@ -35,8 +35,8 @@ def campaign_rows(result: Conformance, *, brief: bool) -> Iterator[Row]:
     yield Row("steps", "; ".join(_steps(result)) or _UNTESTED)
     yield Row("crashes", "; ".join(_crashes(result)) or _UNTESTED)
     yield Row("races", _races(result))
-    if needed := result.needed_guards:
-        yield Row("guards", f"{result.tried_guards:,} of {len(needed):,} that the claims need")
+    if guards := "; ".join(_guards(result)):
+        yield Row("guards", guards)
     if tested := [claim for claim, actions in result.progress.items() if actions]:
         yield Row("progress", f"towards {', '.join(tested)}")
     if result.further_seeds:
@@ -47,7 +47,7 @@ def campaign_rows(result: Conformance, *, brief: bool) -> Iterator[Row]:
 def _steps(result: Conformance) -> Iterator[str]:
     transitions = result.transitions
     if CampaignStage.TRANSITIONS in result.stages:
-        if unit := _UNITS.get(transitions.cover):
+        if (unit := _UNITS.get(transitions.cover)) and not _chooses(result):
             yield f"{transitions.covered:,} of {transitions.wanted:,}{unit}"
         else:
             yield f"{transitions.driven:,} of {transitions.edges:,}{_why_not_all(result)}"
@@ -62,10 +62,22 @@ def _why_not_all(result: Conformance) -> str:
         return " that were found before the limit"
     if transitions.driven == transitions.edges or result.reasons or result.groups:
         return ""
-    chooses = any(limit.kind is OmissionKind.UNCHOSEN_OUTCOME for limit in result.left_out)
-    if chooses and not transitions.is_own_sample:
+    if _chooses(result) and not transitions.is_own_sample:
         return ", which are all that the code chooses"
     return ", a sample"
+
+
+def _chooses(result: Conformance) -> bool:
+    """True if the code was followed where the spec leaves a choice, whatever the goal was."""
+    return any(limit.kind is OmissionKind.UNCHOSEN_OUTCOME for limit in result.left_out)
+
+
+def _guards(result: Conformance) -> Iterator[str]:
+    if needed := result.needed_guards:
+        decided = sum(guard.verdict.is_decided for guard in needed)
+        yield f"{decided:,} of {len(needed):,} that the claims need"
+    if assumed := sum(guard.verdict.is_assumed for guard in result.guards):
+        yield f"{assumed:,} assumed, and not tested"
 
 
 def _crashes(result: Conformance) -> Iterator[str]:
@@ -86,7 +98,7 @@ def _races(result: Conformance) -> str:
         return _planned(
             overlaps.pairs, "pair of steps", "pairs of steps", overlaps.search.schedules
         )
-    return "none is possible: no step waits" if overlaps.search.trivial else _UNTESTED
+    return f"{_UNTESTED}: no step waits" if overlaps.search.trivial else _UNTESTED
 
 
 def _planned(cases: PlannedCases, noun: str, plural: str, runs: int) -> str:

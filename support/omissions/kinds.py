@@ -304,6 +304,8 @@ class Variant(BaseKind):
     so these names must stay.
     """
 
+    SMALL_PASS = auto()
+
     CUT_SHORT = auto()
     UNTESTED_WORK = auto()
 

@@ -38,9 +38,13 @@ class CodeLine:
         """The place and the text."""
         return SourceLine(self.file, self.line, self.text)
 
+    @property
+    def remark(self) -> str:
+        """The text of the line, or the sentence on what its function lacks."""
+        return f"{self.missing} may be missing in this function" if self.missing else self.text
+
     def described(self) -> Iterator[str]:
         """Yield a line with the place and the text, and one with the calls if there are any."""
-        text = f"{self.missing} is missing in this function" if self.missing else self.text
-        yield f"{self}: {text}" if text else str(self)
+        yield f"{self}: {self.remark}" if self.remark else str(self)
         if self.callers:
             yield f"  called from {', from '.join(map(str, self.callers))}"

@@ -1,78 +1,79 @@
 """Drops what the code under test prints, while Quorate's own messages still get out.
 
 A campaign takes thousands of runs, and nobody can read their logs. A handler of `logging` keeps the
-stream that it was made with, and a library in C writes to the descriptor, so both descriptors are
+stream that it was made with, and a library in C writes to the descriptor, so the descriptors are
 redirected. Our messages go to a copy of stderr, which `own_stderr` returns.
+
+That concerns every thread. So only the commands and the fixtures do it, and no function of the API.
 """
 
 from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout, suppress
-from typing import NamedTuple, TextIO
+from typing import IO, NamedTuple, TextIO
 
 
 class _Outputs(NamedTuple):
-    """The standard streams, and the open files that stand behind the descriptors 1 and 2."""
+    """The standard streams, and for each descriptor the open file that is to stand behind it."""
 
     stdout: TextIO
     stderr: TextIO
-    descriptors: tuple[int, int]
+    files: Mapping[int, int]
 
 
-_kept: list[_Outputs] = []
-"""The outputs from before the outermost `muted` block."""
+_kept: list[tuple[_Outputs, TextIO]] = []
+"""The outputs from before the outermost `muted` block, and a stream on the copy of stderr."""
 
 
 def own_stderr() -> TextIO:
     """The stream for Quorate's messages. It reaches the user inside a `muted` block too."""
-    return _kept[0].stderr if _kept else sys.stderr
+    return _kept[0][1] if _kept else sys.stderr
 
 
 @contextmanager
-def muted() -> Iterator[None]:
-    """Drop all that this process and its children print inside the block."""
+def muted(into: IO[bytes] | None = None) -> Iterator[None]:
+    """Drop all that this process and its children print inside the block, or send it to a file."""
+    descriptors = {1, 2, _descriptor(sys.stdout), _descriptor(sys.stderr)} - {-1}
     with ExitStack() as stack:
         if not _kept:
-            _kept.append(_copied_outputs(stack))
+            copies = {number: _copy(number, stack) for number in descriptors}
+            outputs = _Outputs(sys.stdout, sys.stderr, copies)
+            _kept.append((outputs, _copied_stderr(outputs)))
             stack.callback(_kept.clear)
-        null = stack.enter_context(open(os.devnull, "wb")).fileno()
-        with _redirected(_Outputs(_on(1, sys.stdout), _on(2, sys.stderr), (null, null))):
+        file = into or stack.enter_context(open(os.devnull, "wb"))
+        files = dict.fromkeys(descriptors, file.fileno())
+        with _redirected(_Outputs(_on(1, sys.stdout), _on(2, sys.stderr), files)):
             yield
 
 
 @contextmanager
 def audible() -> Iterator[None]:
-    """Interrupt a `muted` block, as for a callback of the user's that prints the progress."""
+    """Interrupt a `muted` block, as for a callback that prints the progress."""
     with ExitStack() as stack:
         if _kept:
-            stack.enter_context(_redirected(_kept[0]))
+            stack.enter_context(_redirected(_kept[0][0]))
         yield
 
 
-def _on(descriptor: int, stream: TextIO) -> TextIO:
-    """A standard stream, or one in its place if it writes elsewhere, as under pytest.
-
-    It is never closed, since the code may keep it beyond the block.
-    """
-    if _descriptor(stream) in (1, 2):
-        return stream
+def stream_on(descriptor: int) -> TextIO:
+    """A stream for the user's code. It takes any text, and leaves the descriptor open."""
     return open(descriptor, "w", 1, "utf-8", "backslashreplace", closefd=False)
 
 
-def _copied_outputs(stack: ExitStack) -> _Outputs:
-    """Copies of the present outputs, which a redirection leaves alone."""
-    descriptors = _copy(1, stack), _copy(2, stack)
-    copies = dict(zip((1, 2), descriptors, strict=True))
+def _on(descriptor: int, stream: TextIO) -> TextIO:
+    """A standard stream, or one in its place if it has no descriptor."""
+    return stream if _descriptor(stream) >= 0 else stream_on(descriptor)
 
-    def copied(stream: TextIO) -> TextIO:
-        if (number := _descriptor(stream)) not in copies:
-            return stream
-        return open(copies[number], "w", 1, stream.encoding, "backslashreplace", closefd=False)
 
-    return _Outputs(copied(sys.stdout), copied(sys.stderr), descriptors)
+def _copied_stderr(outputs: _Outputs) -> TextIO:
+    """A stream that writes where stderr does now, and that a redirection leaves alone."""
+    stream = outputs.stderr
+    if (copy := outputs.files.get(_descriptor(stream))) is None:
+        return stream
+    return open(copy, "w", 1, stream.encoding, "backslashreplace", closefd=False)
 
 
 def _copy(descriptor: int, stack: ExitStack) -> int:
@@ -82,7 +83,7 @@ def _copy(descriptor: int, stack: ExitStack) -> int:
 
 
 def _descriptor(stream: TextIO) -> int:
-    """The descriptor of a stream; -1 for one without, as in a notebook."""
+    """The descriptor of a stream; -1 for one without."""
     try:
         return stream.fileno()
     except (OSError, ValueError):
@@ -94,9 +95,9 @@ def _redirected(outputs: _Outputs) -> Iterator[None]:
     streams = sys.stdout, sys.stderr, outputs.stdout, outputs.stderr
     with ExitStack() as stack:
         _flush(streams)
-        for number, target in zip((1, 2), outputs.descriptors, strict=True):
-            stack.callback(os.dup2, _copy(number, stack), number)
-            os.dup2(target, number)
+        for number, file in outputs.files.items():
+            stack.callback(os.dup2, _copy(number, stack), number, os.get_inheritable(number))
+            os.dup2(file, number, os.get_inheritable(number))
         stack.callback(_flush, streams)
         with redirect_stdout(outputs.stdout), redirect_stderr(outputs.stderr):
             yield
@@ -106,3 +107,9 @@ def _flush(streams: tuple[TextIO, ...]) -> None:
     for stream in streams:
         with suppress(OSError, ValueError):  # A reader may be gone, and a result is still due.
             stream.flush()
+
+
+def last_lines(file: IO[bytes], most_bytes: int = 64 * 1024) -> list[str]:
+    """The end of the output in a file, which is where a failure is."""
+    file.seek(max(file.seek(0, os.SEEK_END) - most_bytes, 0))
+    return file.read().decode(errors="replace").splitlines()

@@ -13,7 +13,9 @@ _MEASURED = re.compile(r"\d[\d.,]* ?(s|[KMG]iB|steps/s|/s)\b")
 def assert_golden(request, name, text):
     """Times, rates and memory are not compared."""
     text = re.sub(r"\b[KG]iB\b", "MiB", text)  # the peak is that of all tests of this process
-    text = re.sub(r"(at quorate/\S+\.py):\d+", r"\1:…", text)  # the line of a built-in claim
+    text = re.sub(
+        r"(at (?:quorate|invariants)/\S+\.py):\d+", r"\1:…", text
+    )  # the line of a built-in claim
     path = GOLDEN / f"{name}.txt"
     text = _MEASURED.sub(r"… \1", text)
     if request.config.getoption("--update"):

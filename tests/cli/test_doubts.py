@@ -336,6 +336,8 @@ def test_every_form_shows_every_omission(name, quorate, monkeypatch, results):
         assert unlisted(omissions, text) == [], option
     if "-v" in options:
         assert unlisted(omissions, quorate(name, *words.split(), "-v").out) == []
+    else:
+        assert unlisted(omissions, ran.out + ran.err) == []
     if "--json" in options:
         document = json.loads(Path("json").read_text())
         assert document["doubts"] + document["limits"] == omissions

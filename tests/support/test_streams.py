@@ -26,6 +26,14 @@ def test_a_muted_block_drops_all_but_our_own_messages(capfd):
     assert tuple(capfd.readouterr()) == ("before\ncallback\nafter\n", "ours\n")
 
 
+def test_a_handler_that_a_callback_makes_works_afterwards(capfd):
+    logger = logging.Logger("progress")
+    with muted(), audible():
+        logger.addHandler(logging.StreamHandler())
+    logger.warning("kept")
+    assert capfd.readouterr().err == "kept\n"
+
+
 def test_a_handler_that_is_made_in_the_block_works_afterwards(capfd):
     logger = logging.Logger("code")
     with muted():

@@ -278,7 +278,9 @@ def _require_language(manifest: Manifest, table: toml.TomlTable) -> None:
                 raise entry.error(f"this is only for {other}")
     for row in table.entry("instances", []).rows():
         if manifest.module is None and "parameters" not in row.value:
-            raise row.error("'parameters' is missing")
+            raise row.error(
+                "'parameters' is missing; if all have defaults, write `parameters = {}`"
+            )
 
 
 def _require_targets(manifest: Manifest, table: toml.TomlTable) -> None:

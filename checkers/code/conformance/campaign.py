@@ -315,7 +315,6 @@ class _Campaign:
             result,
             reasons=tuple(dict.fromkeys(reasons)),
             stages=tuple(self._tasks.ran),
-            is_program=work.plan.is_program,
             interface=interface_of(work.adapter),
             saved_failures=work.repeated,
             further_seeds=self._tasks.further_seeds,

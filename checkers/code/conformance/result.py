@@ -270,8 +270,6 @@ class Conformance:
     recovery_actions: tuple[str, ...] = ()
     """The background actions that the code can only take after a crash inside a step."""
     has_background: bool = False
-    is_program: bool = False
-    """True if the code is a program that speaks JSON lines."""
     interface: Interface = Interface.SESSION
     """The way in which the code is attached, for which remedies are worded."""
     saved_failures: int = 0
@@ -282,10 +280,15 @@ class Conformance:
     """A guess at the time for the whole campaign, if its limit has cut it short."""
 
     @property
+    def is_program(self) -> bool:
+        """True if the code is a program that speaks JSON lines."""
+        return self.interface is Interface.PROGRAM
+
+    @property
     def tried(self) -> str:
         """The work of the stages, in words."""
         schedules = self.overlaps.search.schedules if self.overlaps else 0
-        needed = self.tried_guards
+        needed = sum(guard.verdict is not GuardVerdict.UNTRIED for guard in self.needed_guards)
         keyed = self.overlaps.on_two_keys if self.overlaps else 0
         driven = self.transitions.driven
         faults = self.faults
@@ -312,11 +315,6 @@ class Conformance:
     def needed_guards(self) -> tuple[TestedGuard, ...]:
         """The `guards` without the assumptions."""
         return tuple(guard for guard in self.guards if not guard.verdict.is_of_world)
-
-    @property
-    def tried_guards(self) -> int:
-        """The number of the `needed_guards` that were tested."""
-        return sum(guard.verdict is not GuardVerdict.UNTRIED for guard in self.needed_guards)
 
     @property
     def is_untried(self) -> bool:

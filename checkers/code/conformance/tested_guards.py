@@ -29,6 +29,16 @@ class GuardVerdict(Enum):
     WAITING = "waiting"
 
     @property
+    def is_decided(self) -> bool:
+        """True if it is known what the code does where the guard is false."""
+        return self in (GuardVerdict.MISSING, GuardVerdict.HARMLESS, GuardVerdict.KEPT)
+
+    @property
+    def is_assumed(self) -> bool:
+        """True if the adapter has kept the test from the code."""
+        return self in (GuardVerdict.PLAYED, GuardVerdict.ASSUMED)
+
+    @property
     def is_of_world(self) -> bool:
         """True if the guard is not up to the code."""
         return self in (GuardVerdict.PLAYED, GuardVerdict.ASSUMED, GuardVerdict.WAITING)

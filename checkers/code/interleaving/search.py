@@ -49,6 +49,7 @@ from quorate.support.omissions import (
     Variant,
     as_limits,
 )
+from quorate.support.outputs.streams import stream_on
 from quorate.support.plurals import counted
 from quorate.support.processes import ForkedWorker, ForkPool, ProcessDied, announce_finding
 from quorate.support.stalls import OVERTIME, WorkerStalled
@@ -764,7 +765,7 @@ def run_silenced(work: Callable[[Any], T], task: Any, *, loud: bool = False) -> 
         os.dup2(target, number)
     if null > 2:  # A worker may get many tasks.
         os.close(null)
-    sys.stdout = sys.stderr = open(2, "w", buffering=1 if loud else -1, closefd=False)  # noqa: SIM115
+    sys.stdout = sys.stderr = stream_on(2)
     sys.unraisablehook = lambda _: None  # of tasks that a failed run leaves behind
     warnings.simplefilter("ignore")
     return work(task)

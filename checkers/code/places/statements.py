@@ -19,6 +19,7 @@ _MUTATORS = {*dir(list), *dir(set), *dir(dict), *dir(deque), "put", "put_nowait"
 _MUTATORS -= {*dir(tuple), *dir(frozenset), *dir(MappingProxyType)}
 _BUILT_IN_METHODS = {*dir(list), *dir(set), *dir(dict), *dir(deque), *dir(str)}
 _TRANSACTION_CONTROL = re.compile(r"(BEGIN|COMMIT|ROLLBACK)( [A-Z ]+)?;?", re.IGNORECASE)
+_LOG_LEVELS = {"debug", "info", "warning", "error", "exception", "critical"}
 _JUMPS = ast.Return, ast.Raise, ast.Continue, ast.Break
 _BRANCHES = ast.If, ast.While, ast.For, ast.AsyncFor, ast.Match, ast.Assert
 _COMPUTING = ast.BinOp, ast.Compare, ast.BoolOp, ast.Slice, ast.IfExp
@@ -131,6 +132,7 @@ class Statement:
         skipped = getattr(self.node, "orelse", []) if is_entered else body
         if skipped and isinstance(skipped[-1], _JUMPS):
             skipped = skipped[:-1]
+        skipped = [node for node in skipped if not _only_logs(node)]
         parts = (part for node in skipped for part in ast.walk(node) if isinstance(part, ast.expr))
         return any(_written(part) in attributes or _calls_unknown(part) for part in parts)
 
@@ -215,6 +217,8 @@ def executions(steps: Iterable[Iterable[ExecutedLine]]) -> list[Execution]:
         statement = statements(visit.code.co_filename).get(visit.line)
         if statement is None or visit.how in (LineEventKind.CALLED, LineEventKind.RESUMED):
             continue
+        if _only_logs(statement.node) and visit.how is not LineEventKind.RAISED:
+            continue
         if visit.how is LineEventKind.PASSED and not (
             statement.is_jump or isinstance(statement.node, ast.Pass)
         ):
@@ -280,6 +284,16 @@ def _by_line(file: str, tree: ast.Module) -> dict[int, Statement]:
             end = max((one.end_lineno or 0 for one in parts), default=node.lineno)
             found |= dict.fromkeys(range(node.lineno, end + 1), statement)
     return found
+
+
+def _only_logs(node: ast.stmt) -> bool:
+    """True for `print(...)` or `log.info(...)`, which bear on no variable."""
+    match node:
+        case ast.Expr(ast.Call(ast.Name("print"))):
+            return True
+        case ast.Expr(ast.Call(ast.Attribute(logger, level))) if level in _LOG_LEVELS:
+            return "log" in ast.unparse(logger).lower()
+    return False
 
 
 def _has_own_value(node: ast.stmt) -> bool:

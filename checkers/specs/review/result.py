@@ -105,7 +105,7 @@ _TOLD = {
     ),
     FindingKind.COMBINATION: (
         "Options that no instance combines",
-        "Add an instance with both, or rule them out with `@assume`.",
+        "Add an instance with these values, or rule them out with `@assume`.",
     ),
     FindingKind.BRANCH: (
         "Branches never taken",
@@ -126,7 +126,7 @@ _ADVICE_FOR_MODULES = {
     FindingKind.LARGER: _MEND_OR_ASSUME,
     FindingKind.FAULT: _MEND_OR_ASSUME,
     FindingKind.UNTESTED: "List the claim in a larger instance, or make it stronger.",
-    FindingKind.COMBINATION: "Add an instance with both, or rule them out with `ASSUME`.",
+    FindingKind.COMBINATION: "Add an instance with these values, or rule them out with `ASSUME`.",
 }
 
 

@@ -35,6 +35,6 @@ def _using(loop: Any, real: Any, bound: Any, /, *args: Any, **options: Any) -> A
     if getattr(bound._loop, "scheduler", None) is not loop.scheduler:
         loop.scheduler.escape(
             "it uses a pool or a connection of asyncpg that belongs to an earlier event loop;"
-            " open it within the test, or in the adapter's `start`"
+            " open it within the test, or when the adapter starts a run"
         )
     return real(bound, *args, **options)

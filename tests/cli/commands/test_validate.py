@@ -147,7 +147,7 @@ def test_a_clock_that_goes_back_is_not_valid(quorate, lease) -> None:
 
 def test_times_that_clocks_take_precedence_over_are_said_to_be_unchecked(quorate, lease) -> None:
     words = "validate", lent_and_given_back(1, 2), *lease
-    assert "[guessed] orders in the log that were not used: time" in quorate(*words).out
+    assert "orders in the log that were not used: time" in quorate(*words).out
     assert "were not used: clock" in quorate(*words, "--order", "time").out
 
 

@@ -66,11 +66,11 @@ def test_the_shortest_way_is_found_or_known_not_to_exist(explore, spec):
     assert ask("search", "text=exclusive")["link"].count("step=") == 2
     here = "step=take(client2)&at=1&text="
     found = ask("search", here + "holds[client1] and not self.holds[client2]")
-    assert (
-        found["link"] == "#start=0&step=take(client2)&step=take(client1)&step=release(client2)&at=3"
+    assert found["link"].endswith(
+        "step=take(client2)&step=take(client1)&step=release(client2)&at=3"
     )
     anew = ask("search", here + "holds[client1] and not holds[client2]&anew=1")
-    assert anew["link"] == "#start=0&step=take(client1)&at=1"
+    assert re.fullmatch(r"#start=0&first=\w+&step=take\(client1\)&at=1", anew["link"])
     for goal in ("deadlock", "sum(holds[c] for c in clients) > limit"):
         told = "No run leads there from this state within the bounds."
         assert ask("search", here + goal) == {"told": told}

@@ -3,19 +3,30 @@
 from __future__ import annotations
 
 import re
+import subprocess
 from pathlib import Path
 
 import pytest
 
+from quorate.api.judging import protocols
+from quorate.cli.terminal.screen import present
 from quorate.support.omissions import OmissionKind, Variant
 from quorate.support.omissions.interfaces import Interface
+from quorate.support.results import CommandResult, Status
 from quorate.tests.cli import specs
 from quorate.tests.cli.terminal.project import FILES
-from quorate.tests.cli.terminal.test_interrupts import interrupted
+from quorate.tests.cli.terminal.test_interrupts import PROGRAM, interrupted
 
 pytestmark = pytest.mark.usefixtures("shared_interception")
 LEND = "        self.owner = client\n"
-CHATTY = (LEND, f"{LEND}        print('lent to', client)\n")
+LOGGED = "lend to a client"
+CHATTY = (
+    LEND,
+    (
+        f"{LEND}        __import__('logging').getLogger('server').info('{LOGGED}')\n"
+        "        __import__('os').write(1, f'lent to {client}\\n'.encode())\n"
+    ),
+)
 WRONG = ("self.holders.discard(client)", "pass")
 RACY = (LEND, f"        print('lending to', client)\n        await asyncio.sleep(0.1)\n{LEND}")
 
@@ -48,18 +59,60 @@ def test_the_first_failure_is_as_short_as_the_shortest(quorate):
     assert found["groups"][0]["length"] == 4  # states: stand, answer, reboot
 
 
-def test_a_pass_shows_nothing_that_the_code_prints(quorate):
+@pytest.mark.parametrize(
+    "words", ["conform lease", pytest.param("report --trials 0", marks=pytest.mark.slow)]
+)
+def test_without_a_failure_nothing_is_shown_that_the_code_prints(quorate, words, capfd):
     write_lease(CHATTY)
-    ran = quorate("conform", "lease")
-    assert (ran.status, "lent to" in ran.out + ran.err) == (0, False)
+    ran = quorate(*words.split())
+    assert ran.status in (0, 3)
+    assert "lent to" not in "".join((ran.out, ran.err, *capfd.readouterr()))
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("words", ["conform lease", "conform lease -v", "ci --no-cache"])
-def test_a_failure_shows_what_the_code_prints_in_its_run_alone(quorate, words):
+def test_a_search_through_schedules_shows_what_its_failing_run_prints(quorate):
+    write_lease(RACY)
+    ran = quorate("interleave", "server.py:two_clients", "--schedules", 5, "--workers", 1)
+    assert (ran.status, re.findall(r"\| lending to (.*)", ran.out)) == (1, ["a", "b"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("edits", "status"), [([WRONG], 1), ([], 3)])
+def test_a_report_that_is_interrupted_late_keeps_its_verdicts(quorate, monkeypatch, edits, status):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    write_lease(*edits)
+    monkeypatch.setattr(protocols, "apart", interrupt)
+    assert quorate("report", "--trials", 0).status == status
+    assert "exclusive" in Path("quorate-report.html").read_text()
+
+
+@pytest.mark.parametrize(
+    ("status", "shown"),
+    [(Status.HOLDS, ["second", "third"]), (Status.VIOLATED, ["third"])],
+)
+def test_only_the_limits_that_ask_for_it_are_shown(status, shown, capsys):
+    limits = (
+        OmissionKind.SAMPLE.of("first"),
+        OmissionKind.HALF_STEP.of("second"),
+        OmissionKind.KEPT_DATABASE.of("third"),
+    )
+    present(CommandResult(status, "verdict", "", (), omissions=limits), list)
+    assert re.findall("first|second|third", capsys.readouterr().out) == shown
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "words", ["conform lease", "conform lease -v", "ci --no-cache", "replay quorate-traces --fixed"]
+)
+def test_a_failure_shows_what_the_code_prints_in_its_run_alone(quorate, words, capfd):
     write_lease(CHATTY, WRONG)
+    if "replay" in words:
+        quorate("conform", "lease")
     ran = quorate(*words.split())
-    assert (ran.status, re.findall("lent to .*", ran.out + ran.err)) == (1, ["lent to client1"])
+    text = "".join((ran.out, ran.err, *capfd.readouterr()))
+    assert (ran.status, re.findall("len[dt] to .*", text)) == (1, [LOGGED, "lent to client1"])
 
 
 @pytest.mark.slow
@@ -89,6 +142,40 @@ def test_an_interrupted_ci_keeps_the_figures_of_its_campaign(tmp_path):
     write_lease((LEND, LEND + waits), folder=tmp_path)
     status, out, _ = interrupted(tmp_path, "ci", "--no-cache")
     assert (status, bool(re.search(r"steps +[1-7] of 8\b", out))) == (3, True), out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("ending", ["abort()", "_exit(3)"])
+def test_code_that_ends_the_process_keeps_its_last_words(tmp_path, ending):
+    dies = f"        print('disk is full', flush=True)\n        __import__('os').{ending}\n"
+    write_lease((LEND, LEND + dies), folder=tmp_path)
+    ran = subprocess.run(
+        [PROGRAM, "conform", "lease"], cwd=tmp_path, capture_output=True, check=False
+    )
+    assert (ran.returncode, b"disk is full" in ran.stdout + ran.stderr) == (3, True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("words", ["conform lease", "ci"])
+def test_the_way_in_which_code_prints_changes_no_verdict(tmp_path, words):
+    wraps = "import io, os, sys\nsys.stdout = io.TextIOWrapper(sys.stdout.buffer)\n"
+    prints = "        print(os.fsdecode(b'caf\\xe9'), file=sys.stderr)\n"
+    write_lease(
+        ("import asyncio\n", f"import asyncio\n{wraps}"), (LEND, LEND + prints), folder=tmp_path
+    )
+    command = [PROGRAM, *words.split(), "--json", "-"]
+    ran = subprocess.run(command, cwd=tmp_path, capture_output=True, check=False)
+    assert b'"verdict": "conforms"' in ran.stdout, ran
+
+
+@pytest.mark.slow
+def test_a_misspelt_claim_in_the_manifest_is_an_error_and_no_verdict(quorate):
+    write_lease()
+    misspelt = ('violates = "exclusive"', 'violates = "exclusiv"')
+    specs.write(Path(), "manifest.toml", specs.edited(FILES["manifest.toml"], misspelt))
+    found = quorate("ci", "--json", "-").json
+    standings = [instance["standing"] for instance in found["instances"]]
+    assert (found["status"], standings) == (2, ["expected", "failed"])
 
 
 @pytest.mark.parametrize("interface", Interface)

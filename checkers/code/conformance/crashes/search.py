@@ -282,7 +282,7 @@ class CrashTester(CaseRunner):
         if ending.data is None:
             text += f", after {case.fault_text} within {step_text(case.steps[0])}"
         if case.loss:
-            text += "; this run needs a loss of power, which `power_loss = False` turns off"
+            text += "; this run needs a loss of power"
         return text
 
     # -- in the workers ----------------------------------------------------------------------------

@@ -365,7 +365,7 @@ def test_a_short_search_gets_only_what_costs_nothing(quorate, monkeypatch):
     module = write_module(*COUNTERS, cfg="CONSTANTS Size = 2 Top = 9 INVARIANT Fine")
     assert "the levels no longer widen" in quorate("check", module, "--max-depth", 14).out
     assert "the levels still widen" in quorate("check", module, "--max-depth", 5).out
-    assert "causes were not looked into" in quorate("check", module, "--max-depth", 5).out
+    assert "a search of a minute" in quorate("check", module, "--max-depth", 5).out
     assert quorate("check", module, "--json", "-").json["explanation"] is None
 
 

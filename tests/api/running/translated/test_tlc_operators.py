@@ -362,7 +362,7 @@ def test_an_explanation_has_no_value_of_the_environment(check, monkeypatch, text
 def test_a_log_is_not_said_to_be_unable_to_refute_a_formula(quorate, check):
     assert check(RING + "P == [](x = 1 => [](x = 1))", "PROPERTY P").status == 1
     Path("log.ndjson").write_text('{"event": "Next"}\n' * 2)
-    told = " ".join(quorate("validate", "log.ndjson", "--model", "M.tla").out.split())
+    told = " ".join(quorate("validate", "log.ndjson", "--model", "M.tla", "-v").out.split())
     assert "which only `quorate check` judges: P" in told
     assert "cannot show" not in told
 
@@ -471,7 +471,7 @@ def test_an_alias_is_in_json_and_in_a_report(quorate, check):
 def test_validate_names_a_postcondition(quorate, check):
     assert check(RING + 'P == TLCGet("distinct") = 4', "POSTCONDITION P").status == 0
     Path("log.ndjson").write_text('{"event": "Next"}\n')
-    told = " ".join(quorate("validate", "log.ndjson", "--model", "M.tla").out.split())
+    told = " ".join(quorate("validate", "log.ndjson", "--model", "M.tla", "-v").out.split())
     assert "about a search, which only `quorate check` judges: P" in told
 
 

@@ -125,6 +125,13 @@ def test_lines_about_other_variables_are_not_named(take, wrong):
     ]
 
 
+def test_a_line_that_only_logs_is_not_named(take):
+    logs = "self.owner = client\n        logging.info('lent to %s', self.owner)"
+    code = "import logging" + edited(LEASE, ("self.owner = client", logs))
+    run, failing = take(code, ("lend('b')", LENT), ("__init__()", {"owner": "b", "count": 0}))
+    assert [x for x in _texts(run, replace(failing, restarts=True)) if "logging" in x] == []
+
+
 def test_a_value_that_a_restart_loses_is_blamed_on_its_write_and_its_restoring(take):
     run, failing = take(LEASE, ("lend('b')", LENT), ("__init__()", {"owner": "b", "count": 0}))
     assert _texts(run, replace(failing, restarts=True)) == [
@@ -142,7 +149,7 @@ def test_a_change_that_shows_at_a_commit_is_blamed_on_the_request(take, call):
 def test_a_missing_write_names_the_function(take):
     code = edited(LEASE, ("self.count -= 1", "pass"))
     assert _texts(*take(code, ("lend('b')", LENT), ("give_back()", FREE))) == [
-        "give_back: an update of `count` is missing in this function"
+        "give_back: an update of `count` may be missing in this function"
     ]
 
 
@@ -156,7 +163,7 @@ def test_a_write_that_is_right_at_other_times_lacks_a_check(take):
 
 @pytest.mark.parametrize(
     ("is_alike", "text"),
-    [(True, "if self.owner == client:"), (False, "a check is missing in this function")],
+    [(True, "if self.owner == client:"), (False, "a check may be missing in this function")],
 )
 def test_a_check_that_serves_another_guard_is_innocent(take, is_alike, text):
     code = edited(LEASE, ("self.owner is not None", "self.owner == client"))
