@@ -54,16 +54,16 @@ class ImplementationResults:
         """The files that were tested."""
         return sorted({file for job in self.judged for file in job.tested.files})
 
-    def evidence_lines(self, *, brief: bool) -> list[str]:
+    def evidence_lines(self) -> list[str]:
         """The sentences on the lines and actions that its campaign has run."""
         tests = (job.code_evidence for job in self.judged)
-        return [line for evidence in tests for line in evidence_lines(evidence, brief=brief)]
+        return [line for evidence in tests for line in evidence_lines(evidence, brief=True)]
 
-    def claims_judged(self, *, brief: bool) -> list[str]:
+    def claims_judged(self) -> list[str]:
         """The line on the claims that its free nodes have kept, if it has such nodes."""
         if self.nodes is None or self.nodes.failures:
             return []
-        return [self.nodes.claims_judged(brief=brief)]
+        return [self.nodes.claims_judged(brief=True)]
 
     @property
     def word(self) -> str:

@@ -147,7 +147,7 @@ def _table(judged: Sequence[JobResult]) -> Iterator[str]:
     remarks = [
         f"{one.name} against {one.model}: {each}"
         for one in code
-        for each in (*one.evidence_lines(brief=True), *one.claims_judged(brief=True))
+        for each in (*one.evidence_lines(), *one.claims_judged())
     ]
     yield from ["", *(f"- {_plain(one)}" for one in remarks)] if remarks else ()
 

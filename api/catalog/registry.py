@@ -497,7 +497,9 @@ def _from_name(text: str, folder: Path) -> AnyModel:
     if project.manifests and not project.problems:
         told += f"\n  this project has: {', '.join(project.manifests)}"
         told += "\n  `quorate list` also shows the models that come with Quorate"
-    raise UsageError("\n".join([*project.problems, told]))  # one of them may be its manifest
+    if project.problems:
+        told += "\n  it may be in a manifest that could not be read"
+    raise UsageError("\n".join([*project.problems, told]))
 
 
 def _only_spec(file: str) -> str:

@@ -91,7 +91,7 @@ def command(
     if against or fixed:
         continue_in_fork(partial(_unanswered, traces, against, json))
     model = optional_model_name(model, cfg)
-    return replay_all(
+    return _replay_all(
         traces, against=against, json=json, model=model, fixed=fixed, trace_dir=trace_dir
     )
 
@@ -105,14 +105,14 @@ def _hash_seeds(traces: Iterable[Path]) -> Iterator[object]:
                 yield meta["overlap"]["schedule"]["hash_seed"]
 
 
-def replay_all(
+def _replay_all(
     traces: Iterable[Path],
     *,
     against: str | None,
     json: str | None,
-    model: str | None = None,
-    fixed: bool = False,
-    trace_dir: Path | None = None,
+    model: str | None,
+    fixed: bool,
+    trace_dir: Path | None,
 ) -> Result[list[ReplayedFile]]:
     """Replay every trace, even if some are unusable, and print the result. Raises UsageError."""
     output = JsonOutput(json)

@@ -70,14 +70,16 @@ def say(text: str) -> None:
 def stdout_is_ours() -> Iterator[None]:
     """Redirect the stdout of user code and its subprocesses to stderr; stdout is for results."""
     handle = None
+    stream = sys.stderr
     with contextlib.suppress(OSError, ValueError):  # a stream without a descriptor: in tests
+        # Code that wraps `sys.stdout` anew closes it, which must not close stderr.
+        stream = stream_on(sys.stderr.fileno())
         if sys.stdout.fileno() == 1:
             sys.stdout.flush()
             handle = os.dup(1)
             os.dup2(sys.stderr.fileno(), 1)
     try:
-        # Code that wraps `sys.stdout` anew closes it, which must not close our stderr.
-        with contextlib.redirect_stdout(sys.stderr if handle is None else stream_on(2)):
+        with contextlib.redirect_stdout(stream):
             yield
     finally:
         if handle is not None:

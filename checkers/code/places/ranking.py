@@ -139,30 +139,40 @@ class _Evidence:
         """The suspects of a step that has written too much, too little, or a wrong value."""
         wrong = self._failing.wrong
         due = self._failing.due
-        branches = list[Execution]()
         unquoted = set(map(_unquoted, due))
-        if undone := {one for one in wrong if _unquoted(one) in unquoted}:
-            holders = self._holders({one.variable for one in undone})
-            ways = self._decisions.items()
-            branches += (one for (branch, to), one in ways if branch.skips(to, holders))
+        undone = {one for one in wrong if _unquoted(one) in unquoted}
         due_fields = {one.field for one in due if not one.is_element} | {x.field for x in undone}
         extra = self._writes(frozenset(one for one in wrong if one.field not in due_fields))
-        guards = (branch for write in extra for branch in self._flow.guards(write))
-        branches += filter(self._reads_state, guards)
-        confirmed = {one for way, one in self._decisions.items() if way in self._right_ways}
-        branches = [branch for branch in branches if branch not in confirmed]
+        branches = self._deciding(undone, extra)
+        # A write that is right in other steps has only run at the wrong time.
         is_untimely = bool(extra) and all(map(self._is_right_elsewhere, extra))
         first = self._blamed(branches if is_untimely else self._partings(branches))
         had_work = bool(undone) or any(one.changes - wrong for one in self._own)
-        if is_untimely and not had_work:
+        if is_untimely and not had_work:  # The step should have done nothing at all.
             queries = [one for one in self._blamed(extra) if one.statement.has_where]
             return [*first, *queries] or [self._missing_check()]
-        if suspects := first + self._blamed([*self._writes(wrong), *branches]):
-            return suspects
-        if not undone:  # Only a context manager is left, or a write that we have not seen.
-            return [one for one in self._own if one.changes & wrong and one.statement.attributes]
-        variable = min(one.variable for one in undone)
-        return [MissingCode(self._handler(), f"an update of `{variable}`")]
+        return first + self._blamed([*self._writes(wrong), *branches]) or self._unseen(undone)
+
+    def _deciding(self, undone: set[Mismatch], extra: Sequence[Execution]) -> list[Execution]:
+        """The branches that have skipped an update which was due, or let an extra write run."""
+        branches = list[Execution]()
+        if undone:
+            holders = self._holders({one.variable for one in undone})
+            ways = self._decisions.items()
+            branches += (one for (branch, to), one in ways if branch.skips(to, holders))
+        guards = (branch for write in extra for branch in self._flow.guards(write))
+        branches += filter(self._reads_state, guards)
+        confirmed = {one for way, one in self._decisions.items() if way in self._right_ways}
+        return [branch for branch in branches if branch not in confirmed]
+
+    def _unseen(self, undone: set[Mismatch]) -> Sequence[Suspect]:
+        """The suspects if no write and no branch explains the state."""
+        if undone:
+            variable = min(one.variable for one in undone)
+            return [MissingCode(self._handler(), f"an update of `{variable}`")]
+        # Only a context manager is left, or a write that we have not seen.
+        wrong = self._failing.wrong
+        return [one for one in self._own if one.changes & wrong and one.statement.attributes]
 
     def _is_right_elsewhere(self, write: Execution) -> bool:
         """True if a write has run in steps of this action that had to change such a variable."""

@@ -259,7 +259,7 @@ def test_every_form_says_what_was_tried(quorate):
         assert "10 of 10" in text or text.count("<b>10</b>") == 3
         assert "never ran" in text or '"function": "Store.repair"' in text
         assert "crashes inside steps and races" in text
-    assert ran.out.count("variables that were not compared") == 1
+    assert quorate("ci", "-v").out.count("variables that were not compared") == 1
 
 
 @pytest.mark.slow

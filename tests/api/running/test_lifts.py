@@ -194,7 +194,7 @@ def test_the_run_follows_the_trace_and_only_flawed_code_follows_the_run(quorate)
     assert "the code does not follow this counterexample" in correct.out
     assert "for replay only: real" in quorate("replay", TRACE, "--against", "reel").err
     # A report draws the abstract trace, which has two steps.
-    drawn = report_data._shown(TRACE, "real").lanes
+    drawn = report_data._shown(TRACE, "real", ()).lanes
     assert [(one.agreed, one.parts) for one in drawn] == [(2, None), (1, 2)]
 
 
@@ -349,13 +349,13 @@ def test_ci_lifts_and_notices_a_change_to_the_code_or_a_mapping(quorate, monkeyp
     for name in ("GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY"):
         monkeypatch.delenv(name, raising=False)
     project()
-    assert "real replays as expected" in quorate("ci").out
+    assert "replays as expected" in quorate("ci").out
     jobs = quorate("ci", "--json", "-").json["implementations"]
     assert [one["cached"] for one in jobs if one["model"] == "room"] == [True]
     project('"ajar" in flaws', "True")
     ran = quorate("ci")
     assert ran.status == 1
-    assert "real has a mistake" in ran.out
+    assert "real: the code has this mistake" in ran.out
     project("inside=inside", "inside=inside, lit=True")
     assert "no initial state" in quorate("ci").out
 

@@ -102,7 +102,7 @@ class Right(Adapter):
 
 def conformed(quorate, name):
     options = "--against", f"books.py:{name}", "--stages", "crashes"
-    ran = quorate("conform", "books.py", *options, "--workers", 1)
+    ran = quorate("conform", "books.py", *options, "--workers", 1, "-v")
     return ran.status, " ".join(ran.out.split())
 
 
