@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 import math
+import os
 import sys
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ from typer.testing import CliRunner
 from quorate.cli.commands.table import app
 from quorate.cli.commands.table import run as run_table
 from quorate.cli.terminal import progress
+from quorate.support.omissions import OmissionKind
 from quorate.tests.cli.specs import LOCK, write
 from quorate.tests.imports import forgetting
 
@@ -35,16 +37,79 @@ def lock(tmp_path: Path) -> str:
 
 @dataclass(frozen=True)
 class Ran:
-    """A run of the command: exit status, stdout, stderr."""
+    """A run of the command: exit status, stdout, stderr, and the file that `--json` names."""
 
     status: int
     out: str
     err: str
+    written: bytes | None = field(default=None, repr=False)
 
     @property
     def json(self) -> Any:
-        """The one object on stdout."""
-        return json.loads(self.out)
+        """The one object, from its file or else from stdout."""
+        return json.loads(self.out if self.written is None else self.written)
+
+    @property
+    def doubts(self) -> dict[str, list[str]]:
+        """The subjects of the doubts, by kind."""
+        found: dict[str, list[str]] = {}
+        for doubt in self.json["doubts"]:
+            found.setdefault(doubt["kind"], []).append(doubt["subject"])
+        return found
+
+    def omissions(self, kind: str, key: str = "subject") -> list[Any]:
+        """One key of all doubts and limits of a kind. A kind that does not exist is an error."""
+        assert kind.upper() in OmissionKind.__members__, kind
+        found = self.json
+        return [one[key] for one in found["doubts"] + found["limits"] if one["kind"] == kind]
+
+    @property
+    def violations(self) -> dict[str, int | None]:
+        """The claims that `check` has found violated, each with the length of its run in states."""
+        return {one["property"]: one["length"] for one in self.json["violations"]}
+
+    def job(self, engine: str) -> Any:
+        """The only test of code that `ci` has made with `conform` or `replay`."""
+        (found,) = [job for job in self.json["implementations"] if job["engine"] == engine]
+        return found
+
+    @property
+    def divergence(self) -> tuple[str, str | None, int]:
+        """The outcome, action and length in states of the first divergence of `conform` or `ci`."""
+        campaign = self.json if "groups" in self.json else self.job("conform")["result"]
+        first = campaign["groups"][0]
+        return first["outcome"], first["action"], first["length"]
+
+    @property
+    def replayed(self) -> Any:
+        """The object of the only trace of `replay`."""
+        (trace,) = self.json["traces"]
+        return trace
+
+    @property
+    def ending(self) -> tuple[str, str, int]:
+        """The outcome of that replay, the side on which it came, and its step."""
+        return self.replayed["outcome"], self.replayed["on"], self.replayed["step"]
+
+    @property
+    def grade(self) -> tuple[str | None, str | None]:
+        """The grade that this replay gives the code, and its evidence about the flaw."""
+        return self.replayed["code"], self.replayed["evidence"]
+
+    @property
+    def failures(self) -> list[tuple[str, str]]:
+        """The kind and name of each failure of free nodes, in `conform` or `replay`."""
+        nodes = self.replayed["nodes"] if "traces" in self.json else self.json
+        return [(one["kind"], one["name"]) for one in nodes["failures"]]
+
+
+def _written(words: list[str]) -> bytes | None:
+    """The content of the file that follows `--json`, before a later command replaces it."""
+    if "--json" not in words[:-1]:
+        return None
+    target = words[words.index("--json") + 1]
+    is_readable = target != "-" and os.path.isfile(target) and os.access(target, os.R_OK)
+    return Path(target).read_bytes() if is_readable else None
 
 
 Quorate = Callable[..., Ran]
@@ -62,10 +127,11 @@ def quorate(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Quorate:
     monkeypatch.setattr(progress, "_LONG", math.inf)
 
     def run(*words: object) -> Ran:
-        result = CliRunner().invoke(app, [str(word) for word in words])
+        texts = [str(word) for word in words]
+        result = CliRunner().invoke(app, texts)
         if result.exception is not None and not isinstance(result.exception, SystemExit):
             raise result.exception
-        return Ran(result.exit_code, result.stdout, result.stderr)
+        return Ran(result.exit_code, result.stdout, result.stderr, _written(texts))
 
     return run
 
