@@ -138,23 +138,26 @@ def test_the_entry_to_paste_has_no_line_numbers(quorate, project, with_doubt):
 
 def test_hidden_state_stops_ci_but_not_conform(quorate, project):
     project(LARGE, CODE)
-    command = quorate("conform", "tank")
+    command = quorate("conform", "tank", "--json", "-")
     assert command.status == 0
-    assert "doubt: variables that were not compared" in command.out
-    gate = quorate("ci")
+    assert command.doubts == {"hidden_state": ["is_open", "is_used"]}
+    gate = quorate("ci", "--json", "-")
     assert gate.status == 3
-    assert gate.out.startswith("inconclusive: tank/large: pump: the setup may hide a bug")
+    assert gate.doubts == command.doubts
+    assert gate.omissions("hidden_state", "class") == ["hidden", "hidden"]
+    job = gate.job("conform")
+    assert (job["model"], job["instance"], job["implementation"]) == ("tank", "large", "pump")
+    assert job["standing"] == "inconclusive"
 
 
 def test_a_check_of_nothing_passes_only_once_it_is_accepted(quorate, project):
     project()
     write(Path(), "idle.py", edited(SPEC, ("self.level < self.size", "self.level < 0")))
-    ran = quorate("check", "idle.py", "--json", "j")
+    ran = quorate("check", "idle.py", "--json", "-")
     assert ran.status == 3
-    assert ran.out.startswith("inconclusive: not all was checked that was asked for (no_step)")
-    document = json.loads(Path("j").read_text())
-    assert document["verdict"] == "inconclusive"
-    assert {doubt["class"] for doubt in document["doubts"]} == {"undone", "hidden"}
+    assert ran.omissions("no_step", "class") == ["undone"]
+    assert ran.json["verdict"] == "inconclusive"
+    assert {doubt["class"] for doubt in ran.json["doubts"]} == {"undone", "hidden"}
     assert not api.check("idle.py")
     with Path("pyproject.toml").open("a") as file:
         file.write('[[tool.quorate.accepted_doubts]]\nkind = "no_step"\nbecause = "a stub"\n')
@@ -198,9 +201,9 @@ def test_the_printed_lines_need_only_a_reason(quorate, project):
     assert refused.status == 2
     assert "'because' is empty" in refused.out
     project(SMALL, CODE, *(entry.replace('""', '"harmless"') for entry in entries))
-    accepted = quorate("ci")
+    accepted = quorate("ci", "--json", "-")
     assert accepted.status == 0
-    assert "no longer needed" not in accepted.out
+    assert "unneeded_acceptances" not in accepted.json
 
 
 def test_an_accepted_doubt_stays_visible_with_its_reason(quorate, project):
@@ -261,24 +264,25 @@ def test_an_acceptance_that_is_not_needed_is_named(quorate, project):
 @pytest.mark.slow
 def test_a_partial_run_names_no_acceptance(quorate, project):
     project(LARGE, edited(LARGE, ("large", "second")), CODE, hidden(), UNTAKEN)
-    assert "no longer needed" in quorate("ci").out
+    assert "unneeded_acceptances" in quorate("ci", "--json", "-").json
     for options in (("--stages", "transitions"), ("--part", "1/2")):
-        assert "no longer needed" not in quorate("ci", *options).out
+        assert "unneeded_acceptances" not in quorate("ci", *options, "--json", "-").json
     project(SMALL, LARGE + "fast = false", UNTAKEN)
     for options in ((), ("--slow",)):
-        ran = quorate("ci", *options)
+        ran = quorate("ci", *options, "--json", "-")
         assert ran.status == 0
-        assert "no longer needed" not in ran.out
+        assert "unneeded_acceptances" not in ran.json
 
 
 @pytest.mark.slow
 def test_work_that_was_cut_short_stops_ci_and_makes_no_entry_needless(quorate, project, with_doubt):
-    with_doubt(Variant.CUT_SHORT.of("overlapping steps"))
+    cut_short = Variant.CUT_SHORT.of("overlapping steps")
+    with_doubt(cut_short)
     project(LARGE, CODE, hidden(), UNTAKEN)
-    ran = quorate("ci", "--no-cache")
+    ran = quorate("ci", "--no-cache", "--json", "-")
     assert ran.status == 3
-    assert "cut short by the time limit: overlapping steps" in " ".join(ran.out.split())
-    assert "no longer needed" not in ran.out
+    assert ran.omissions("unfinished_work", "text") == [f"pump against tank: {cut_short}"]
+    assert "unneeded_acceptances" not in ran.json
 
 
 @pytest.mark.slow
@@ -376,9 +380,10 @@ def test_a_counter_that_only_bounds_the_model_needs_no_entry(quorate, project, g
 @pytest.mark.parametrize("kind", ["half_step", "library_state"])
 def test_a_stored_entry_for_what_is_no_doubt_any_more_is_not_needed(quorate, project, kind):
     project(LARGE, edited(UNTAKEN, ("untaken_action", kind)))
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 0
-    assert f"the acceptance of {kind} is no longer needed" in ran.out
+    (unneeded,) = ran.json["unneeded_acceptances"]
+    assert kind in unneeded.split()
 
 
 @pytest.mark.parametrize(

@@ -433,8 +433,8 @@ def test_every_summary_begins_with_the_old_promise(quorate, monkeypatch):
 def test_an_earlier_claim_stops_every_output_until_it_is_accepted(quorate, edits, kind):
     def outputs():
         files = "--junit", "ci.xml", "--sarif", "ci.sarif", "--markdown", "ci.md"
-        ran = quorate("ci", "--since", "HEAD", *files)
-        page = quorate("report", "--since", "HEAD", "--trials", "0")
+        ran = quorate("ci", "--since", "HEAD", *files, "--json", "out.json")
+        page = quorate("report", "--since", "HEAD", "--trials", "0", "-v")
         assert page.status == ran.status
         stops = {
             'errors="0"' not in Path("ci.xml").read_text(),
@@ -453,13 +453,15 @@ def test_an_earlier_claim_stops_every_output_until_it_is_accepted(quorate, edits
         assert ran.status == 3
         assert entry in ran.out
     write("manifest.toml", FILES["manifest.toml"] + entry.replace('""', '"Two fit now."'))
-    for ran in outputs():
-        assert ran.status == 0
-        assert "Two fit now." in ran.out
-        assert "no longer needed" not in ran.out
-    assert "no longer needed" not in quorate("ci").out
+    ran, page = outputs()
+    assert ran.status == 0
+    assert ran.omissions(kind, "accepted") == ["Two fit now."]
+    assert "unneeded_acceptances" not in ran.json
+    assert "Two fit now." in page.out
+    assert "no longer needed" not in page.out
+    assert "unneeded_acceptances" not in quorate("ci", "--json", "-").json
     commit()
-    assert "no longer needed" in quorate("ci", "--since", "HEAD").out
+    assert "unneeded_acceptances" in quorate("ci", "--since", "HEAD", "--json", "-").json
 
 
 def test_the_reason_of_a_failure_may_have_values_of_the_users_classes(quorate):

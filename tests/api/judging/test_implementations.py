@@ -166,10 +166,10 @@ def test_code_that_leaves_a_step_open_is_not_told_to_take_fewer(quorate: Quorate
         client ="""
     code = ADAPTER.replace("client =", unsure, 1)
     put(code.replace("StepRefused", "NondeterministicStep, StepRefused", 1))
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 3, ran.out
-    assert "who knows" in ran.out
-    assert "a smaller `instance`" not in ran.out
+    assert ran.divergence == ("inconclusive", "release", 3)
+    assert ran.job("conform")["result"]["reason"].endswith("who knows")  # No advice follows.
 
 
 def test_code_that_did_not_change_is_not_judged_again(quorate: Quorate, tmp_path: Path) -> None:
@@ -315,11 +315,10 @@ def test_any_other_unexpected_outcome_fails(quorate: Quorate, code: str, said: s
 def test_code_that_refuses_the_way_out_still_has_its_known_mistake(quorate: Quorate) -> None:
     put(REFUSES, 'expected = "diverges"\nbecause = "x"\nmistakes = { stuck = "x" }\n' + STUCK)
     write(Path(), "specs/lock.py", KEPT)
-    ran = quorate("ci", "--json", "out.json")
-    found = json.loads(Path("out.json").read_text())["implementations"]
-    stuck = next(one for one in found if one["instance"] == "stuck")
+    ran = quorate("ci", "--json", "-")
+    stuck = next(one for one in ran.json["implementations"] if one["instance"] == "stuck")
     assert stuck["result"]["verdict"] == "mistaken"
-    assert "no longer has this mistake" not in ran.out
+    assert stuck["standing"] == "expected"
 
 
 def test_slow_implementations_are_judged_when_asked_for(quorate: Quorate) -> None:
@@ -401,16 +400,21 @@ def test_code_is_judged_without_room_for_temporary_files(
     put(STEALS)
     with monkeypatch.context() as patch:
         patch.setattr("tempfile.tempdir", "nowhere")
-        ran = quorate("ci")
+        ran = quorate("ci", "--json", "out.json")  # The terminal draws the run, too.
     assert ran.status == 1, ran.err
-    assert FOLLOWS in ran.out
+    job = ran.job("replay")
+    assert (job["standing"], job["result"]["verdict"]) == ("surprising", "mistaken")
+    correct = job["result"]["without_flaws"]
+    assert (correct["outcome"], correct["property"]) == ("reproduced", "exclusive")
 
 
 def test_ci_and_the_fixture_name_hidden_variables(quorate, tmp_path):
     more = LOCK.replace("    holds: Map", "    spare: bool = False\n    holds: Map", 1)
     write(Path(), "specs/lock.py", more)
     put(ADAPTER)
-    assert "doubt: real against lock: variables that were not compared: spare" in quorate("ci").out
+    ran = quorate("ci", "--json", "-")
+    assert ran.doubts == {"hidden_state": ["spare"]}
+    assert ran.omissions("hidden_state", "scope") == ["real against lock"]
     options = {"parameters": {}, "flaws": (), "time_limit": None, "trace_dir": tmp_path}
     with pytest.raises(UnexpectedResult, match="variables that were not compared: spare"):
         conformed("lock", against="real", instance="three", **options)

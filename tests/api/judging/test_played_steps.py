@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.harness.evidence.verdict import NO_CODE
 from quorate.tests.imports import forgetting
 
 SPEC = """
@@ -167,9 +168,9 @@ def test_a_step_that_the_adapter_plays_stops_ci(quorate):
 
 def test_code_that_never_ran_is_not_told_to_take_a_smaller_instance(quorate):
     write(PLAYED)
-    said = " ".join(quorate("ci").out.split())
-    assert "no step ran any of the code" in said
-    assert "a smaller" not in said
+    found = quorate("ci", "--json", "-").job("conform")["result"]
+    assert found["reasons"] == [NO_CODE]
+    assert found["reason"].endswith(NO_CODE)  # No advice follows.
 
 
 RACY = """
@@ -221,8 +222,9 @@ def test_they_are_also_named_if_that_is_only_after_a_crash(quorate, monkeypatch)
     write(GUARDED)
     spec = SPEC.replace("self.unchecked or not self.used", "not self.used and self.paid == 0")
     Path("voucher.py").write_text(spec.replace("@request", "@crash", 1))
-    said = " ".join(quorate("conform", "voucher", "--stages", "guards", "-v").out.split())
-    assert "the guard `redeem: self.paid == 0` after a fault" in said
+    ran = quorate("conform", "voucher", "--stages", "guards", "--json", "-")
+    untried = ran.omissions("other_guards")
+    assert any("`redeem: self.paid == 0` after a fault" in subject for subject in untried)
 
 
 def test_an_undecided_one_of_them_is_no_failure(quorate, monkeypatch):

@@ -207,9 +207,9 @@ def test_a_flaw_that_needs_no_message_is_named_as_such(quorate, kind, is_named):
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
     server(LOSES, shown=("written", "local"))
     assert quorate("check", "journal", "--flaw", "early").status == 1
-    ran = quorate("replay", "quorate-traces", "--against", "server", "--fixed")
+    ran = quorate("replay", "quorate-traces", "--against", "server", "--fixed", "--json", "-")
     assert ran.status == 1
-    assert ("without the message that it waits for" in " ".join(ran.out.split())) is is_named
+    assert any("without the message" in note for note in ran.replayed["notes"]) is is_named
 
 
 def test_a_flaw_may_add_a_delivery(quorate):

@@ -74,9 +74,10 @@ def test_a_failure_to_which_only_the_name_has_led_names_the_guess(quorate):
     text = POST.replace("SWITCH", "lossy").replace("@drop", "@action")
     assert campaign(quorate, text, "Right") == (0, [])
     options = "--against", "post.py:SendsOnce", "--stages", "larger", "--workers", 1
-    ran = quorate("conform", "post.py", *options, "-v")
+    ran = quorate("conform", "post.py", *options, "--json", "-")
     assert ran.status == 1
-    assert "[guessed] `lossy` is taken to switch losses on" in ran.out
+    assert ran.omissions("guessed_role", "cause") == ["guessed"]
+    assert "`lossy`" in ran.omissions("guessed_role")[0]
 
 
 @pytest.mark.usefixtures("quorate")

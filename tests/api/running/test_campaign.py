@@ -168,13 +168,12 @@ def test_one_instance_to_cover_is_expected_to_hold(quorate):
 @pytest.mark.parametrize("names", [("many", "clearing"), *when_deep(("clearing", "many"))])
 def test_an_action_of_another_instance_is_tested(quorate, names):
     put(*names, store=WRONG_CLEAR)
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 1
-    assert ran.out.startswith(
-        "failed: the code of shelf: code differs from the spec at step 1, clear"
-    )
-    assert "store.py:9" in ran.out
-    assert "--instance clearing --against code" in ran.out
+    assert ran.divergence == ("state_mismatch", "clear", 2)
+    job = ran.job("conform")
+    assert [(place["file"], place["line"]) for place in job["places"]] == [("store.py", 9)]
+    assert "--instance clearing --against code" in job["result"]["command"]
 
 
 @pytest.mark.slow
@@ -190,11 +189,12 @@ def test_an_action_is_a_doubt_until_some_instance_or_stage_takes_it(quorate, mon
 def test_a_mistake_beyond_the_bounds_is_found_repeated_and_replayed(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=12")
     put("clearing", store=KEEPS_ONE)
-    ran = quorate("ci", "--seed", 7, "--json", "out.json")
+    ran = quorate("ci", "--seed", 7, "--json", "-")
     assert ran.status == 1
-    assert "at step 2, add(), in a larger instance with max_items=2\n" in ran.out
-    found = json.loads(Path("out.json").read_text())["implementations"][0]["result"]
-    assert (found["stage"], found["parameters"]["max_items"]) == ("larger", 2)
+    assert ran.divergence == ("state_mismatch", "add", 3)
+    found = ran.job("conform")["result"]
+    assert found["stage"] == "larger"
+    assert found["parameters"] == {"max_items": 2, "max_clears": 1, "wide": False}
     assert found["command"].endswith("--seed 7")
     again = quorate(*shlex.split(found["command"])[1:], "--json", "-").json
     assert again["groups"] == found["groups"]
@@ -265,9 +265,10 @@ def test_every_form_says_what_was_tried(quorate):
 @pytest.mark.slow
 def test_ci_names_the_stages_that_were_not_selected(quorate):
     put("clearing")
-    ran = quorate("ci", "--stages", "transitions,crashes")
-    assert (ran.status, "(unrun_stage)" in ran.out) == (3, True)  # This adapter cannot crash.
-    assert "stages that were not selected: larger, overlaps, guards;" in ran.out
+    ran = quorate("ci", "--stages", "transitions,crashes", "--json", "-")
+    assert ran.status == 3
+    assert ran.doubts == {"unrun_stage": ["crashes"]}  # This adapter cannot crash.
+    assert ran.omissions("unselected_stage") == ["larger", "overlaps", "guards"]
 
 
 @pytest.mark.slow

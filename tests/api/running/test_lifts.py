@@ -188,10 +188,11 @@ def test_the_run_follows_the_trace_and_only_flawed_code_follows_the_run(quorate)
     lifted = flawed["lifted"]
     assert (lifted["through"], lifted["detour"]) == (["badges", "room"], False)
     assert [s for s in lifted["steps"] if "admit" in s] == ["admit(caller2)", "admit(caller1)"]
-    correct = quorate("replay", TRACE, "--against", "real/correct")
+    correct = quorate("replay", TRACE, "--against", "real/correct", "--json", "out.json")
     assert correct.status == 1
+    assert correct.ending == ("step_refused", "implementation", 4)
     assert "4 admit(caller1)  = enter(guest1)" in correct.out
-    assert "the code does not follow this counterexample" in correct.out
+    assert (correct.grade, correct.omissions("unreached_flaw")) == (("good", "correct"), ["loud"])
     assert "for replay only: real" in quorate("replay", TRACE, "--against", "reel").err
     # A report draws the abstract trace, which has two steps.
     drawn = report_data._shown(TRACE, "real", ()).lanes
@@ -349,15 +350,17 @@ def test_ci_lifts_and_notices_a_change_to_the_code_or_a_mapping(quorate, monkeyp
     for name in ("GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY"):
         monkeypatch.delenv(name, raising=False)
     project()
-    assert "replays as expected" in quorate("ci").out
-    jobs = quorate("ci", "--json", "-").json["implementations"]
-    assert [one["cached"] for one in jobs if one["model"] == "room"] == [True]
+    job = quorate("ci", "--json", "-").job("replay")
+    assert (job["model"], job["implementation"]) == ("room", "real")
+    assert (job["standing"], job["result"]["verdict"]) == ("expected", "correct")
+    assert quorate("ci", "--json", "-").job("replay")["cached"]
     project('"ajar" in flaws', "True")
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 1
-    assert "real: the code has this mistake" in ran.out
+    assert ran.job("replay")["result"]["verdict"] == "mistaken"
     project("inside=inside", "inside=inside, lit=True")
-    assert "no initial state" in quorate("ci").out
+    lifted = quorate("ci", "--json", "-").job("replay")["result"]["with_flaws"]
+    assert (lifted["outcome"], "no initial state" in lifted["reason"]) == ("inconclusive", True)
 
 
 @pytest.mark.slow

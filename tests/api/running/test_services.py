@@ -92,12 +92,13 @@ def test_a_plain_bound_need_not_be_shown(quorate):
     _copied("beyond-bound")
     spec = Path("journal.py")
     spec.write_text(spec.read_text("utf-8").replace("parameter(1)", "1"), "utf-8")
-    ran = quorate("conform", spec, "--against", "journal.py:Adapter", "--stages", "transitions")
-    assert (ran.status, "were not compared" in ran.out) == (0, False)
+    options = "--against", "journal.py:Adapter", "--stages", "transitions"
+    ran = quorate("conform", spec, *options, "--json", "-")
+    assert (ran.status, ran.omissions("hidden_state")) == (0, [])
 
 
 def test_ci_advises_no_smaller_instance_if_its_stages_try_nothing(quorate):
     _copied("beyond-bound")
-    ran = quorate("ci", "--stages", "crashes")
-    assert (ran.status, "have nothing to try" in ran.out) == (3, True)
-    assert "smaller" not in ran.out
+    ran = quorate("ci", "--stages", "crashes", "--json", "-")
+    assert (ran.status, ran.doubts) == (3, {"unrun_stage": ["crashes"]})
+    assert ran.job("conform")["result"]["reason"].endswith("nothing to try")  # No advice follows.

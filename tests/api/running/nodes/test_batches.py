@@ -79,7 +79,7 @@ def test_a_soak_ends_only_with_its_time(project, manual_clock, monkeypatch):
     monkeypatch.setattr(NodeSearch, "_running", timed)
     ran = conform(project, "glue.py:Right", "--soak", "--time-limit", 9.5, "--workers", 1)
     assert (ran.status, ran.json["runs"], len(set(seeds))) == (0, 9, len(seeds))
-    assert "unfinished_work" not in [doubt["kind"] for doubt in ran.json["doubts"]]
+    assert "unfinished_work" not in ran.doubts
 
 
 def test_a_saved_failure_runs_first(project):

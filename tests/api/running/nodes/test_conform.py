@@ -58,19 +58,21 @@ def test_assumptions_are_named(project):
 
 
 @pytest.mark.parametrize(
-    ("code", "words"),
+    ("code", "words", "doubt"),
     [
-        ("Mute", "no claim could be judged"),
-        ("HidesCount", "its progress could not be judged"),
-        ("OnlyReads", "its progress could not be judged"),
-        ("IdleWithoutRule", "witnesses never reached: all_count"),
-        ("Right --time-limit 0.001", "the time limit was reached"),
+        ("Mute", "no claim could be judged", "unreported_variable"),
+        ("HidesCount", "its progress could not be judged", "unreported_variable"),
+        ("OnlyReads", "its progress could not be judged", "unreported_variable"),
+        ("IdleWithoutRule", "witness", "unreached_witness"),
+        ("Right --time-limit 0.001", "time limit", "unfinished_work"),
     ],
 )
-def test_runs_that_show_nothing_are_no_pass(project, code, words):
-    ran = conform(project, *code.split())
+def test_runs_that_show_nothing_are_no_pass(project, code, words, doubt):
+    ran = conform(project, *code.split(), "--json", "-")
     assert ran.status == 3
-    assert words in ran.out
+    assert words in ran.json["reason"]
+    assert doubt in ran.doubts
+    assert doubt != "unreached_witness" or ran.doubts[doubt] == ["all_count"]
 
 
 @pytest.mark.parametrize(
@@ -143,12 +145,13 @@ def test_other_commands_say_what_to_use(project, command):
 def test_a_trace_gets_its_own_size_unless_the_user_has_fixed_that(project):
     project("check", "tally", "--flaw", "expires", "--set", "servers=3", "--trace-dir", "kept")
     extend_manifest('traces = ["kept"]')
-    ran = conform(project, "OnlyTwo", "--runs", 10)
+    ran = conform(project, "OnlyTwo", "--runs", 10, "--json", "out.json")
     assert ran.status == 1
-    assert "this is with servers=3" in ran.out
-    fixed = conform(project, "OnlyTwo", "--runs", 10, "--set", "servers=2", "-v")
+    assert ran.json["parameters"] == {"servers": 3}
+    assert "servers=3" in ran.out
+    fixed = conform(project, "OnlyTwo", "--runs", 10, "--set", "servers=2", "--json", "-")
     assert fixed.status == 0
-    assert "runs guided by tally.two.servers-3" in fixed.out
+    assert fixed.omissions("unused_guide") == ["tally.two.servers-3.expires.grows"]
 
 
 def test_searches_for_guides_are_cached(project, monkeypatch):

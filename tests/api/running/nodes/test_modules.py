@@ -68,9 +68,9 @@ def test_a_counterexample_steers_the_nodes(quorate, servers):
     change("Election.cfg", "INVARIANTS", "INVARIANTS NoLeader")
     assert quorate("check", "leader").status == 1
     (trace,) = Path("quorate-traces").glob("*.json")
-    ran = quorate("replay", trace, "--against", "server")
+    ran = quorate("replay", trace, "--against", "server", "--json", "-")
     assert ran.status == 0, ran
-    assert "NoLeader is broken in the code's own state" in ran.out
+    assert ran.failures == [("claim", "NoLeader")]
 
 
 def test_the_instance_of_a_saved_failure_is_kept(quorate):
@@ -97,8 +97,11 @@ def test_fixed_code_does_not_get_the_constants_of_a_mistake(quorate):
     change("election_server.py", "store((term, voted_for))", stored)
     assert quorate("check", "leader", "--instance", "never-leads").status == 1
     (trace,) = Path("quorate-traces").glob("*.json")
-    assert quorate("replay", trace, "--fixed").out.startswith("not reproduced: led 2 of 2")
-    assert quorate("replay", trace, "--against", "server").out.startswith("reproduced")
+    fixed = quorate("replay", trace, "--fixed", "--json", "-")
+    (steered,) = fixed.replayed["nodes"]["steered"]
+    assert (fixed.replayed["outcome"], steered["led"], steered["steps"]) == ("not_reproduced", 2, 2)
+    flawed = quorate("replay", trace, "--against", "server", "--json", "-")
+    assert (flawed.replayed["outcome"], flawed.failures) == ("reproduced", [("claim", "VotesStay")])
 
 
 @pytest.mark.parametrize("servers", ["{s1, s2, s3}", "{1, 2, 3}"])
@@ -125,9 +128,9 @@ def test_witnesses_steer_and_follow_an_edit(quorate, servers):
 def test_a_pass_over_nothing_is_none(quorate, file, old, new, reason):
     change("manifest.toml", 'derives = { elected = "NextElected" }', "")
     change(file, old, new)
-    ran = quorate("conform", "leader")
+    ran = quorate("conform", "leader", "--json", "-")
     assert ran.status == 3, ran
-    assert reason in ran.out
+    assert reason in ran.json["reason"]
 
 
 def test_a_crash_without_a_restart_of_its_own_includes_one(quorate):

@@ -136,8 +136,8 @@ def test_quick_heartbeats_do_not_prolong_a_wait():
 
 def test_the_result_names_a_log_that_is_never_compacted(template, quorate):
     glue = template("snapshot_every=3", "snapshot_every=1000", "glue.py")
-    output = " ".join(quorate("conform", "raft", "--against", glue, "--runs", "3").out.split())
-    assert "no node has compacted its `log` (if the code takes them, lower its threshold" in output
+    ran = quorate("conform", "raft", "--against", glue, "--runs", "3", "--json", "-")
+    assert ran.omissions("no_compaction") == ["log"]
 
 
 def test_the_headline_says_that_a_claim_is_stricter_than_safety(template, quorate):

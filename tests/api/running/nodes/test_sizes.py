@@ -32,9 +32,10 @@ def test_a_cluster_gets_no_size_that_the_spec_rules_out(acceptors, changes):
 def test_a_coordinator_does_not_wait_for_a_node_that_the_trace_lacks(quorate, variant):
     trace = CORPUS / f"two-phase-commit-{variant}" / "C06-decision-not-forced.itf.json"
     code = "quorate.implementations.two_phase_commit.nodes:TwoPhaseNode"
-    ran = quorate("replay", trace, "--fixed", "--against", code)
+    ran = quorate("replay", trace, "--fixed", "--against", code, "--json", "-")
     assert ran.status == 0, ran.out
-    assert "led 6 of 6 steps" in ran.out
+    (steered,) = ran.replayed["nodes"]["steered"]
+    assert (steered["led"], steered["steps"]) == (6, 6)
 
 
 def test_a_claim_that_another_cluster_could_not_judge_is_named():

@@ -15,6 +15,7 @@ from quorate.checkers.code.conformance.overlaps.search import OverlapTester
 from quorate.checkers.code.conformance.plan.rounds import Amount
 from quorate.checkers.specs.explorer.queries.graph import graph_of
 from quorate.language.instance import instantiate
+from quorate.support.omissions import Variant
 from quorate.tests.checkers.code.interleaving.conftest import intercepted_once
 from quorate.tests.cli.conftest import own_imports, quorate
 from quorate.tests.depth import by_depth, when_deep
@@ -332,8 +333,9 @@ def test_a_time_limit_does_not_make_half_a_step_harmless(quorate, monkeypatch, m
     monkeypatch.setattr("quorate.checkers.code.judge.half_steps._safe_successors", slowly)
     Path("slot.py").write_text(SLOT)
     options = "--against", "slot.py:DataFirst", "--stages", "crashes", "--time-limit", 100
-    ran = quorate("conform", "slot.py", *options, "--workers", 1)
-    assert "cut short by the time limit: crashes inside steps" in ran.out
+    ran = quorate("conform", "slot.py", *options, "--workers", 1, "--json", "-")
+    cut_short = Variant.CUT_SHORT.of("crashes inside steps")
+    assert str(cut_short) in ran.omissions("unfinished_work", "text")
     assert (ran.status, len(searched)) == (3, 50)
 
 

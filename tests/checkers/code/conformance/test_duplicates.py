@@ -154,8 +154,9 @@ def test_a_crash_takes_nothing_that_a_duplicate_has_acknowledged(spec, server, i
 def test_a_pass_says_if_the_spec_never_loses_what_a_crash_leaves_unsent(quorate, lossy):
     shutil.copy(__file__, "store.py")
     settings = "--set", "duplicating=true", "--set", f"lossy={lossy}", "--stages", "crashes"
-    ran = quorate("conform", "store.py:ByMessage", "--against", "store.py:Adapter", *settings)
-    said = "left unsent by a crash; add an instance" in " ".join(ran.out.split())
+    against = "--against", "store.py:Adapter"
+    ran = quorate("conform", "store.py:ByMessage", *against, *settings, "--json", "-")
+    said = bool(ran.omissions("unsent_message"))
     assert (ran.status, said) == (0, lossy == "false"), ran.out + ran.err
 
 

@@ -204,9 +204,10 @@ def test_a_lost_write_is_named_but_no_lost_message_and_no_count(quorate, late, b
 def test_a_lost_entry_of_an_outbox_fails_if_another_variable_is_the_network(quorate):
     Path("shop.py").write_text(SHOP.replace("LAST", repr(("outbox", False))))
     options = "--against", "shop.py:Counts", "--stages", "crashes", "--workers", 1
-    ran = quorate("conform", "shop.py", *options)
+    ran = quorate("conform", "shop.py", *options, "--json", "-")
     assert ran.status == 1, ran.out
-    assert "`outbox` still lacks True" in " ".join(ran.out.split())
+    assert ran.divergence == ("state_mismatch", "buy", 3)
+    assert ran.json["groups"][0]["diff"][2:] == ["@@ outbox @@", "- True"]
 
 
 STATEMENTS = """
@@ -249,6 +250,6 @@ SENDS_ITS_ARGUMENT = SHOP.replace("LAST", "'paid', False") + BY_ARGUMENT, "Shop"
 def test_a_late_write_is_found(quorate, text, spec, code, lost):
     Path("late.py").write_text(text)
     options = "--against", f"late.py:{code}", "--stages", "crashes", "--workers", 1
-    ran = quorate("conform", f"late.py:{spec}", *options)
-    is_named = f"`{lost}` is still False" in " ".join(ran.out.split())
-    assert (ran.status, is_named) == (1, True), ran.out
+    ran = quorate("conform", f"late.py:{spec}", *options, "--json", "-")
+    assert ran.status == 1, ran.out
+    assert ran.json["groups"][0]["diff"][2:] == [f"@@ {lost} @@", "- True", "+ False"]

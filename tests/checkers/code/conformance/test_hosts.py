@@ -221,8 +221,9 @@ def test_a_replay_that_clears_the_code_names_the_power_loss(quorate, tested, pow
     code = tested("UnsyncedFile", stages="transitions", power_loss=power_loss)[2]
     quorate("check", "till.py:Forgetful", "--flaw", "forgets", "--property", "nothing_is_lost")
     (trace,) = Path("quorate-traces").glob("*.json")
-    ran = quorate("replay", trace, "--fixed", "--against", code, "-v")
-    assert (ran.status, "[unsupported] a power loss" in ran.out) == (0, power_loss)
+    ran = quorate("replay", trace, "--fixed", "--against", code, "--json", "-")
+    assert ran.status == 0
+    assert ran.omissions("replayed_crash", "cause") == ["unsupported"] * power_loss
 
 
 def test_a_write_past_the_interception_is_named_without_a_power_loss_too(tested):

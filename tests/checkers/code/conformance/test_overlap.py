@@ -407,10 +407,10 @@ def test_a_trace_of_an_earlier_release_shows_its_overlap_again(conform, quorate,
     They were found under a random hash seed, so they cannot clear right code.
     """
     replay = "replay", EARLIER_TRACES / f"{name}.itf.json", "--against"
-    wrong, right = (quorate(*replay, f"{code}:{one}") for one in (name, "Right"))
+    wrong, right = (quorate(*replay, f"{code}:{one}", "--json", "-") for one in (name, "Right"))
     assert (wrong.status, right.status) == (1, 3)
-    assert "(stale_schedule)" in right.out
-    assert "now give a result that the spec allows" in right.out
+    assert list(right.doubts) == ["stale_schedule"]
+    assert (right.replayed["outcome"], right.replayed["code"]) == ("reproduced", "good")
 
 
 @pytest.mark.slow
@@ -418,9 +418,10 @@ def test_a_trace_of_an_earlier_release_shows_its_overlap_again(conform, quorate,
 def test_only_a_mistake_that_needs_an_overlap_is_a_race(conform, quorate, name, is_race):
     against = "--against", f"seats.py:{name}"
     options = "--set", "clients=2", "--stages", "overlaps", "--schedules", 60, "--workers", 1
-    ran = quorate("conform", "seat.py", *against, *options, "--trace-dir", "kept")
+    outputs = "--trace-dir", "kept", "--json", "out.json"
+    ran = quorate("conform", "seat.py", *against, *options, *outputs)
     assert (ran.status, "has a race" in ran.out) == (1, is_race), ran.out
-    assert is_race or "differs from the spec at step 2, leave(" in " ".join(ran.out.split())
+    assert is_race or ran.divergence == ("unexpected_effect", "leave", 3)
     assert quorate("replay", "kept", *against).status == 1
 
 

@@ -106,7 +106,7 @@ if "threaded" in MISTAKE:
 
 def conformed(quorate, name):
     options = "--against", f"counter.py:{name}", "--stages", "crashes"
-    return quorate("conform", "counter.py", *options, "--workers", 1)
+    return quorate("conform", "counter.py", *options, "--workers", 1, "--json", "out.json")
 
 
 @pytest.mark.parametrize(
@@ -125,7 +125,7 @@ def test_a_loss_is_found_told_and_replayed(quorate, mistake, words):
     assert quorate("replay", "quorate-traces", "--against", "counter.py:Adapter").status == 1
     assert conformed(quorate, "OnlyKilled").status == ("in place" in mistake)
     ran = conformed(quorate, "Right")
-    assert (ran.status, "doubt" in ran.out) == (0, False), ran.out
+    assert (ran.status, ran.doubts) == (0, {}), ran.out
 
 
 def test_a_process_that_is_only_killed_dies_between_two_operations_too(quorate):
@@ -138,7 +138,8 @@ def test_a_threaded_service_loses_what_it_has_not_synced(quorate, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "crashes=6")
     Path("counter.py").write_text(COUNTER.replace("MISTAKE", repr("folder, threaded")))
     ran = conformed(quorate, "Adapter")
-    assert (ran.status, "the folder was not synced" in " ".join(ran.out.split())) == (1, True), ran
+    assert ran.status == 1, ran
+    assert "the folder was not synced" in ran.json["groups"][0]["reason"]
 
 
 LAZY = """
@@ -172,21 +173,22 @@ Session = LazySession
 
 
 @pytest.mark.parametrize(
-    ("mistake", "status", "words"),
+    ("mistake", "status", "doubts", "words"),
     [
-        ("no sync", 1, "the file was not synced"),
-        ("no sync, kept", 0, "is not synced, but may be another's"),
-        ("", 0, ""),
-        ("kept", 0, "seem to belong to another node: add"),
+        ("no sync", 1, set(), "the file was not synced"),
+        ("no sync, kept", 0, {"unwatched_write", "undeclared_hosts"}, "may be another's"),
+        ("", 0, set(), ""),
+        ("kept", 0, {"undeclared_hosts"}, "another node: add"),
     ],
 )
-def test_a_restart_need_not_open_the_files_that_it_loses(quorate, mistake, status, words):
+def test_a_restart_need_not_open_the_files_that_it_loses(quorate, mistake, status, doubts, words):
     Path("counter.py").write_text((COUNTER + LAZY).replace("MISTAKE", repr(mistake)))
-    said = " ".join((ran := conformed(quorate, "Adapter")).out.split())
-    assert (ran.status, words in said, "doubt" in said) == (status, True, "another" in words), said
+    ran = conformed(quorate, "Adapter")
+    assert (ran.status, set(ran.doubts)) == (status, doubts), ran
+    assert words in str([ran.json["groups"], ran.json["doubts"]])
 
 
 def test_a_kill_does_not_interrupt_a_store_that_survives_it(quorate):
     Path("counter.py").write_text((COUNTER + LAZY).replace("MISTAKE", repr("in place, kept")))
-    said = " ".join((ran := conformed(quorate, "OnlyKilled")).out.split())
-    assert (ran.status, "between the writes: Node.save" in said) == (0, True), said
+    ran = conformed(quorate, "OnlyKilled")
+    assert (ran.status, ran.doubts) == (0, {"undeclared_hosts": ["Node.save"]}), ran

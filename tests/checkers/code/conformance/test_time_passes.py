@@ -129,9 +129,9 @@ def test_an_accepted_loop_hides_no_janitor(quorate, tested):
         manifest.write('[[accepted_doubts]]\nkind = "pending_work"\nbecause = "It never ends."\n')
     project = '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\n'
     Path("pyproject.toml").write_text(project)
-    ran = quorate("ci", "--stages", "transitions")
+    ran = quorate("ci", "--stages", "transitions", "--json", "-")
     assert ran.status == 3, ran.out
-    assert "the code's timers change stored" in " ".join(ran.out.split())
+    assert "the code's timers change stored" in ran.doubts["undecided_step"]
 
 
 @pytest.mark.slow

@@ -16,6 +16,8 @@ pytestmark = pytest.mark.usefixtures("project", "shared_interception", "no_lines
 TRANSITIONS = "conform", "Fence.tla", "--stages", "transitions"
 CI = "ci", "--stages", "transitions", "--workers", 1
 STEALS = "fence_code.py", "if self.holder is None", "if True"
+CLEARED = "good", "correct"
+MISTAKEN = "bad", "flawed"
 
 
 @pytest.mark.slow
@@ -53,9 +55,9 @@ def test_ci_names_the_stages_that_have_nothing_to_try(quorate, monkeypatch):
 @pytest.mark.slow
 def test_a_name_is_a_model_value_to_the_claims(quorate):
     change("fence_code.py", "(self):\n        self.holder = None", "(self):\n        pass")
-    ran = quorate(*TRANSITIONS)
+    ran = quorate(*TRANSITIONS, "--json", "-")
     assert ran.status == 1
-    assert "no invariant is false" in ran.out
+    assert ran.json["claims"]["verdict"] == "hold"
 
 
 def test_a_variable_that_is_false_is_not_zero(quorate):
@@ -78,9 +80,12 @@ def test_only_the_listed_constants_grow(quorate, may_grow, monkeypatch):
     change("fence_code.py", "self.token += 1", "self.token = self.token % 2 + 1")
     if not may_grow:
         change("manifest.toml", "grow", "# grow")
-    ran = quorate("conform", "Fence.tla", "-v")
+    ran = quorate("conform", "Fence.tla", "--json", "-")
     assert ran.status == (1 if may_grow else 0), ran
-    assert ("with MaxToken=2" if may_grow else "`grow` in the manifest") in ran.out
+    if may_grow:
+        assert (ran.json["stage"], ran.json["parameters"]["MaxToken"]) == ("larger", 2)
+    else:
+        assert ran.omissions("no_growth")
 
 
 @pytest.mark.slow
@@ -118,28 +123,30 @@ def test_a_stage_without_a_crash_says_so(quorate):
 def test_ci_replays_a_failing_configuration_on_the_code(quorate, steals):
     if steals:
         change(*STEALS)
-    ran = quorate(*CI)
+    ran = quorate(*CI, "--json", "-")
     assert ran.status == (1 if steals else 0), ran
-    assert ("the code has this mistake" in ran.out) == steals
+    assert ran.job("replay")["result"]["verdict"] == ("mistaken" if steals else "correct")
 
 
 def replayed(quorate):
     assert quorate("check", "Fence.tla", "--instance", "careless").status == 1
-    return quorate("replay", "quorate-traces", "--against", "lock").out
+    return quorate("replay", "quorate-traces", "--against", "lock", "--json", "-")
 
 
 @pytest.mark.slow
 def test_the_code_gets_the_constants_of_the_correct_design(quorate):
     check = 'assert (parameters["Careless"], parameters["Clients"]) == (False, 3)'
     change("fence_adapter.py", "return Session()", f"{check}; return Session()")
-    assert "the code does not have this mistake" in replayed(quorate)
+    assert replayed(quorate).grade == CLEARED
 
 
 @pytest.mark.slow
 def test_a_run_of_the_correct_design_is_no_mistake(quorate):
     change("Careless.cfg", "PROPERTY NoTheft", "INVARIANT Unused")
     change("manifest.toml", "NoTheft", "Unused")
-    assert "a limitation of the protocol" in replayed(quorate)
+    ran = replayed(quorate)
+    assert (ran.replayed["outcome"], ran.replayed["flaws"]) == ("reproduced", [])
+    assert ran.grade == ("good", None)
 
 
 def replayed_without_progress(quorate, *, releases, is_claimed=False):
@@ -156,15 +163,15 @@ def replayed_without_progress(quorate, *, releases, is_claimed=False):
 @pytest.mark.parametrize("is_claimed", [False, *when_deep(True)])
 @pytest.mark.parametrize("releases", [True, False])
 def test_a_counterexample_to_progress_is_replayed(quorate, releases, is_claimed):
-    out = replayed_without_progress(quorate, releases=releases, is_claimed=is_claimed)
-    assert ("does not have this mistake" if releases else "has this mistake") in out, out
+    ran = replayed_without_progress(quorate, releases=releases, is_claimed=is_claimed)
+    assert ran.grade == (CLEARED if releases else MISTAKEN), ran
 
 
 @pytest.mark.parametrize("releases", [True, False])
 def test_a_counterexample_to_a_nested_formula_is_replayed(quorate, releases):
     change("Fence.tla", "[]<>(holder = Nil)", "[]<>(holder = Nil) \\/ <>[](holder = 0)")
-    out = replayed_without_progress(quorate, releases=releases)
-    assert ("does not have this mistake" if releases else "has this mistake") in out, out
+    ran = replayed_without_progress(quorate, releases=releases)
+    assert ran.grade == (CLEARED if releases else MISTAKEN), ran
 
 
 @pytest.mark.slow
@@ -176,8 +183,8 @@ def test_a_finite_counterexample_to_a_nested_formula_is_replayed(quorate, steals
         change(name, "NoTheft", "Freed")
     if steals:
         change("fence_code.py", "if self.holder is None:", "if True:")
-    out = replayed(quorate)
-    assert ("has this mistake" if steals else "does not have this mistake") in out, out
+    ran = replayed(quorate)
+    assert ran.grade == (MISTAKEN if steals else CLEARED), ran
 
 
 def test_the_roles_and_arguments_of_a_module():
@@ -253,9 +260,9 @@ class Adapter:
 @pytest.mark.parametrize(
     ("cells", "choice", "code", "found"),
     [
-        ("0", r"\in {x, x + 1}", 'after["x"] % 4', "at step 4, Next"),
-        ("1..N", "= N", "len(self.cells) % 3", "with N=3"),
-        *when_deep(("0", r"\in 1..N", 'after["x"] % 3', "with N=3")),
+        ("0", r"\in {x, x + 1}", 'after["x"] % 4', {"N": 2, "MaxSteps": 3}),
+        ("1..N", "= N", "len(self.cells) % 3", {"N": 3, "MaxSteps": 1}),
+        *when_deep(("0", r"\in 1..N", 'after["x"] % 3', {"N": 3, "MaxSteps": 1})),
     ],
 )
 def test_a_mistake_that_no_label_shows_is_not_taken_for_a_fixed_size(
@@ -271,6 +278,7 @@ def test_a_mistake_that_no_label_shows_is_not_taken_for_a_fixed_size(
     quorate("init", "Counter.tla")
     change("Counter.manifest.toml", "# grow", "grow")
     Path("counter_adapter.py").write_text(COUNTER_ADAPTER.format(code=code), encoding="utf-8")
-    ran = quorate("conform", "Counter.tla")
+    ran = quorate("conform", "Counter.tla", "--json", "-")
     assert ran.status == 1, ran.out
-    assert found in ran.out
+    assert (ran.json["stage"], ran.json["parameters"]) == ("larger", found)
+    assert ran.divergence == ("state_mismatch", "Next", 5 if found["N"] == 2 else 2)

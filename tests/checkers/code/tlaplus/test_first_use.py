@@ -51,7 +51,8 @@ def test_the_report_of_a_configuration_has_its_code(cfg, names):
 def test_a_mistake_is_known_by_its_constants(quorate):
     change("Careless.cfg", "x, y, z", "c1, c2")
     assert quorate("check", "Fence.tla:Fence.cfg", "--set", "Careless=TRUE").status == 1
-    assert "does not have this mistake" in quorate("replay", "quorate-traces", "--fixed").out
+    ran = quorate("replay", "quorate-traces", "--fixed", "--json", "-")
+    assert (ran.grade, ran.omissions("unreached_flaw")) == (("good", "correct"), [])
 
 
 @pytest.mark.parametrize(

@@ -106,7 +106,8 @@ def write(body, *, declared=True, lock="asyncio.Lock"):
 
 
 def conformed(quorate):
-    return quorate("conform", "owner.py:Owner", *AGAINST, "--stages", "crashes", "--workers", 1)
+    options = "--stages", "crashes", "--workers", 1, "--json", "-"
+    return quorate("conform", "owner.py:Owner", *AGAINST, *options)
 
 
 @pytest.mark.parametrize("declared", [True, *when_deep(False)])
@@ -132,7 +133,7 @@ def test_nothing_may_leave_a_node_before_its_job_has_written(quorate, body, stat
     write(body, declared=declared)
     ran = conformed(quorate)
     assert ran.status == status, ran.out + ran.err
-    assert "not judged" not in ran.out
+    assert ran.omissions("unjudged_fault") == ran.omissions("unjudged_lost_answer") == []
 
 
 @pytest.mark.parametrize("body", [RIGHT, "await loop.run_in_executor(POOL, write); send()"])
@@ -142,7 +143,7 @@ def test_nothing_waits_for_a_thread_that_a_crash_has_stopped_in_its_job(quorate,
         file.write("Adapter.threaded = True")
     ran = conformed(quorate)
     assert ran.status == 0, ran.out + ran.err
-    assert "not judged" not in ran.out
+    assert ran.omissions("unjudged_fault") == ran.omissions("unjudged_lost_answer") == []
 
 
 def test_a_duplicate_may_not_be_answered_while_the_job_writes(quorate):
@@ -152,7 +153,7 @@ def test_a_duplicate_may_not_be_answered_while_the_job_writes(quorate):
 
 def test_the_trace_of_a_slow_job_fails_until_the_code_is_repaired(quorate):
     write(WRONG)
-    assert "thread pool is unfinished" in " ".join(conformed(quorate).out.split())
+    assert "thread pool is unfinished" in conformed(quorate).json["groups"][0]["reason"]
     replay = "replay", "quorate-traces", *AGAINST, "--fixed"
     assert quorate(*replay).status == 1
     write(RIGHT)

@@ -91,7 +91,7 @@ def conform(quorate, monkeypatch):
 
 
 def kinds(ran):
-    return {doubt["kind"] for doubt in ran.json["doubts"]}
+    return set(ran.doubts)
 
 
 @pytest.mark.parametrize("claim", ["INVARIANT Known", pytest.param("", marks=pytest.mark.slow)])

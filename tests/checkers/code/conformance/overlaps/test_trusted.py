@@ -105,8 +105,8 @@ def test_a_trusted_step_comes_only_where_the_spec_allows_it(quorate, trusted, is
 
 @pytest.mark.slow
 def test_the_overlaps_that_trust_rules_out_are_named(quorate):
-    ran = conformed(quorate, TRUSTED, '("open",)', "overlaps", "-v")
-    assert "a trusted guard of these steps could be false: open" in " ".join(ran.out.split())
+    ran = conformed(quorate, TRUSTED, '("open",)', "overlaps", "--json", "-")
+    assert ran.omissions("trusted_order") == ["open"]
 
 
 def test_a_trusted_step_that_may_have_happened_unseen_is_not_retried(quorate):
@@ -130,10 +130,10 @@ ALONE = PROJECT.replace("class Session:", "class Session(Code):").replace("Code(
 @pytest.mark.parametrize("method", ["apply", "project"])
 def test_an_exception_of_a_session_that_is_itself_the_code_is_a_race(quorate, method):
     project = ALONE.replace(f"# {method}", "assert self.most < 2")
-    ran = conformed(quorate, PROJECT, project, "overlaps")
+    ran = conformed(quorate, PROJECT, project, "overlaps", "--json", "-")
     assert ran.status == 1, ran.out + ran.err
-    assert "raised AssertionError" in ran.out
-    assert "the adapter raised" not in ran.out
+    assert ran.divergence == ("raised", "knock", 3)
+    assert "AssertionError" in ran.json["groups"][0]["reason"]
 
 
 @pytest.mark.slow

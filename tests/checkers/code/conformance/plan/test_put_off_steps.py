@@ -70,5 +70,5 @@ def test_a_queued_step_is_named_as_unguarded(quorate, monkeypatch):
         write(Path(), name, text)
     words = "--against", "adapter.py:Adapter", "--stages", "transitions,overlaps", "--workers", 1
     ran = quorate("conform", "printer.py", *words, "--json", "-")
-    kinds = {doubt["kind"] for doubt in ran.json["doubts"]}
+    kinds = set(ran.doubts)
     assert (ran.json["stage"], "unguarded_overlap" in kinds) == (None, True), ran

@@ -1,7 +1,6 @@
 """The crashes and overlaps of a program, and the findings for its panics, hangs and deaths."""
 
 import platform
-import re
 import shutil
 import sys
 from pathlib import Path
@@ -146,10 +145,12 @@ def test_a_claim_that_a_lost_message_breaks_is_a_doubt(run, monkeypatch, files, 
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,crashes=20")
     Path("post.py").write_text(POST)
     Path("registry.py").write_text(BANK)
-    ran = run(files, "conform", "post.py", "--set", "lossy=false", "--stages", "crashes")
+    options = "--set", "lossy=false", "--stages", "crashes"
+    ran = run(files, "conform", "post.py", *options, "--json", "-")
     assert ran.status == (3 if is_broken else 0), ran
-    assert ("is_conserved was false" in ran.out) is is_broken
-    assert ("left unsent by a crash" in " ".join(ran.out.split())) is is_broken
+    undecided = ran.omissions("undecided_step")
+    assert any("is_conserved" in subject for subject in undecided) is is_broken
+    assert ran.omissions("unsent_message") == ["lossy"] * is_broken
 
 
 SAVED = {
@@ -262,10 +263,10 @@ def test_a_restart_must_complete_an_interrupted_one(run, monkeypatch, order, dou
 
 def test_right_code_survives_each_overlap(conform):
     ran = conform("", "overlaps", "--json", "-")
-    assert "steps that reach the code during Recover" in ran.out
+    assert "steps that reach the code during Recover" in ran.omissions("out_of_scope")
     assert ran.status == 0, ran
     assert ran.json["overlaps"]["cases"] > 5
-    assert "which show only by luck" in ran.out
+    assert any("without a file call" in subject for subject in ran.omissions("sample"))
 
 
 @pytest.mark.slow
@@ -326,16 +327,17 @@ def test_a_set_of_strings_grows(conform, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=6")
     model = Path("Names.cfg")
     model.write_text(model.read_text().replace("n1, n2", '"n1", "n2"'))
-    ran = conform("", "larger", "-v")
+    ran = conform("", "larger", "--json", "-")
     assert ran.status == 0, ran
-    assert re.search(r"the random runs took .* Name=[3-9]", ran.out)
+    assert ran.json["larger"]["reached"]["Name"] >= 3
 
 
 @pytest.mark.slow
 def test_a_system_without_the_watcher_is_a_doubt(conform, monkeypatch):
     monkeypatch.setattr(platform, "release", lambda: "4.19.0")
-    ran = conform("no_sync", "crashes", "-v")
-    assert "files cannot be watched: that needs Linux 5.5" in ran.out
+    ran = conform("no_sync", "crashes", "--json", "-")
+    assert ran.doubts == {"unjudged_fault": ["any step"]}
+    assert "Linux 5.5" in ran.omissions("unjudged_fault", "text")[0]
 
 
 @pytest.mark.slow

@@ -221,7 +221,7 @@ def test_a_fair_action_must_be_taken(conform):
 def test_a_loop_that_does_nothing_is_a_doubt(conform):
     unfair = SPEC.replace("    relay_", "    # relay_")
     ran = conform([("in batch:", "in ():")], "--stages", "transitions", spec=unfair)
-    assert "undriven_action" in [doubt["kind"] for doubt in ran.json["doubts"]], ran
+    assert "undriven_action" in ran.doubts, ran
 
 
 @pytest.mark.slow
@@ -234,7 +234,7 @@ def test_a_loop_must_rest_if_the_spec_leaves_it_no_work(conform):
     ]
     ran = conform(forgets, "--stages", "guards")
     assert ran.status in (1, 3), ran
-    assert "forbidden_change" in [doubt["kind"] for doubt in ran.json["doubts"]]
+    assert "forbidden_change" in ran.doubts
 
 
 @pytest.mark.slow

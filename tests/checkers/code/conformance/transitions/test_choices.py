@@ -201,7 +201,7 @@ def test_a_choice_that_never_shows_is_a_doubt(conform):
 @pytest.mark.slow
 def test_a_result_can_show_a_choice_to_all_stages(conform):
     ran = conform(change=("for name, jobs in self.disk.items()", "for name, jobs in ()"))
-    kinds = {doubt["kind"] for doubt in ran.json["doubts"]}
+    kinds = set(ran.doubts)
     assert (ran.status, kinds) == (3, {"hidden_state"}), ran
 
 

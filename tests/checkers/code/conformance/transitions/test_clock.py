@@ -274,9 +274,11 @@ def test_polls_in_the_background_break_no_guard(quorate, monkeypatch):
     is_over = 'time.time() >= (d["until"] or math.inf)'
     write(Path(), "adapter.py", "import math, time" + adapter.replace('d["gave_up"]', is_over))
     words = "--stages", "transitions,guards"
-    ran = quorate("conform", write(Path(), "hold.py", spec), *AGAINST, *words)
-    assert "lacks the guard" not in " ".join(ran.out.split()), ran
-    assert MOVED in " ".join(ran.out.split())
+    ran = quorate("conform", write(Path(), "hold.py", spec), *AGAINST, *words, "--json", "-")
+    assert ran.omissions("missing_guard") == ran.omissions("forbidden_change") == [], ran
+    assert "missing" not in [guard["verdict"] for guard in ran.json["guards"]]
+    assert not any(group["beyond"] for group in ran.json["groups"])
+    assert MOVED in ran.out
 
 
 @pytest.mark.parametrize(
