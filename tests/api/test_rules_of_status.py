@@ -60,7 +60,7 @@ def test_a_spec_without_a_step_does_not_pass(quorate, command, most):
     write(most)
     Path("rates.toml").write_text('[rates]\nadd_left = "1 min"\nadd_right = "1 min"\n')
     ran = quorate(*command.split(), "pair.py", "--json", "-")
-    assert ("no_step" in [doubt["kind"] for doubt in ran.json["doubts"]]) == (most == 0)
+    assert ("no_step" in ran.doubts) == (most == 0)
     assert most or ran.status != 0
 
 

@@ -37,8 +37,9 @@ def test_every_command_knows_the_names_of_a_project(
 ) -> None:
     (project / folder).mkdir(parents=True, exist_ok=True)
     monkeypatch.chdir(project / folder)
-    held = quorate("check", "lock")
-    assert (held.status, held.out.splitlines()[1]) == (0, "lock clients=3  (instance three)")
+    held = quorate("check", "lock", "--json", "-")
+    assert held.status == 0
+    assert (held.json["instance"], held.json["parameters"]["clients"]) == ("three", 3)
     found = quorate("check", "lock", "--flaw", "steal", "-v")
     assert found.status == 1
     assert found.out.splitlines()[1] == "lock mode=greedy +steal  (parameters from instance stolen)"

@@ -114,21 +114,21 @@ def checked(quorate, body, *options):
 
 @pytest.mark.slow
 def test_a_loop_sees_the_changes_of_other_steps(quorate):
-    ran = checked(quorate, SKIPPING, "--engine", "python", "--confirm", 1)
-    assert (ran.status, "everyone_told after 3 steps" in ran.out) == (1, True), ran
+    ran = checked(quorate, SKIPPING, "--engine", "python", "--confirm", 1, "--json", "-")
+    assert (ran.status, ran.violations) == (1, {"everyone_told": 4}), ran
 
 
 def test_a_wrong_translation_does_not_hold(quorate, monkeypatch):
     monkeypatch.setattr(Places, "is_settled", lambda *_, **__: True)
-    ran = checked(quorate, SKIPPING, "--engine", "python", "--confirm", "all")
+    ran = checked(quorate, SKIPPING, "--engine", "python", "--confirm", "all", "--json", "-")
     assert ran.status == 3, ran
-    assert "in the real coroutines, publish_tell ends where" in " ".join(ran.out.split())
+    assert "publish_tell ends" in ran.json["coroutines"]["difference"]
 
 
 @pytest.mark.parametrize("engine", ["explore", *when_deep("python", "bmc")])
 def test_others_see_the_finally_of_an_uncaught_exception(quorate, engine):
-    ran = checked(quorate, FAILING, "--engine", engine, "--property", "is_open")
-    assert (ran.status, "violated: is_open after 1 step" in ran.out) == (1, True), ran
+    ran = checked(quorate, FAILING, "--engine", engine, "--property", "is_open", "--json", "-")
+    assert (ran.status, ran.violations) == (1, {"is_open": 2}), ran
 
 
 @pytest.mark.slow
@@ -138,7 +138,7 @@ def test_the_exception_fails_the_last_step_of_the_finally(quorate):
     assert "failure='KeyError in line 13" in " ".join(ran.out.split())
     assert "an uncaught exception leads into a `finally`" in ran.out
     (file,) = Path("quorate-traces").iterdir()
-    assert "reproduced on spec" in quorate("replay", file).out
+    assert quorate("replay", file, "--json", "-").ending[:2] == ("reproduced", "spec")
 
 
 @pytest.mark.slow
@@ -177,9 +177,10 @@ def test_a_change_under_a_chain_is_followed(quorate, command, status):
 
 @pytest.mark.slow
 def test_a_run_with_a_change_under_a_chain_is_replayed(quorate):
-    ran = checked(quorate, CHAIN.replace("not self.failed", "self.seen != [1, 3, 4]"))
-    assert (ran.status, "is_calm after 5 steps" in ran.out) == (1, True), ran
-    assert "reproduced on spec" in quorate("replay", "quorate-traces").out
+    body = CHAIN.replace("not self.failed", "self.seen != [1, 3, 4]")
+    ran = checked(quorate, body, "--json", "-")
+    assert (ran.status, ran.violations) == (1, {"is_calm": 6}), ran
+    assert quorate("replay", "quorate-traces", "--json", "-").ending == ("reproduced", "spec", 5)
 
 
 def test_an_assertion_with_the_words_of_a_limit_is_a_violation(quorate):
@@ -219,8 +220,9 @@ def test_the_advice_for_a_lock_of_asyncio_works(quorate, made, use):
 
 
 def test_fairness_of_a_point_covers_every_call(quorate):
-    ran = checked(quorate, TWICE, "--engine", "python", "--confirm", "all")
-    assert (ran.status, "take the same steps in all" in ran.out) == (0, True), ran
+    ran = checked(quorate, TWICE, "--engine", "python", "--confirm", "all", "--json", "-")
+    real = ran.json["coroutines"]
+    assert (ran.status, real["whole"], real["difference"]) == (0, True, ""), ran
 
 
 def test_no_bound_is_proposed_for_the_permits_of_a_semaphore(quorate):

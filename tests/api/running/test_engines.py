@@ -101,9 +101,9 @@ def test_what_is_not_inductive_is_shown_by_a_step(quorate: Quorate, tmp_path: Pa
     assert (step["kind"], step["length"]) == ("inductive", 2)
     assert "take breaks" in step["message"]
     assert "is not reachable" in step["message"]
-    replayed = quorate("replay", step["trace"])
+    replayed = quorate("replay", step["trace"], "--json", "-")
     assert replayed.status == 0
-    assert "whether the first state is reachable is not looked at" in replayed.out
+    assert "whether the first state is reachable" in replayed.replayed["reason"]
     shown = quorate("check", f"{path}:Lock", "--engine", "induction", "-v").out
     assert "broken by take" in shown
     assert "out of a state that need not be reachable" in shown
@@ -272,11 +272,11 @@ def test_random_runs_find_what_is_saved_replayed_and_told_again(
 @pytest.mark.slow
 def test_random_runs_that_find_nothing_prove_nothing(quorate: Quorate, lock: str) -> None:
     options = ("--engine", "stateful", "--runs", "30", "--max-depth", "5")
-    ran = quorate("check", lock, *options)
+    ran = quorate("check", lock, *options, "--json", "-")
     assert ran.status == 3
-    assert "inconclusive: the limit of 30 runs was reached" in ran.out
-    assert "\n30 runs, " in ran.out
-    assert "2 abstract states, 0 of 0 branches" in ran.out
+    assert ran.json["reason"].startswith("the limit of 30 runs")
+    reach = ran.json["reach"]
+    assert (reach["runs"], reach["states"], reach["branches"]) == (30, 2, 0)
     assert not Path(".hypothesis").exists()
 
 
@@ -291,11 +291,11 @@ def test_random_runs_are_taken_by_an_implementation_too(
     assert flawed.status == 0
     parted = quorate(
         "check", lock, "--flaw", "steal", "--property", "held", *options,
-        "--against", f"{adapter}/correct",
+        "--against", f"{adapter}/correct", "--json", "-",
     )  # fmt: skip
     assert parted.status == 1
-    assert "violated: conformance" in parted.out
-    assert "step refused on the implementation" in parted.out
+    assert list(parted.violations) == ["conformance"]
+    assert "step refused on the implementation" in parted.json["violations"][0]["message"]
     (trace,) = Path("quorate-traces").glob("*conformance*")
     assert quorate("replay", trace, "--against", f"{adapter}/correct").status == 1
     assert quorate("replay", trace, "--against", adapter).status == 0

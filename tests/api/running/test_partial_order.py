@@ -42,15 +42,13 @@ class Flags(Spec):
 def test_an_instance_asks_for_it_and_the_switch_overrides_that(quorate, tmp_path):
     (tmp_path / "flags.py").write_text(SPEC)
     (tmp_path / "manifest.toml").write_text(MANIFEST)
-    reduced = quorate(
-        "check", f"{tmp_path}/flags.py:Flags", "--json", str(tmp_path / "out.json")
-    ).out
-    assert "partial order reduction skipped 6 of 10 steps" in reduced
-    document = json.loads((tmp_path / "out.json").read_text())
-    assert (document["distinct_states"], document["skipped_steps"]) == (5, 6)
-    full = quorate("check", f"{tmp_path}/flags.py:Flags", "--no-partial-order").out
-    assert "16 distinct states" in full
-    assert "not as the manifest says" not in reduced + full
+    check = "check", f"{tmp_path}/flags.py:Flags", "--json", "out.json"
+    reduced = quorate(*check)
+    assert (reduced.json["distinct_states"], reduced.json["skipped_steps"]) == (5, 6)
+    assert sum(reduced.json["coverage"].values()) == 10
+    full = quorate(*check, "--no-partial-order")
+    assert full.json["distinct_states"] == 16
+    assert "not as the manifest says" not in reduced.out + full.out
 
 
 def test_the_advice_on_other_properties_can_be_followed(quorate):
@@ -76,6 +74,7 @@ def test_a_reduced_count_passes_where_the_reduction_no_longer_pays(quorate, tmp_
     (tmp_path / "flags.py").write_text(SPEC)
     (tmp_path / "manifest.toml").write_text(MANIFEST)
     (tmp_path / "pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 0
-    assert "a search with partial order reduction" in ran.out
+    (subject,) = ran.omissions("other_counts")
+    assert "with partial order" in subject

@@ -129,7 +129,7 @@ def test_a_counterexample_shows_the_process_its_line_and_its_locals(quorate, eng
     assert "from look (flaws.py:12) to write (counter.py:17), with seen=0\n" in ran.out
     assert "worker_seen[" not in ran.out
     assert str(Path.cwd()) not in json.dumps(json.loads(file.read_text())["#meta"]["processes"])
-    assert "reproduced on spec" in quorate("replay", file).out
+    assert quorate("replay", file, "--json", "-").ending[:2] == ("reproduced", "spec")
 
 
 def test_the_report_shows_them_too(quorate):

@@ -176,8 +176,10 @@ def same(self): return Same(xs=[0] if self.n == 1 else [0, 0] if self.n else [],
     ids=["in a dict", "joined with a list"],
 )
 def test_both_sides_take_the_collections_of_the_library_for_values(check, body):
-    assert "\nconfirmed by CPython on" in check(body).out
-    assert check(body, "--json", "-").json["second_opinion"]["whole"]
+    opinion = check(body, "--json", "-").json["second_opinion"]
+    assert opinion["whole"]
+    assert opinion["states"]
+    assert opinion["difference"] == opinion["obstacle"] == opinion["store"] == ""
 
 
 SNAP = """x: list[int] = []
@@ -232,7 +234,7 @@ claim: not self.y"""
     Path("late.py").write_text(source(body))
     ran = quorate("infer", "late.py", "--set", "nodes=2", "--json", "-")
     assert (ran.status, ran.json["engine"]) == (3, "induction")
-    assert "aliased_object" in [doubt["kind"] for doubt in ran.json["doubts"]]
+    assert "aliased_object" in ran.doubts
     assert "one object in y" in ran.out
 
 
@@ -278,7 +280,7 @@ def test_the_verdict_says_how_far_it_is_confirmed(check):
     assert lines[3] == "not confirmed by CPython"
     assert lines[1].startswith(doubt)
     values = copied.replace("log: dict[", "log: Map[").replace("list[", "Seq[")
-    assert "may share" not in check(values, "--confirm", "none").out
+    assert check(values, "--confirm", "none", "--json", "-").omissions("aliased_object") == []
     assert check(copied, "--confirm", "much").status == 2
 
 
@@ -375,7 +377,7 @@ def test_a_sequence_from_a_set_keeps_its_hash_when_it_grows(check):
 @pytest.mark.slow
 def test_initial_values_that_share_an_object_are_a_doubt(check):
     body = "a: list[int] = []\nb: list[int] = a\nstep go(): self.a.clear()\nclaim: self.a == self.b"
-    assert "another class: b" in check(body, "--confirm", "none").out
+    assert check(body, "--confirm", "none", "--json", "-").doubts["aliased_object"] == ["b"]
 
 
 @pytest.mark.slow
@@ -476,8 +478,8 @@ BRIEFLY = "--confirm", "1e-9"
     ids=lambda words: " ".join(map(str, words)),
 )
 def test_python_decides_if_a_sharing_store_runs_beyond_the_second_opinion(check, words):
-    ran = check(LATE.format("self.a"), *BRIEFLY, *words)
-    assert (ran.status, "claim after 8 steps" in ran.out) == (1, True)
+    ran = check(LATE.format("self.a"), *BRIEFLY, *words, "--json", "out.json")
+    assert (ran.status, ran.violations) == (1, {"claim": 9})
     for told in (ran.out, ran.err):
         told = " ".join(told.split())
         assert "jobs.py:23 may leave one object in b" in told
@@ -540,7 +542,7 @@ step snap():
     for n in self.nodes:
         if len(self.a[n]) > 1: self.b[n] = self.a[n]
 claim: not any(self.b[n] for n in self.nodes)"""
-    assert "3 distinct states" in check(body, *BRIEFLY, "--symmetry").out
+    assert check(body, *BRIEFLY, "--symmetry", "--json", "-").json["distinct_states"] == 3
 
 
 def test_a_small_instance_keeps_its_engine_if_sharing_makes_no_difference(check):

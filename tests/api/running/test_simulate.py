@@ -163,10 +163,9 @@ def test_what_is_wrong_with_an_adapter_is_said(
 
 
 def test_what_is_asked_for_and_not_judged_does_not_hold(quorate: Quorate) -> None:
-    ran = quorate(
-        *AGAINST, "--property", "electable", "--max-depth", "5", "--seeds", by_depth(2, 100)
-    )
-    assert (ran.status, "a simulation does not judge electable" in ran.out) == (3, True)
+    options = "--property", "electable", "--max-depth", "5", "--seeds", by_depth(2, 100)
+    ran = quorate(*AGAINST, *options, "--json", "-")
+    assert (ran.status, ran.doubts["unjudged_property"]) == (3, ["electable"])
 
 
 @pytest.mark.slow

@@ -235,5 +235,6 @@ class Named(Cut):
         require(name != "")
 """
     (tmp_path / "named.py").write_text(source, encoding="utf-8")
-    ran = quorate("check", f"{tmp_path}/named.py:Named", "--engine", "python")
-    assert "doubt: greet(name): strings other than those that the spec names" in ran.out
+    ran = quorate("check", f"{tmp_path}/named.py:Named", "--engine", "python", "--json", "-")
+    assert ran.doubts["untried_value"] == ["greet(name)"]
+    assert "strings" in ran.omissions("untried_value", "text")[0]

@@ -174,7 +174,8 @@ def test_symmetry_is_advised_only_if_it_is_then_used(
     monkeypatch.setattr(advice, "_SHARE", 0.0)
     model = write(body)
     assert ("would help: --symmetry" in quorate("check", model).err) is advised
-    assert ("symmetry not used" in quorate("check", model, "--symmetry").out) is not advised
+    ran = quorate("check", model, "--symmetry", "--json", "-")
+    assert bool(ran.json["unreduced"]) is not advised
 
 
 def test_a_stopped_search_is_resumed(quorate: Quorate) -> None:
@@ -187,8 +188,8 @@ def test_a_stopped_search_is_resumed(quorate: Quorate) -> None:
 def test_the_properties_named_for_partial_order_allow_it(quorate: Quorate) -> None:
     claim = "@always_possible()\ndef full(self) -> bool:\n    return self.lowest == 3\n"
     words = "check", write(TANKS + claim), "--partial-order"
-    again = quorate(*words, *found("ask for (.*)", quorate(*words)).split())
-    assert "partial order reduction skipped" in again.out
+    again = quorate(*words, *found("ask for (.*)", quorate(*words)).split(), "--json", "-")
+    assert (again.json["skipped_steps"] is not None, again.json["unskipped"]) == (True, "")
 
 
 def test_proposed_bounds_hold(quorate: Quorate) -> None:

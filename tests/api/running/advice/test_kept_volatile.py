@@ -214,7 +214,8 @@ def test_a_solver_tells_each_crash_by_its_own_bound(quorate):
 @pytest.mark.slow
 def test_infer_names_it(quorate):
     Path("store.py").write_text(SPEC)
-    assert NAMED in " ".join(quorate("infer", "store.py:Store").out.split())
+    ran = quorate("infer", "store.py:Store", "--json", "-")
+    assert ran.omissions("kept_volatile") == ["`stored`"]
 
 
 def test_no_step_is_taken_after_a_limit(quorate, monkeypatch):
@@ -246,8 +247,8 @@ def test_a_cached_verdict_follows_edits(quorate):
     ):
         write_project(spec)
         sys.modules.pop("store", None)
-        out = " ".join(quorate("ci", "--workers", 1).out.split())
-        assert f"the volatile `{name}`" in out if name else "the volatile" not in out
+        ran = quorate("ci", "--workers", 1, "--json", "-")
+        assert ran.omissions("kept_volatile") == ([f"`{name}`"] if name else [])
 
 
 @pytest.mark.slow
@@ -255,7 +256,7 @@ def test_a_cached_verdict_follows_edits(quorate):
 def test_ci_and_the_report_name_it_and_pass(quorate, case):
     write_project(KEPT[case])
     for _ in ("searched", "from the cache"):
-        ran = quorate("ci", "--workers", 1)
-        assert (ran.status, NAMED in " ".join(ran.out.split())) == (0, True), ran
+        ran = quorate("ci", "--workers", 1, "--json", "-")
+        assert (ran.status, ran.omissions("kept_volatile")) == (0, ["`stored`"]), ran
     report = api.report("store", out=None, trials=0, workers=1)
     assert NAMED in report.covered

@@ -48,15 +48,15 @@ provenance = "counted"
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 def test_check_says_that_a_flaw_breaks_nothing(quorate, engine):
-    command = "check", write(VERSIONS), "--engine", engine
+    command = "check", write(VERSIONS), "--engine", engine, "--json", "-"
     ran = quorate(*command, "--flaw", "hasty")
     assert ran.status == 0
-    assert (
-        "hasty breaks nothing here; it may need what a bound leaves out: more versions" in ran.out
-    )
+    (subject,) = ran.omissions("harmless_flaw")
+    assert "hasty" in subject
+    assert "more versions" in subject
     raised = quorate(*command, "--flaw", "hasty", "--set", "max_version=5")
     assert raised.status == 1
-    assert "breaks nothing" not in raised.out + quorate(*command).out
+    assert raised.omissions("harmless_flaw") == quorate(*command).omissions("harmless_flaw") == []
 
 
 @pytest.mark.slow
@@ -77,8 +77,9 @@ def test_a_count_from_a_search_without_symmetry_passes(quorate, distinct, status
     Path("manifest.toml").write_text(MANIFEST.format(module=module, distinct=distinct))
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
     for _ in ("searched", "from the cache"):
-        ran = quorate("ci")
-        assert (ran.status, "without the symmetry of servers" in ran.out) == (status, is_noted), ran
+        ran = quorate("ci", "--json", "-")
+        noted = ["symmetry of servers" in subject for subject in ran.omissions("other_counts")]
+        assert (ran.status, noted) == (status, [True] * is_noted), ran
 
 
 def test_a_recount_gets_only_the_time_that_is_left(quorate, monkeypatch):
@@ -86,8 +87,8 @@ def test_a_recount_gets_only_the_time_that_is_left(quorate, monkeypatch):
     module = Path(write(VERSIONS)).stem
     Path("manifest.toml").write_text(MANIFEST.format(module=module, distinct=22))
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
-    ran = quorate("ci", "--no-cache")
-    assert (ran.status, "without the symmetry" in ran.out) == (1, False), ran
+    ran = quorate("ci", "--no-cache", "--json", "-")
+    assert (ran.status, ran.omissions("other_counts")) == (1, []), ran
 
 
 def test_two_plain_sets_of_nodes_are_named_with_the_typed_form(quorate):
@@ -102,16 +103,17 @@ def test_two_plain_sets_of_nodes_are_named_with_the_typed_form(quorate):
     def two(self) -> bool:
         return len(self.busy) <= 2
     """
-    ran = quorate("check", write(body))
+    ran = quorate("check", write(body), "--json", "-")
     assert ran.status == 1
-    assert "`Node` ranges over workers and endpoints" in ran.out
-    assert "`endpoints: Nodes[Endpoint]`" in ran.out
+    (subject,) = ran.omissions("shared_node_class")
+    assert "workers and endpoints" in subject
+    assert "`endpoints: Nodes[Endpoint]`" in subject
     typed = Path(write(body.replace("endpoints: Nodes", "endpoints: Nodes[Endpoint]")))
     typed.write_text(
         typed.read_text().replace("class Model", "class Endpoint(Node): ...\nclass Model")
     )
-    again = quorate("check", str(typed))
-    assert (again.status, "ranges over" in again.out) == (0, False)
+    again = quorate("check", str(typed), "--json", "-")
+    assert (again.status, again.omissions("shared_node_class")) == (0, [])
 
 
 LOG = """

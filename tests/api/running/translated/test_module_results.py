@@ -63,10 +63,11 @@ def test_a_claim_that_holds_without_a_conjunct_holds_with_it(check, quorate, cla
 @pytest.mark.parametrize("claim", ["_POSSIBLE P", "POSTCONDITION Q"])
 def test_a_conjunct_leaves_open_what_its_excluded_states_may_decide(check, quorate, claim):
     definitions = r"""P == One /\ x' = 0  Q == TLCGet("stats").generated = 3"""
-    ran = check(definitions, f"Once {claim}")
+    ran = check(definitions, f"Once {claim}", "--json", "-")
     assert ran.status == 3
-    assert "may rest on states that the specification excludes (Once_line_5)" in ran.out
-    assert "not reached yet" not in ran.out
+    assert ran.omissions("excluded_states") == ["Once_line_5"]
+    assert "Once_line_5" in ran.json["reason"]
+    assert ran.omissions("stopped") == []
     assert quorate("tlc", "M.tla").status == 0
 
 
@@ -130,9 +131,8 @@ def test_a_log_that_no_step_needs_may_be_missing(check):
 def test_a_replay_without_its_log_blames_the_input(check, quorate, monkeypatch):
     Path("flip.ndjson").write_text("1\n1767157848123")
     monkeypatch.setenv("FLIP_LOG", "flip.ndjson")
-    assert "is read with numbers cut to integers of 32 bits" in (
-        check(LOG, "Logged INVARIANT Bit").out
-    )
+    (altered,) = check(LOG, "Logged INVARIANT Bit", "--json", "-").omissions("altered_input")
+    assert "32 bits" in altered
     monkeypatch.delenv("FLIP_LOG")
     ran = quorate("replay", *Path("quorate-traces").iterdir())
     assert (ran.status, ran.out) == (2, "")
@@ -140,7 +140,8 @@ def test_a_replay_without_its_log_blames_the_input(check, quorate, monkeypatch):
 
 
 def test_a_pass_names_a_missing_table(check):
-    assert "a.csv is missing" in check('I == CSVRecords("a.csv") = 0', "Spec INVARIANT I").out
+    ran = check('I == CSVRecords("a.csv") = 0', "Spec INVARIANT I", "--json", "-")
+    assert ran.omissions("altered_input") == ["a.csv is missing"]
 
 
 @pytest.mark.slow

@@ -9,6 +9,7 @@ from quorate import api
 from quorate.api.cache.entries import source_digest
 from quorate.api.catalog.registry import find
 from quorate.checkers.code.conformance.transitions.search import _not_of_code
+from quorate.checkers.result import NOTHING_CLAIMED
 from quorate.language.tlaplus import ending
 from quorate.language.tlaplus.evaluation.runtime.registers import Registers
 
@@ -65,10 +66,11 @@ def subjects(ran):
 
 def test_a_claim_that_random_runs_cannot_judge_is_still_a_claim(check):
     body = RING + "Spec == Init /\\ [][Next]_x /\\ WF_x(Next)\nGoal == <>(x = 9)"
-    ran = check(body, "SPECIFICATION Spec PROPERTY Goal", "--engine", "swarm", "--runs", "10")
+    options = "--engine", "swarm", "--runs", "10", "--json", "-"
+    ran = check(body, "SPECIFICATION Spec PROPERTY Goal", *options)
     assert ran.status == 3
-    assert "cannot judge: Goal" in ran.out
-    assert "nothing was claimed" not in " ".join(ran.out.split())
+    assert ran.doubts["unjudged_property"] == ["Goal"]
+    assert NOTHING_CLAIMED not in ran.json["reason"]
 
 
 @pytest.mark.parametrize("name", ACCEPTING)
@@ -123,9 +125,9 @@ def test_compiled_code_has_the_same_figures(check, monkeypatch, depth, status):
     ],
 )
 def test_a_postcondition_without_a_sure_value_is_named(check, text, cfg):
-    ran = check(RING + text, f"POSTCONDITION P {cfg}")
+    ran = check(RING + text, f"POSTCONDITION P {cfg}", "--json", "-")
     assert ran.status == 3
-    assert "P at M.tla:5 was not checked" in ran.out
+    assert ran.doubts["unchecked_formula"] == ["P at M.tla:5"]
 
 
 @pytest.mark.parametrize(
@@ -227,8 +229,8 @@ def test_the_level_is_that_of_the_first_visit(quorate, check):
     ran = check(body, "SPECIFICATION Spec CONSTRAINT Shallow", "--json", "-")
     assert (ran.status, ran.json["distinct_states"]) == (0, 5)
     assert "subscript" not in subjects(ran)
-    ran = check(body, "SPECIFICATION Spec CONSTRAINT Shallow INVARIANT I")
-    assert "violated: I after 3 steps" in ran.out
+    ran = check(body, "SPECIFICATION Spec CONSTRAINT Shallow INVARIANT I", "--json", "-")
+    assert ran.violations == {"I": 4}
     assert quorate("replay", "quorate-traces").status == 0
 
 
@@ -303,9 +305,9 @@ TRACKED += "P == TLCGet(1) < 3"
     ],
 )
 def test_a_postcondition_needs_the_claims_that_set_registers(check, text, cfg, words, status):
-    ran = check(f"{RING}{TRACKED}  {text}", f"POSTCONDITION P {cfg}", *words.split())
+    ran = check(f"{RING}{TRACKED}  {text}", f"POSTCONDITION P {cfg}", *words.split(), "--json", "-")
     assert ran.status == status
-    assert ("sets a register" in " ".join(ran.out.split())) is (status == 3)
+    assert ("sets a register" in str(ran.json["reason"])) is (status == 3)
 
 
 @pytest.mark.slow
@@ -337,9 +339,9 @@ def test_a_register_counts_as_under_tlc_only_in_a_constraint(check, text):
 )
 def test_a_postcondition_that_depends_on_the_order_is_named(check, figure, is_named):
     body = f"{RING}ASSUME TLCSet(1, 0)  C == TLCSet(1, x)  P == {figure} >= 0"
-    ran = check(body, "POSTCONDITION P CONSTRAINT C", "-v")
+    ran = check(body, "POSTCONDITION P CONSTRAINT C", "--json", "-")
     assert ran.status == 0
-    assert ("P under another order" in " ".join(ran.out.split())) is is_named
+    assert ran.omissions("search_order") == ["P"] * is_named
 
 
 @pytest.mark.parametrize(
