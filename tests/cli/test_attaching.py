@@ -34,20 +34,23 @@ def files(quorate: Quorate) -> None:
 def test_the_example_is_found_reproduced_and_parted_from(quorate: Quorate) -> None:
     assert quorate("check", *MIRROR).status == 0
     assert quorate("check", *MIRROR, "--flaw", "hasty").status == 1
-    flawed = quorate("replay", "quorate-traces", "--against", "mirror_adapter.py:adapter")
+    replay = "replay", "quorate-traces", "--json", "-", "--against"
+    flawed = quorate(*replay, "mirror_adapter.py:adapter")
     assert (flawed.status, flawed.err) == (0, "")
-    assert "reproduced on mirror_adapter.py:adapter" in flawed.out
-    correct = quorate("replay", "quorate-traces", "--against", "mirror_adapter.py:adapter/correct")
+    assert flawed.ending[:2] == ("reproduced", "implementation")
+    correct = quorate(*replay, "mirror_adapter.py:adapter/correct")
     assert correct.status == 1
-    assert "in the code, but" in correct.out
+    assert correct.ending[:2] == ("state_mismatch", "implementation")
 
 
 def test_without_once_the_client_of_the_example_takes_a_forbidden_step(quorate: Quorate) -> None:
     adapter = Path("mirror_adapter.py")
     adapter.write_text(adapter.read_text().replace('once=("write",),', ""))
-    beyond = quorate("conform", *MIRROR, "--against", "mirror_adapter.py:adapter", "--beyond")
+    against = "--against", "mirror_adapter.py:adapter"
+    beyond = quorate("conform", *MIRROR, *against, "--beyond", "--json", "-")
     assert beyond.status == 1
-    assert "the spec does not allow write() here" in beyond.out
+    assert beyond.divergence == ("unexpected_effect", "write", 3)
+    assert beyond.json["groups"][0]["beyond"]
 
 
 def test_a_server_in_a_process_of_its_own_is_waited_for(quorate: Quorate) -> None:
@@ -73,9 +76,10 @@ def test_a_server_that_is_never_quiet_is_inconclusive(
     server = Path("turns_server.py")
     server.write_text(server.read_text().replace("requests.task_done()", "pass"))
     monkeypatch.setattr("quorate.api.running.conform.STEP_LIMIT", 0.5)
-    ran = quorate("conform", *TURNS, "--cover", "actions")
+    ran = quorate("conform", *TURNS, "--cover", "actions", "--json", "-")
     assert ran.status == 3
-    assert "not quiet within 0.5 seconds after ask(client1)" in ran.out
+    assert ran.divergence == ("inconclusive", "ask", 2)
+    assert "not quiet within 0.5 seconds" in ran.json["groups"][0]["reason"]
 
 
 def test_the_example_is_simulated(quorate: Quorate) -> None:
@@ -85,9 +89,9 @@ def test_the_example_is_simulated(quorate: Quorate) -> None:
     assert shown is not None
     correct, flawed = (shlex.split(line)[2:] for line in shown[1].splitlines())
     assert quorate(*correct, "--max-depth", "50").status == 3  # nothing found
-    found = quorate(*flawed)
+    found = quorate(*flawed, "--json", "-")
     assert found.status == 1
-    assert "violated: safe_is_on_disk after 3 steps" in found.out
+    assert found.violations == {"safe_is_on_disk": 4}
     done = subprocess.run([sys.executable, name], capture_output=True, text=True, check=True)
     assert "write()" in done.stdout
 
@@ -98,8 +102,7 @@ def test_work_that_stays_open_after_faults_is_a_violation(quorate, monkeypatch) 
     core.write_text(
         core.read_text().replace("sorted(self.waiting))", "self.waiting - {'server2'})")
     )
-    ran = quorate(
-        "check", *MIRROR, "--engine", "simulate", "--against", "mirror_adapter.py:adapter"
-    )
-    assert (ran.status, "violated: settles-after-faults" in ran.out) == (1, True)
-    assert "yet a write is not safe" in ran.out
+    options = "--engine", "simulate", "--against", "mirror_adapter.py:adapter"
+    ran = quorate("check", *MIRROR, *options, "--json", "-")
+    assert (ran.status, list(ran.violations)) == (1, ["settles-after-faults"])
+    assert "a write is not safe" in ran.json["violations"][0]["message"]

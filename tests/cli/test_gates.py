@@ -159,7 +159,7 @@ def test_an_empty_claim_stops_a_report_until_it_is_accepted(quorate, monkeypatch
     paste(ran.out)
     assert quorate(*REPORT).status == 0
     assert "nothing wrong was found" in Path("quorate-report.html").read_text()
-    assert "no longer needed" not in quorate("ci").out
+    assert "unneeded_acceptances" not in quorate("ci", "--json", "-").json
 
 
 @pytest.mark.slow
@@ -205,7 +205,7 @@ def test_a_listed_measure_is_work_that_a_report_was_asked_for(quorate, question,
     if status:
         paste(ran.out)
         assert quorate(*REPORT, "--trials", "0").status == 0
-        assert "no longer needed" not in quorate("ci").out
+        assert "unneeded_acceptances" not in quorate("ci", "--json", "-").json
 
 
 @pytest.mark.slow
@@ -235,9 +235,9 @@ class Guarded(Gate):
     project(SPEC.replace("<= self.tickets", "<= 2").replace("self.tickets", "# "), MANIFEST + code)
     write(Path(), "gate.py", GATE.replace("self.inside < 2", "True"))
     write(Path(), "adapter.py", ADAPTER.replace("Gate()", "Guarded()") + subclass)
-    ran = quorate("ci", "--stages", "transitions,guards")
+    ran = quorate("ci", "--stages", "transitions,guards", "--json", "-")
     assert ran.status == 3
-    assert 'kind = "overridden_code"\nsubjects = ["Gate.enter"]' in ran.out
+    assert ran.doubts["overridden_code"] == ["Gate.enter"]
 
 
 def test_the_function_check_history_does_not_pass_a_check_of_nothing():

@@ -42,15 +42,16 @@ def test_the_adapter_and_the_manifest(quorate: Quorate) -> None:
     assert quorate("check", *block("output")[0].split()).status == 1
     against = ("replay", "quorate-traces", "--against")
     assert quorate(*against, "my_adapter.py:Adapter/correct").status == 1
-    flawed = quorate(*against, "my_adapter.py:Adapter")
+    flawed = quorate(*against, "my_adapter.py:Adapter", "--json", "-")
     assert (flawed.status, flawed.err) == (0, "")
-    assert "reproduced on my_adapter.py:Adapter" in flawed.out
+    assert flawed.ending == ("reproduced", "implementation", 3)
 
     write(Path(), *block("file", "manifest.toml"))
     ran = quorate("check", "lease.py:Lease", "--instance", "impatient")
     assert "violated: exclusive after 3 steps, as the manifest expects" in ran.out
     assert quorate("check", "lease.py:Lease").status == 0
-    assert "\nlease clients=3  (instance three-clients)\n" in quorate("check", "lease").out
+    first = quorate("check", "lease", "--json", "-").json
+    assert (first["instance"], first["parameters"]["clients"]) == ("three-clients", 3)
     assert quorate("check", "lease", "--flaw", "impatient").status == 1
     (trace,) = Path("quorate-traces").glob("lease.Lease.impatient.*.itf.json")
     assert quorate("replay", trace, "--against", "lock-server").status == 0

@@ -180,7 +180,8 @@ def test_a_saved_trace_finds_its_model(quorate):
     launch = write(modelCorrectnessInvariants=["1uses < 2"])
     assert quorate("check", launch, "--trace-dir", "saved").status == 1
     (trace,) = Path("saved").glob("*.json")
-    assert "Model_INVARIANT_1 is violated in the last state" in quorate("replay", trace).out
+    found = quorate("replay", trace, "--json", "-").replayed
+    assert (found["outcome"], found["property"]) == ("reproduced", "Model_INVARIANT_1")
 
 
 @pytest.mark.slow

@@ -19,7 +19,7 @@ def replayed(quorate, name, old="", new=""):
     Path("loops.py").write_text(FILES["loops.py"], encoding="utf-8")
     text = FILES[f"loops.{name}.itf.json"].replace(old, new)
     Path("old.itf.json").write_text(text, encoding="utf-8")
-    return quorate("replay", "old.itf.json")
+    return quorate("replay", "old.itf.json", "--json", "-")
 
 
 @pytest.mark.parametrize(
@@ -28,7 +28,7 @@ def replayed(quorate, name, old="", new=""):
 def test_a_trace_is_reproduced(quorate, name):
     """`Aliased` was compiled then, and `Endless` has a lasso through a `finally`."""
     ran = replayed(quorate, name)
-    assert (ran.status, "reproduced on spec" in ran.out) == (0, True), ran
+    assert (ran.status, ran.ending[:2]) == (0, ("reproduced", "spec")), ran
 
 
 @pytest.mark.parametrize("name", ["Rows", "Field"])
@@ -37,16 +37,16 @@ def test_a_trace_that_begins_inside_a_loop_is_reproduced(quorate, name):
     Path("ind.py").write_text(FILES["ind.py"], encoding="utf-8")
     text = FILES[f"ind.{name}.induction.small.itf.json"]
     Path("old.itf.json").write_text(text, encoding="utf-8")
-    ran = quorate("replay", "old.itf.json")
-    assert (ran.status, "reproduced on spec" in ran.out) == (0, True), ran
+    ran = quorate("replay", "old.itf.json", "--json", "-")
+    assert (ran.status, ran.ending[:2]) == (0, ("reproduced", "spec")), ran
 
 
 def test_a_run_that_only_a_snapshot_has_diverges(quorate):
     ran = replayed(quorate, "Shrinking.few")
-    assert (ran.status, "diverged on spec at step 2" in ran.out) == (1, True), ran
+    assert (ran.status, ran.ending) == (1, ("diverged_on_spec", "spec", 2)), ran
 
 
 def test_the_variables_of_the_author_are_compared(quorate):
     ran = replayed(quorate, "Aliased.assertions", '"a"', '"b"')
-    assert (ran.status, "diverged on spec at step 2" in ran.out) == (1, True), ran
+    assert (ran.status, ran.ending) == (1, ("diverged_on_spec", "spec", 2)), ran
     assert "old.itf.json: its variables are not" in replayed(quorate, "Field.few", "seen", "s").err

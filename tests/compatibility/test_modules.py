@@ -64,8 +64,8 @@ def test_a_module_that_is_compiled_differently_is_searched_again(quorate, kept):
 
 def test_the_levels_of_an_earlier_release_hide_no_violation_of_an_edited_claim(quorate, kept):
     edit("Nested.tla", "x < 20", "<<x, y>> # <<1, 1>>")
-    ran = resumed(quorate, "Nested")
-    assert (ran.status, "violated: Small after 2 steps" in ran.out) == (1, True), ran
+    ran = resumed(quorate, "Nested", "--json", "-")
+    assert (ran.status, ran.violations) == (1, {"Small": 3}), ran
 
 
 def test_other_options_leave_the_checkpoint_where_it_is(quorate, kept):

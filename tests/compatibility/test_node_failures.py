@@ -16,26 +16,29 @@ KEPT = Path(__file__).parent / "nodes-version-1.itf.json"
 
 
 @pytest.mark.parametrize(
-    ("code", "status", "words"),
+    ("code", "status", "outcome", "failures", "omitted"),
     [
-        ("Overwrites", 1, "reproduced: natural is broken"),
-        ("Panics", 1, "the code fails in another way"),
-        ("Right", 0, "not reproduced"),
-        ("Alone", 3, "no longer fits the code"),
-        ("Random", 3, "the code has its own randomness"),
-        ("HidesCount", 3, "natural could not be judged"),
+        ("Overwrites", 1, "reproduced", [("claim", "natural")], None),
+        ("Panics", 1, "not_reproduced", [("panic", "no-exception")], None),
+        ("Right", 0, "not_reproduced", [], None),
+        ("Alone", 3, "not_reproduced", [], ("stale_schedule", "no longer fits")),
+        ("Random", 3, "inconclusive", [], ("own_randomness", "")),
+        ("HidesCount", 3, "inconclusive", [], ("unreported_variable", "natural")),
     ],
 )
-def test_the_failure_is_repeated(project, code, status, words):
-    ran = project("replay", KEPT, "--against", f"glue.py:{code}")
-    assert (ran.status, words in ran.out) == (status, True), ran
+def test_the_failure_is_repeated(project, code, status, outcome, failures, omitted):
+    ran = project("replay", KEPT, "--against", f"glue.py:{code}", "--json", "-")
+    assert (ran.status, ran.replayed["outcome"], ran.failures) == (status, outcome, failures), ran
+    if omitted:
+        kind, part = omitted
+        assert any(part in subject for subject in ran.omissions(kind)), ran
 
 
 def test_version_2_repeats_slow_work(project):
-    ran = project(
-        "replay", KEPT.with_name("nodes-version-2.itf.json"), "--against", "glue.py:Races"
-    )
-    assert (ran.status, "reproduced: grows is broken" in ran.out) == (1, True), ran
+    trace = KEPT.with_name("nodes-version-2.itf.json")
+    ran = project("replay", trace, "--against", "glue.py:Races", "--json", "-")
+    assert (ran.status, ran.replayed["outcome"]) == (1, "reproduced"), ran
+    assert ran.failures == [("claim", "grows")]
 
 
 def test_it_is_no_trace_of_the_spec(project):

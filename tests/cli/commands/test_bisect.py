@@ -133,12 +133,14 @@ def trace(cache: Path, monkeypatch: pytest.MonkeyPatch, quorate: Quorate) -> Pat
 def test_a_trace_is_replayed_on_several_versions_in_one_process(
     trace: Path, quorate: Quorate
 ) -> None:
-    bad = quorate("replay", trace, "--against", "shop@1.1")
-    assert (bad.status, "reproduced on shop@1.1" in bad.out) == (0, True)
-    good = quorate("replay", trace, "--against", "shop@1.0")
-    assert (good.status, "from the flawed design at step 2" in good.out) == (1, True)
-    broken = quorate("replay", trace, "--against", "shop@0.9")
-    assert (broken.status, "has no attribute 'value'" in broken.out) == (2, True)
+    bad = quorate("replay", trace, "--against", "shop@1.1", "--json", "-")
+    assert (bad.status, bad.ending) == (0, ("reproduced", "implementation", 2))
+    assert (bad.replayed["against"], bad.replayed["code"]) == ("shop@1.1", "bad")
+    good = quorate("replay", trace, "--against", "shop@1.0", "--json", "-")
+    assert (good.status, good.ending) == (1, ("state_mismatch", "implementation", 2))
+    assert good.replayed["code"] == "good"
+    broken = quorate("replay", trace, "--against", "shop@0.9", "--json", "-")
+    assert (broken.status, "has no attribute 'value'" in broken.replayed["reason"]) == (2, True)
 
 
 @pytest.mark.slow
@@ -190,8 +192,9 @@ def test_a_trace_without_steps_or_property_leaves_a_doubt(trace: Path, quorate: 
 @pytest.mark.slow
 def test_no_version_is_cleared_if_none_gave_a_result(trace: Path, quorate: Quorate) -> None:
     write(Path(), "tally_adapter.py", ADAPTER.replace('{"value": self.tally.value}', "{}"))
-    ran = quorate("bisect", trace, "--package", "tally")
-    assert (ran.status, ran.out.splitlines()[0]) == (3, "inconclusive: no version gave a result")
+    ran = quorate("bisect", trace, "--package", "tally", "--json", "-")
+    assert (ran.status, ran.json["verdict"]) == (3, "inconclusive")
+    assert ran.doubts == {"unjudged_version": ["0.9", "1.0", "1.1", "1.2", "1.10"]}
 
 
 @pytest.mark.slow
@@ -300,9 +303,10 @@ def test_a_release_is_bad_if_it_repeats_a_divergence(trace: Path, quorate: Quora
     ran = quorate("conform", "tally_spec.py:Tally", "--against", "shop@1.2", "--cover", "paths")
     assert ran.status == 1, ran
     (divergence,) = trace.parent.glob("*.itf.json")
-    ran = quorate("bisect", divergence, "--package", "tally")
-    assert ran.out.startswith("first bad: 1.1; first good: 1.10"), ran
-    assert "state mismatch at step 2, count(), so bad" in ran.out
+    ran = quorate("bisect", divergence, "--package", "tally", "--json", "out.json")
+    assert (ran.json["first_bad"], ran.json["first_good"]) == ("1.1", "1.10"), ran
+    assert ran.json["versions"]["1.1"] == "state_mismatch"
+    assert "step 2, count()" in ran.out
 
 
 @pytest.mark.slow

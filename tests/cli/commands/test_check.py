@@ -190,15 +190,14 @@ def test_nothing_asked_for_is_the_first_instance(
     quorate: Quorate, lock: str, tmp_path: Path
 ) -> None:
     write(tmp_path, "manifest.toml", MANIFEST)
-    ran = quorate("check", lock)
+    ran = quorate("check", lock, "--json", "out.json")
     assert ran.status == 0
     assert "(instance three)" in ran.out
-    ran = quorate("check", lock, "--json", "-")
     assert (ran.json["instance"], ran.json["distinct_states"]) == ("three", 4)
     assert ran.json["properties"] == {"exclusive": "holds", "held": "reached"}
     ran = quorate("check", lock, "--set", "limit=1", "--json", "-")
     assert (ran.status, ran.json["instance"]) == (0, None)
-    assert "claims not asked for: held" in ran.json["not_checked"]
+    assert ran.omissions("unasked_property") == ["held"]
     wrong = MANIFEST.replace("distinct = 4", "distinct = 5")
     write(tmp_path, "manifest.toml", wrong)
     assert "not as the manifest says: distinct states: expected 5" in quorate("check", lock).out
@@ -436,10 +435,10 @@ class Elect(Spec):
 """
     spec.write_text(text.format(loop.format("up")), encoding="utf-8")
     monkeypatch.chdir(spec.parent)
-    ran = quorate("check", f"{spec}:Elect", "--symmetry")
+    ran = quorate("check", f"{spec}:Elect", "--symmetry", "--json", "out.json")
     assert ran.status == 0
     assert "symmetry not used: elect.py:17: " in ran.out
-    assert quorate("check", f"{spec}:Elect", "--symmetry", "--json", "-").json["unreduced"]
+    assert ran.json["unreduced"]
 
     spec.write_text(text.format("self.owner = min(self.nodes)"), encoding="utf-8")
     ordered = quorate("check", f"{spec}:Elect", "--symmetry")

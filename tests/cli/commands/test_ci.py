@@ -44,10 +44,14 @@ def test_all_as_expected(quorate: Quorate) -> None:
 
 def test_a_flaw_that_is_not_found_is_a_failure(quorate: Quorate) -> None:
     write(Path(), "specs/lock/manifest.toml", MANIFEST.replace('flaws = ["steal"]', ""))
-    ran = quorate("ci", "--no-cache")
+    ran = quorate("ci", "--no-cache", "--json", "-")
     assert ran.status == 1
-    assert "lock/stolen: exclusive: expected violated, got holds" in ran.out
-    assert "check again: quorate check specs/lock/lock.py:Lock --instance stolen" in ran.out
+    (job,) = [one for one in ran.json["instances"] if one["standing"] == "surprising"]
+    assert job["instance"] == "stolen"
+    assert (job["expected"], job["violates"]) == ("violated", "exclusive")
+    assert job["result"]["properties"] == {"exclusive": "holds"}
+    again = "quorate check specs/lock/lock.py:Lock --instance stolen"
+    assert job["result"]["command"].startswith(again)
 
 
 def test_a_counterexample_is_shown_and_told_to_github(
@@ -119,10 +123,12 @@ def test_the_configuration_may_be_elsewhere(
 
 def test_a_name_belongs_to_one_manifest(quorate: Quorate) -> None:
     write(Path(), "specs/second/manifest.toml", MANIFEST)
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 2
-    assert "specs/lock/manifest.toml has the same name, 'lock'" in ran.out
-    assert " passed, 1 instance could not be checked" in ran.out
+    jobs = ran.json["instances"]
+    assert sorted(job["standing"] for job in jobs) == ["expected", "expected", "failed"]
+    (problem,) = filter(None, (job["problem"] for job in jobs))
+    assert "specs/lock/manifest.toml has the same name, 'lock'" in problem
 
 
 def test_nothing_to_judge_is_no_success(quorate: Quorate) -> None:
@@ -173,24 +179,26 @@ def unlisted(declaration="", given=""):
 @pytest.mark.parametrize("parameter", [(), ("    lamps: Nodes", "parameters = { lamps = 2 }")])
 def test_code_is_tested_although_its_manifest_lists_no_instance(quorate, parameter):
     unlisted(*parameter)
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 1
-    assert "stuck differs from the spec at step 1, press()" in ran.out
+    assert ran.job("conform")["implementation"] == "stuck"
+    assert ran.divergence == ("state_mismatch", "press", 2)
 
 
 def test_code_without_values_for_its_parameters_has_a_doubt_and_is_not_said_to_pass(quorate):
     unlisted("    lamps: Nodes")
-    ran = quorate("ci", "--junit", "out.xml")
-    untested = "doubt: stuck against switch: the code was not tested, as no instance gives"
-    assert (ran.status, untested in " ".join(ran.out.split())) == (3, True)
+    ran = quorate("ci", "--junit", "out.xml", "--json", "-")
+    untested = ["stuck against switch", "switch"]
+    assert (ran.status, ran.omissions("missing_instance", "scope")) == (3, untested)
+    assert "lamps" in ran.doubts["missing_instance"][0]
     assert 'errors="2" skipped="0"' in Path("out.xml").read_text()
     entry = '[[accepted_doubts]]\nkind = "missing_instance"\nbecause = "It is a draft."\n'
     unlisted("    lamps: Nodes", entry)
-    ran = quorate("ci", "--junit", "out.xml", "-v")
-    said = " ".join(ran.out.split())
-    assert (ran.status, untested in said) == (0, True)
-    assert "implementation" not in said
-    assert "conforms" not in said
+    ran = quorate("ci", "--junit", "out.xml", "-v", "--json", "out.json")
+    assert (ran.status, ran.omissions("missing_instance", "scope")) == (0, untested)
+    assert ran.json["implementations"] == []
+    assert "implementation" not in ran.out
+    assert "conforms" not in ran.out
     assert '<skipped message="no instance gives a value to lamps"' in Path("out.xml").read_text()
 
 

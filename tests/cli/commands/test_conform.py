@@ -73,14 +73,14 @@ def test_an_interrupt_while_the_line_is_sought_keeps_the_verdict(
 @pytest.mark.slow
 def test_what_diverges_is_saved_and_replayed(quorate: Quorate, lock: str, adapter: str) -> None:
     correct = f"{adapter}/correct"
-    ran = quorate("conform", lock, "--flaw", "steal", "--against", correct, "-v")
+    ran = quorate("conform", lock, "--flaw", "steal", "--against", correct, "--json", "-")
     assert ran.status == 1
-    assert "refuses a step that the spec allows: step 2, take(" in ran.out
-    assert "this happened 2 times\n  refused: taken" in ran.out
-    command = next(line for line in ran.out.splitlines() if line.startswith("  replay: "))
-    again = quorate(*shlex.split(command.removeprefix("  replay: "))[1:])
+    assert ran.divergence == ("step_refused", "take", 3)
+    (group,) = ran.json["groups"]
+    assert (group["count"], group["reason"]) == (2, "taken")
+    again = quorate(*shlex.split(group["replay"])[1:], "--json", "-")
     assert again.status == 1
-    assert "differs from the spec at step 2" in again.out
+    assert (again.ending, again.replayed["code"]) == (("step_refused", "implementation", 2), "bad")
     spec = quorate("replay", "quorate-traces")
     assert (spec.status, spec.err) == (0, "")
 
@@ -107,10 +107,10 @@ def test_json_says_the_same(quorate: Quorate, lock: str, adapter: str, tmp_path:
 def test_a_limit_and_a_broken_adapter(
     quorate: Quorate, lock: str, adapter: str, tmp_path: Path
 ) -> None:
-    limited = quorate("conform", lock, "--against", adapter, "--max-states", 1)
+    limited = quorate("conform", lock, "--against", adapter, "--max-states", 1, "--json", "-")
     assert limited.status == 3
-    assert "inconclusive: the limit of 1 state was reached\n" in limited.out
-    assert "2 of 2 that were found" in limited.out
+    assert limited.json["reasons"] == ["the limit of 1 state was reached"]
+    assert (limited.json["covered"], limited.json["wanted"]) == (2, 2)
     text = ADAPTER.replace("def project(self):", "def project(self):\n        1/0")
     adapter = f"{write(tmp_path, 'broken.py', text)}:Adapter"
     broken = quorate("conform", lock, "--against", adapter)
@@ -171,9 +171,9 @@ def test_what_takes_longer_than_a_minute_is_inconclusive(
     quorate: Quorate, lock: str, adapter: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(conform, "STATES", 2)
-    limited = quorate("conform", lock, "--against", adapter, "-v")
-    assert (limited.status, "the limit of 2 states was reached" in limited.out) == (3, True)
-    assert limited.out.endswith(f"again: quorate conform {lock} --against {adapter}\n")
+    limited = quorate("conform", lock, "--against", adapter, "--json", "-")
+    assert (limited.status, limited.json["reasons"]) == (3, ["the limit of 2 states was reached"])
+    assert limited.json["command"] == f"quorate conform {lock} --against {adapter}"
     assert quorate("conform", lock, "--against", adapter, "--time-limit", 100).status == 0
     found = quorate("conform", lock, "--against", f"{adapter}/correct", "--flaw", "steal")
     assert found.status == 1  # what was found counts

@@ -74,9 +74,9 @@ def test_traces_are_read_as_the_page_says(quorate: Quorate) -> None:
     (words, output), (without, refusal) = re.findall(pattern, TRANSCRIPT, re.DOTALL)
     ran = quorate("import", *words.split())
     assert (ran.status, ran.out) == (0, output)
-    replayed = quorate("replay", "quorate-traces/found.itf.json")
-    assert replayed.status == 0
-    assert "exclusive is violated in the last state" in replayed.out
+    again = quorate("replay", "quorate-traces/found.itf.json", "--json", "-")
+    assert again.status == 0
+    assert (again.replayed["outcome"], again.replayed["property"]) == ("reproduced", "exclusive")
     refused = quorate("import", *without.split(), "--out", "no.itf.json")
     assert (refused.status, refused.err) == (2, refusal)
     assert not Path("no.itf.json").exists()

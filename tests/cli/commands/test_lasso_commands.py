@@ -60,10 +60,10 @@ def test_a_verdict_names_its_assumptions(quorate):
 
 def test_an_empty_claim_is_no_success(quorate):
     edit("courier.py", 'assuming=(), once="busy"', 'once="busy"')
-    ran = quorate("check", MODEL, "--property", "when_busy", "-v")
+    ran = quorate("check", MODEL, "--property", "when_busy", "--json", "-")
     assert ran.status == 3
-    assert "    empty: no run satisfies" in ran.out
-    assert "states not reached yet" not in ran.out
+    assert ran.json["fair_runs"] == {"when_busy": False}
+    assert ran.omissions("stopped") == []
 
 
 @pytest.mark.slow
@@ -85,8 +85,8 @@ def test_code_without_a_switch_for_the_flaw_does_not_reproduce_it(quorate):
     edit("courier.py", 'case "send" if', 'case name if name == "re" * self.sent + "send" and')
     edit("courier.py", "1 if flaws else self.tries", "self.tries")
     (found,) = quorate("check", MODEL, "--instance", "once", "--json", "-").json["violations"]
-    ran = quorate("replay", found["trace"], "--against", "courier:adapter")
-    assert (ran.status, ran.out.partition(":")[0]) == (1, "the code does not have this mistake")
+    ran = quorate("replay", found["trace"], "--against", "courier:adapter", "--json", "-")
+    assert (ran.status, ran.grade, ran.omissions("unreached_flaw")) == (1, ("good", "correct"), [])
 
 
 @pytest.mark.slow
@@ -142,9 +142,9 @@ def test_reports_show_the_loop(quorate):
 def test_commands_about_finite_runs_say_that_progress_is_not_checked(quorate):
     write(Path(), "log", json.dumps({"event": "send"}))
     for words in (("conform", MODEL, "--against", "code"), ("validate", "log", "--model", MODEL)):
-        ran = quorate(*words)
+        ran = quorate(*words, "--json", "-")
         assert ran.status == 0
-        assert "which finite runs cannot show: arrives, surely" in ran.out
+        assert any("arrives, surely" in text for text in ran.omissions("out_of_scope", "text"))
 
 
 @pytest.mark.slow

@@ -94,15 +94,15 @@ class Stealing(Adapter):
 
 
 def test_on_the_spec(quorate: Quorate, stolen: Path) -> None:
-    ran = quorate("replay", stolen)
+    ran = quorate("replay", stolen, "--json", "-")
     assert (ran.status, ran.err) == (0, "")
-    assert "reproduced on spec at step 2" in ran.out
+    assert ran.ending == ("reproduced", "spec", 2)
 
 
 def test_on_the_implementation_with_the_same_flaw(quorate: Quorate, stolen: Path) -> None:
-    ran = quorate("replay", stolen, "--against", "lock")
+    ran = quorate("replay", stolen, "--against", "lock", "--json", "-")
     assert ran.status == 0
-    assert "reproduced on lock at step 2" in ran.out
+    assert (ran.ending, ran.replayed["against"]) == (("reproduced", "implementation", 2), "lock")
 
 
 def test_on_the_correct_implementation(quorate: Quorate, stolen: Path) -> None:
@@ -152,9 +152,9 @@ def test_an_adapter_of_ones_own(quorate: Quorate, stolen: Path, tmp_path: Path) 
 
 def test_another_outcome_than_expected(quorate: Quorate, lock: str, tmp_path: Path) -> None:
     path = save(tmp_path / "t.itf.json", lock, Outcome.STEP_REFUSED)
-    ran = quorate("replay", path)
+    ran = quorate("replay", path, "--json", "-")
     assert ran.status == 1
-    assert "the trace expects: step refused" in ran.out
+    assert (ran.replayed["expected"], ran.replayed["as_expected"]) == ("step_refused", False)
 
 
 def test_an_adapter_that_breaks(quorate: Quorate, stolen: Path, tmp_path: Path) -> None:
@@ -264,9 +264,10 @@ def test_what_the_adapter_hides_proves_nothing(quorate: Quorate, stolen: Path) -
     )
     hides = hides.replace("in self.lock.holders", "in self.lock.holders if not c.index else IGNORE")
     write(stolen.parent, "lock_adapter.py", hides)
-    ran = quorate("replay", stolen, "--against", "lock/correct")
-    told = "reproduced, which proves nothing: the adapter does not show what take(client2) changes"
-    assert f"{told}: holds[client2]" in ran.out
+    ran = quorate("replay", stolen, "--against", "lock/correct", "--json", "-")
+    assert (ran.replayed["outcome"], ran.grade) == ("reproduced", ("open", "not_shown"))
+    assert ran.doubts == {"unshown_state": ["exclusive"]}
+    assert "take(client2) changes: holds[client2]" in ran.replayed["reading"]
 
 
 VOTE = """
@@ -310,9 +311,9 @@ def test_a_flaw_that_acts_only_in_the_property_proves_nothing(
     monkeypatch.chdir(tmp_path)
     write(tmp_path, "vote.py", VOTE)
     assert quorate("check", "vote.py:Vote", "--flaw", "small").status == 1
-    ran = quorate("replay", "quorate-traces", "--against", "vote.py:Tally/correct")
-    assert "proves nothing: the design without the flaw takes the same steps" in ran.out
-    assert "has this mistake" not in ran.out
+    ran = quorate("replay", "quorate-traces", "--against", "vote.py:Tally/correct", "--json", "-")
+    assert (ran.replayed["outcome"], ran.grade) == ("reproduced", ("open", "not_shown"))
+    assert "the same steps" in ran.replayed["reading"]  # It is not the adapter that hides it.
 
 
 @pytest.mark.slow
