@@ -91,6 +91,6 @@ def test_a_stale_read_is_seen_though_an_earlier_try_was_not_answered() -> None:
 @pytest.mark.slow
 def test_a_history_that_is_not_judged_is_mentioned(quorate: Quorate) -> None:
     words = "check", "raft", "--engine", "simulate", "--against", "raft", "--seeds", "1"
-    assert "clients-see-linearizable" not in quorate(*words).out
-    named = quorate(*words, "--property", "ElectionSafety", "-v")
-    assert "clients-see-linearizable: not judged" in named.out
+    for options, is_mentioned in (((), False), (("--property", "ElectionSafety"), True)):
+        left_out = quorate(*words, *options, "--json", "-").omissions("out_of_scope")
+        assert any("clients-see-linearizable" in subject for subject in left_out) is is_mentioned
