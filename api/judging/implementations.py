@@ -491,7 +491,8 @@ def _replayed(case: ConformanceJob, model: Model, trace: Path | ItfDocument) -> 
     elif any(reading.mark is CodeGrade.BAD for reading in readings):  # expected or not
         verdict = FlawVerdict.MISTAKEN
     else:
-        verdict = FlawVerdict.DOUBTED if correct.unfounded else FlawVerdict.CORRECT
+        is_cleared = not correct.unfounded and readings[0].mark is not CodeGrade.OPEN
+        verdict = FlawVerdict.CORRECT if is_cleared else FlawVerdict.DOUBTED
     pair = ReplayPair(
         command=replay_command(trace, about.model, name) if isinstance(trace, Path) else "",
         seconds=time.perf_counter() - began,

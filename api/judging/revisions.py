@@ -74,7 +74,10 @@ class RevisionCheckout:
             return str(self.root.parent)
         own = [self.of(Path(entry)) for entry in (*entries, ".", "src") if entry]
         own += [self.root, self.root / "src"]
-        return os.pathsep.join(str(path) for path in own if path.is_relative_to(self.root))
+        inside = [path for path in own if path.is_relative_to(self.root)]
+        chosen = filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep))
+        shared = [path for path in map(self.of, map(Path, chosen)) if path not in inside]
+        return os.pathsep.join(map(str, (*inside, *shared)))
 
 
 def _git(folder: Path, words: list[str], problem: str = "", **environment: str) -> str:

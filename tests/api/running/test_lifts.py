@@ -359,7 +359,9 @@ def test_ci_lifts_and_notices_a_change_to_the_code_or_a_mapping(quorate, monkeyp
     assert ran.status == 1
     assert ran.job("replay")["result"]["verdict"] == "mistaken"
     project("inside=inside", "inside=inside, lit=True")
-    lifted = quorate("ci", "--json", "-").job("replay")["result"]["with_flaws"]
+    undecided = quorate("ci", "--json", "-").job("replay")["result"]
+    assert undecided["verdict"] == "doubted"
+    lifted = undecided["with_flaws"]
     assert (lifted["outcome"], "no initial state" in lifted["reason"]) == ("inconclusive", True)
 
 

@@ -149,7 +149,7 @@ def test_what_an_adapter_prints_stays_off_stdout(quorate: Quorate, lock: str) ->
         "    def start(self, parameters, flaws):\n"
         "        print('loud')\n        raise ValueError('no')\n"
     )
-    ran = quorate("replay", "kept", "--against", "loud.py:Adapter", "--json", "-")
+    ran = quorate("replay", "kept", "--against", "loud.py:Adapter", "--json", "-", "-v")
     assert ran.json["traces"][0]["outcome"] == "adapter_error"
     assert "loud" in ran.err
 

@@ -182,7 +182,7 @@ def test_an_adapter_asks_for_zeros_or_is_told_that_they_were_not_tried(quorate, 
     status, found, _ = tested("SkipsZeros", hosts=hosts, zeros=True)
     assert (status, "no_zeros" in json.dumps(found)) == (0, False)
     _, found, wrong = tested("TrustsItsSize", hosts=hosts, zeros=True)
-    assert "`power_loss = False`" in reason(found)
+    assert "loss of power" in reason(found)
     again = quorate("replay", found["groups"][0]["trace"], "--against", wrong)
     assert (again.status, "1 zero byte at the end" in " ".join(again.out.split())) == (1, True)
 
