@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 import tempfile
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager, closing, suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from typing import IO, NoReturn
 
 from quorate.support.coverage_py.forks import inherit_data_file
@@ -28,9 +28,15 @@ _output: list[IO[bytes]] = []
 """The file that both processes share for the code's output."""
 
 
-def muting_code() -> AbstractContextManager[None]:
-    """Keep the code's output off the terminal. Its end is shown if the command's fork dies."""
-    return muted(next(iter(_output), None))
+@contextmanager
+def muting_code() -> Iterator[None]:
+    """Keep the code's output off the terminal. Its end is shown if the command has no result."""
+    try:
+        with muted(next(iter(_output), None)):
+            yield
+    except Exception:
+        _say_last_words()
+        raise
 
 
 def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:

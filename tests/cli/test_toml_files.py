@@ -68,7 +68,7 @@ KINDS = {
         "pyproject.toml",
         '[tool.quorate]\nmanifests = ["manifest.toml"]\nworkers = 1\n',
         "ci",
-        "lamp",
+        "1 instance",
     ),
     "survivors": Kind("survivors.toml", SURVIVORS, "mutate lamp", "mutant"),
     "rates": Kind("parts.toml", PARTS, "measure --rates parts.toml", "90"),

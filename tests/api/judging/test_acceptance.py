@@ -335,9 +335,9 @@ def test_code_without_an_instance_stops_its_project(quorate, project):
     write(Path(), "tank.py", edited(SPEC, ("parameter(2, ", "parameter(")))
     write(Path(), "other/tank2.py", SPEC)
     write(Path(), "other/manifest.toml", edited(MODEL, ("tank", "tank2")) + LARGE)
-    ran = quorate("ci")
+    ran = quorate("ci", "--json", "-")
     assert ran.status == 3
-    assert "1 implementation inconclusive" in ran.out
+    assert [job["standing"] for job in ran.json["implementations"]] == ["inconclusive"]
 
 
 def test_code_that_is_left_to_a_slow_run_is_named(project):
