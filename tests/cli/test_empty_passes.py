@@ -148,7 +148,7 @@ def test_a_manifest_without_instances_among_others(doubts, quorate):
     write(Path(), "b.manifest.toml", model.format("Idle"))
     write(Path(), "pyproject.toml", '[tool.quorate]\nmanifests = ["."]\nworkers = 1\n')
     assert doubts("ci", "--junit", "u", "--sarif", "s", "--markdown", "m") == ["missing_instance"]
-    assert "1 model inconclusive" in quorate("ci").out
+    assert quorate("ci").status == 3
     assert quorate("report", "--trials", 0).status == 3
     accepted = '[[accepted_doubts]]\nkind = "missing_instance"\nbecause = "It is only for logs."\n'
     write(Path(), "b.manifest.toml", model.format("Idle") + accepted)

@@ -139,7 +139,7 @@ def test_what_is_wrong_with_code_is_red_and_what_is_not_is_green(tmp_path: Path)
     ) in opening(has_it)
 
     assert "adapter.py:12 if self.holders and not self.steal: See it step by" in opening(has_it)
-    assert "adapter.py:14</code><pre>self.holders.add(client)</pre>" in has_it
+    assert "adapter.py:12</code><pre>if self.holders and not self.steal:</pre>" in has_it
     assert '✗ but <a href="#lock/stolen">the code breaks it</a>' in has_it
     assert "the code breaks it" not in right
     assert "Known mistakes</h3>" in right

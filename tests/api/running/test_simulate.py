@@ -174,7 +174,7 @@ def test_what_an_implementation_prints_is_no_part_of_the_result(quorate: Quorate
     Path("odd.py").write_text(text, encoding="utf-8")
     ran = quorate(*SIMULATE, "--against", "odd.py:adapter", "--max-depth", "5", "--json", "-")
     assert (ran.json["verdict"], ran.json["events"]) == ("inconclusive", 100 * 5)
-    assert "noise" in ran.err
+    assert "noise" not in ran.out + ran.err
 
 
 def test_messages_to_whoever_is_no_site_go_nowhere(quorate: Quorate) -> None:

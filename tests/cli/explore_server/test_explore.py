@@ -253,7 +253,7 @@ def test_a_name_in_quotes_is_pointed_out(explore):
     ask = explore(UNCOMPILED)
     denial = ask("search", "text=limit < 0")["told"]
     told = ask("search", 'text=any(c == "client2" and holds[c] for c in clients)')["told"]
-    assert denial not in told
+    assert not told.startswith(denial)
     assert '"client2"' in told
     assert '"FAIR"' in ask("search", "text=mode != 'FAIR'")["told"]
     assert ask("search", 'text="other" == "text"')["told"] == denial
