@@ -41,7 +41,7 @@ from ..terminal.options import (
     text_option,
 )
 from ..terminal.outputs import JsonOutput
-from ..terminal.own_process import continue_in_fork, muting_code
+from ..terminal.own_process import continue_in_fork, muting_code, say_last_words
 from ..terminal.screen import present
 from ..terminal.status import guarded
 
@@ -137,6 +137,8 @@ def _replay_all(
             trace_dir=trace_dir,
             on_replay=on_replay,
         )
+    if result.status is Status.USAGE:
+        say_last_words()
     if not output.on_stdout:
         described += described_on_nodes(result.evidence)
     if described:

@@ -35,7 +35,7 @@ def muting_code() -> Iterator[None]:
         with muted(next(iter(_output), None)):
             yield
     except Exception:
-        _say_last_words()
+        say_last_words()
         raise
 
 
@@ -62,11 +62,11 @@ def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
         with closing(fork):
             fork.wait(lambda _: None)
     except WorkerStalled as stall:
-        _say_last_words()
+        say_last_words()
         _give_up(stall, stall_doubts(stall), unanswered)
     code = fork.exit_code
     if not has_quit():
-        _say_last_words()
+        say_last_words()
     # Only the statuses of a verdict are in doubt: `os._exit(0)` in the code is no pass.
     if code in tuple(Status) and (has_quit() or code not in (Status.HOLDS, Status.VIOLATED)):
         os._exit(code or 0)
@@ -76,7 +76,8 @@ def continue_in_fork(unanswered: Unanswered = lambda *_: None) -> None:
     _give_up(error, (), unanswered)
 
 
-def _say_last_words() -> None:
+def say_last_words() -> None:
+    """Show the end of the code's output, where it may explain an error."""
     for file in _output:
         if lines := last_lines(file, 4096)[-_LAST_WORDS:]:
             stages.erase(always=True)

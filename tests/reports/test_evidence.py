@@ -134,11 +134,11 @@ def test_ci_has_the_evidence_in_every_form_and_from_the_cache(quorate, lamp, mon
 @pytest.mark.slow
 def test_the_report_marks_the_lines_and_lists_what_is_off(quorate, lamp, monkeypatch):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=0,review_steps=0")
-    assert LINES in quorate("report", "--trials", 0).out
+    assert "never ran: bulb.py:6-7" in quorate("report", "--trials", 0).out
     page = Path("quorate-report.html").read_text()
     assert LINES in page
     assert "self.note" not in page
-    assert LINES in quorate("report", "--trials", 0, "--source").out
+    assert "never ran: bulb.py:6-7" in quorate("report", "--trials", 0, "--source").out
     page = Path("quorate-report.html").read_text()
     assert '<li class=x>            self.note = "&lt;script&gt;"' in page
     assert "<li>        if self.is_on is None:" in page

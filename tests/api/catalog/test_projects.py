@@ -132,7 +132,8 @@ def test_a_broken_manifest_is_not_buried_under_the_built_in_models(
     write(Path("specs"), "manifest.toml", MANIFEST.replace("title", "titel"))
     told = quorate("check", "lock").err
     assert "did you mean 'title'?" in told
-    assert told.endswith("unknown model 'lock'\n")
+    assert "unknown model 'lock'\n" in told
+    assert "voting" not in told
     assert "did you mean 'voting'" in quorate("check", "votin").err
 
 

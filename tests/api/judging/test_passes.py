@@ -107,10 +107,9 @@ def test_the_small_pass_alone_says_so_and_the_full_amounts_follow_it_otherwise(c
     assert quick.status == 0
     assert "after every step in a small pass" in text(quick)
     assert "the runs after the small pass" in text(quick)
-    assert "small pass: 40 of 40 transitions" not in text(quick)
-    assert "after every step: 40 of 40 transitions" in text(conform())
-    tried = [conform(*x, "--json", "-").json["overlaps"] for x in (["--quick"], [])]
-    assert 0 < tried[0]["schedules"] < tried[1]["schedules"]
+    small, whole = (conform(*words, "--json", "-").json for words in (["--quick"], []))
+    assert small["edges_driven"] < whole["edges_driven"] == 40
+    assert 0 < small["overlaps"]["schedules"] < whole["overlaps"]["schedules"]
 
 
 def test_a_saved_failure_runs_first_until_the_adapter_changes(conform):

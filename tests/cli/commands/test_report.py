@@ -20,8 +20,7 @@ def test_a_report_tells_what_is_not_as_expected(quorate: Quorate, lock: str) -> 
     write(folder, "manifest.toml", MANIFEST.replace("length = 3", "length = 4"))
     ran = quorate("report", lock, "--out", "page.html", "--no-cache", *QUICK)
     assert ran.status == 1
-    verdict, *limits, page = ran.out.splitlines()
-    assert any(line.startswith("not checked") for line in limits)
+    verdict, page = ran.out.splitlines()
     assert verdict.endswith("for stolen: exclusive: expected 3 steps (length = 4), got 2.")
     assert page == "page.html"
     page = Path("page.html").read_text(encoding="utf-8")
