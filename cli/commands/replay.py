@@ -128,7 +128,8 @@ def _replay_all(
         described.append(outcome_of(finished, alone=len(paths) == 1, first_wrong=first_wrong))
 
     on_replay = None if output.on_stdout else describe
-    with nullcontext() if is_verbose() else muting_code():
+    has_code = against is not None or fixed
+    with muting_code() if has_code and not is_verbose() else nullcontext():
         result = replay(
             traces,
             against=against,
