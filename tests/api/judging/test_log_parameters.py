@@ -112,7 +112,8 @@ IDLE = """\
 def test_the_log_of_an_idle_raft_needs_heartbeats(quorate):
     write(Path(), "idle.ndjson", IDLE)
     options = "--model raft --set servers=3 --unlogged send_heartbeat"
-    ran = quorate("validate", "idle.ndjson", *options.split())
+    ran = quorate("validate", "idle.ndjson", *options.split(), "--json", "out.json")
     assert ran.status == 1
-    assert "send_heartbeat is never possible with heartbeats=false" in ran.out
-    assert "the log is valid with --set heartbeats=true\n" in ran.out
+    assert ran.json["ruled_out"] == {"send_heartbeat": {"heartbeats": False}}
+    assert ran.json["helpful_parameters"] == {"heartbeats": True}
+    assert "is valid with" in ran.out  # The JSON does not say how far these values help.

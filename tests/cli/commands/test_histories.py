@@ -30,8 +30,9 @@ def test_the_gravest_status_counts_and_every_file_is_judged(quorate: Quorate) ->
     Path(stale).write_text(Path(stale).read_text() + Path(good).read_text())
     assert quorate("histories", stale, "--model", "register").status == 1
     assert quorate("histories", stale, "--model", "register", "--sequential").status == 0
-    ran = quorate("histories", good, bad, "--model", "register")
-    assert (ran.status, ran.out.splitlines()[0]) == (1, "1 linearizable, 1 not linearizable")
+    ran = quorate("histories", good, bad, "--model", "register", "--json", "-")
+    verdicts = [one["verdict"] for one in ran.json["histories"]]
+    assert (ran.status, verdicts) == (1, ["linearizable", "not linearizable"])
     ran = quorate("histories", "missing", bad, "--model", "register", "--json", "-")
     assert (ran.status, ran.err) == (2, "error: missing: No such file or directory\n")
     told = ran.json["histories"][1]
@@ -43,14 +44,22 @@ def test_the_files_of_one_run(quorate: Quorate) -> None:
     Path("a").write_text("who,op,value,start,end\nann,write,1,1,2\n")
     Path("b").write_text("who,op,value,start,end\nbob,read,,3,4\n")
     words = "histories", "a", "b", "--model", "register", "--field", "process=who"
-    alone = quorate(*words)
-    together = quorate(*words, "--one-run")
+    alone = quorate(*words, "--json", "-")
+    together = quorate(*words, "--one-run", "--json", "out.json")
     assert (alone.status, together.status) == (3, 1)
-    assert "unobserved_writes" in alone.out
-    assert "add --one-run" in alone.out
-    assert "read as CSV: process from who, f from op, value, call from start" in together.out
+    assert alone.omissions("unobserved_writes", "scope") == ["a"]
+    (remedy,) = alone.omissions("separate_files", "remedy")
+    assert "--one-run" in remedy
     assert "b:2" in together.out
-    (told,) = quorate(*words, "--one-run", "--json", "-").json["histories"]
+    (told,) = together.json["histories"]
+    assert told["reading"]["form"] == "CSV"
+    assert told["reading"]["fields"] == {
+        "process": ["who"],
+        "f": ["op"],
+        "value": ["value"],
+        "call": ["start"],
+        "return": ["end"],
+    }
     assert [(one["file"], one["call_line"]) for one in told["conflict"]] == [("a", 2), ("b", 2)]
     assert quorate(*words, "--field", "key").status == 2
 
@@ -63,9 +72,10 @@ def test_the_help_names_the_models_and_statuses(quorate: Quorate) -> None:
 
 def test_not_decided(quorate: Quorate) -> None:
     Path("hard").write_text("".join(json.dumps(one) + "\n" for one in HARD), encoding="utf-8")
-    ran = quorate("histories", "hard", "--model", "counter", "--max-memory", "1M")
-    assert ran.status == 3
-    assert "the memory limit of 1 MiB was reached" in ran.out
+    ran = quorate("histories", "hard", "--model", "counter", "--max-memory", "1M", "--json", "j")
+    (told,) = ran.json["histories"]
+    assert (ran.status, told["verdict"]) == (3, "not decided")
+    assert "1 MiB" in told["limit"]
     assert "0 configurations" not in ran.out
 
 

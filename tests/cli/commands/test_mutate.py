@@ -185,9 +185,9 @@ def test_code_may_share_an_enumeration_with_its_spec(
     for name, text in DOOR.items():
         Path(name).write_text(text)
     monkeypatch.setattr(code_mutation, "manifests", dict)  # importing all adapters is slow
-    ran = quorate("mutate", "door", "--against", "hinge", "--workers", 1)
+    ran = quorate("mutate", "door", "--against", "hinge", "--workers", 1, "--json", "-")
     assert (ran.status, ran.err) == (0, "")
-    assert "1 of 1 mistake" in ran.out
+    assert (ran.json["noticed"], ran.json["mistakes"]) == (1, 1)
 
 
 PICKER = {
@@ -285,6 +285,7 @@ def test_a_stale_reason_fails_only_if_its_mutant_is_gone(quorate: Quorate, text:
     )
     ran = quorate("mutate", "switch", "--json", "out.json")
     assert ran.status == status, ran.out
-    assert f"Switch.press: any mistake: {text}" in ran.out
     assert ("warning: 1 reason is no longer needed" in ran.err) == (status == 0)
-    assert [entry["text"] for entry in json.loads(Path("out.json").read_text())["stale"]] == [text]
+    (stale,) = ran.json["stale"]
+    assert (stale["within"], stale["text"]) == ("Switch.press", text)
+    assert text in ran.out

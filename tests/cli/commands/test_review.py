@@ -135,18 +135,24 @@ def test_all_kinds_of_findings_come_in_order(shop):
 
 @pytest.mark.slow
 def test_the_text_leads_with_the_empty_claims_and_the_manifest_can_accept_them(shop):
-    ran = shop("--instance", "one")
+    ran = shop("--instance", "one", "--json", "out.json")
     assert ran.status == 1
     assert ran.out.startswith("1 claim is empty: exclusive\nshop.py:Shop: ")
     line = SHOP[: SHOP.index("def exclusive")].count("\n") + 1
-    assert f"shop.py:{line}: exclusive is empty: it is true of all values" in ran.out
+    assert found(ran.json)[0] == ("types", "exclusive", "one")
+    assert f"shop.py:{line}: exclusive {ran.json['findings'][0]['text']}" in ran.out
     listed = 'properties = ["exclusive"]'
     for name, status in (("exclusive", 0), ("exclusiv", 2)):
         accepted = f'{listed}\nempty = {{ {name} = "see two" }}'
         Path("manifest.toml").write_text(MANIFEST.replace(listed, accepted))
-        ran = shop("--instance", "one")
+        ran = shop("--instance", "one", "--json", "-")
         assert ran.status == status
-        assert ("is empty: see two" in ran.out) == (status == 0)
+        if status == 0:
+            (rating,) = ran.json["ratings"]
+            assert (rating["worth"], rating["why"]) == ("accepted", "see two")
+            assert found(ran.json)[-1] == ("accepted", "exclusive", "one")
+        else:
+            assert ran.out == ""
 
 
 def test_the_report_opens_with_an_empty_claim_and_lists_all_findings(shop, quorate):

@@ -93,10 +93,10 @@ def test_stdin_has_one_name(lease: list[str], log: bytes, text: str) -> None:
 
 def test_limits_make_it_inconclusive(quorate: Quorate, lease: list[str]) -> None:
     words = ["validate", "lock.ndjson", *lease, "--unlogged", "give_back"]
-    ran = quorate(*words, "--max-unlogged", "0")
-    assert ran.status == 3
-    assert "inconclusive: more than 0 unlogged steps may come in a row" in ran.out
-    assert "the next event is lock.ndjson:4, lend at client3" in ran.out
+    ran = quorate(*words, "--max-unlogged", "0", "--json", "-")
+    assert (ran.status, ran.json["verdict"]) == (3, "inconclusive")
+    assert "0 unlogged steps" in ran.json["limit"]
+    assert ran.json["next"] == {"line": 4, "event": "lend", "node": "client3"}
 
 
 @pytest.mark.slow
@@ -140,22 +140,24 @@ def lent_and_given_back(first, second) -> str:
 
 
 def test_a_clock_that_goes_back_is_not_valid(quorate, lease) -> None:
-    ran = quorate("validate", lent_and_given_back(2, 1), *lease)
-    assert (ran.status, "two.ndjson:2" in ran.out) == (1, True)
-    assert "the clock of client1 goes back to 1" in ran.out
+    ran = quorate("validate", lent_and_given_back(2, 1), *lease, "--json", "-")
+    assert (ran.status, ran.json["log"], ran.json["next"]["line"]) == (1, "two.ndjson", 2)
+    (reason,) = ran.json["why_not"]
+    assert "client1 goes back to 1" in reason["step"]
 
 
 def test_times_that_clocks_take_precedence_over_are_said_to_be_unchecked(quorate, lease) -> None:
-    words = "validate", lent_and_given_back(1, 2), *lease
-    assert "orders in the log that were not used: time" in quorate(*words).out
-    assert "were not used: clock" in quorate(*words, "--order", "time").out
+    words = "validate", lent_and_given_back(1, 2), *lease, "--json", "-"
+    assert quorate(*words).omissions("unused_order") == ["time"]
+    assert quorate(*words, "--order", "time").omissions("unused_order") == ["clock"]
 
 
 def test_too_many_open_values_are_inconclusive(quorate, lease, monkeypatch) -> None:
     monkeypatch.setattr("quorate.checkers.code.validation.moves.LISTED", 2)
     write(Path(), "open.ndjson", '{"event": "lend", "global": {"owner": "client3"}}')
-    ran = quorate("validate", "open.ndjson", *lease)
-    assert (ran.status, "client has 3 values: log its value" in ran.out) == (3, True)
+    ran = quorate("validate", "open.ndjson", *lease, "--json", "-")
+    assert (ran.status, ran.json["next"]["line"]) == (3, 1)
+    assert ran.json["limit"].startswith("lend: client has 3 values")
 
 
 @pytest.mark.parametrize(("time", "status"), [(1, 3), (3, 1)])

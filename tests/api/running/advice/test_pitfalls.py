@@ -62,10 +62,11 @@ def test_check_says_that_a_flaw_breaks_nothing(quorate, engine):
 @pytest.mark.slow
 @pytest.mark.parametrize(("most", "is_harmless"), [(3, True), *when_deep((5, False))])
 def test_review_says_that_a_flaw_breaks_nothing(quorate, most, is_harmless):
-    ran = quorate("review", write(VERSIONS), "--set", f"max_version={most}")
+    ran = quorate("review", write(VERSIONS), "--set", f"max_version={most}", "--json", "-")
     assert ran.status == 0
-    assert ("nothing breaks with hasty" in ran.out.splitlines()[0]) is is_harmless
-    assert ("a bound leaves out: more versions (max_version=3)" in ran.out) is is_harmless
+    harmless = [one for one in ran.json["findings"] if one["kind"] == "harmless_flaw"]
+    assert [one["subject"] for one in harmless] == ["hasty"] * is_harmless
+    assert all(one["text"].endswith("more versions (max_version=3)") for one in harmless)
 
 
 @pytest.mark.slow

@@ -100,8 +100,11 @@ def test_a_postcondition_needs_a_complete_search(check, words):
 
 def test_a_review_names_a_postcondition_and_does_not_rate_it(quorate, check):
     assert check(RING + 'P == TLCGet("distinct") = 4', "POSTCONDITION P").status == 0
-    ran = quorate("review", "M.tla", "--time-limit", "600", "-v")
-    assert "P, which is about the search" in ran.out
+    ran = quorate("review", "M.tla", "--time-limit", "600", "--json", "-")
+    assert ran.json["ratings"] == []
+    (unrated,) = ran.json["unfinished"]
+    assert unrated.startswith("P, ")
+    assert "search" in unrated
 
 
 @pytest.mark.slow
@@ -364,9 +367,11 @@ def test_an_explanation_has_no_value_of_the_environment(check, monkeypatch, text
 def test_a_log_is_not_said_to_be_unable_to_refute_a_formula(quorate, check):
     assert check(RING + "P == [](x = 1 => [](x = 1))", "PROPERTY P").status == 1
     Path("log.ndjson").write_text('{"event": "Next"}\n' * 2)
-    told = " ".join(quorate("validate", "log.ndjson", "--model", "M.tla", "-v").out.split())
-    assert "which only `quorate check` judges: P" in told
-    assert "cannot show" not in told
+    ran = quorate("validate", "log.ndjson", "--model", "M.tla", "--json", "-")
+    (limit,) = ran.json["limits"]
+    assert limit["kind"] == "out_of_scope"
+    assert limit["text"].endswith("`quorate check` judges: P")
+    assert ran.doubts == {"unlogged_state": ["x"]}
 
 
 def test_a_violation_says_that_it_rests_on_one_draw(check):
@@ -473,8 +478,10 @@ def test_an_alias_is_in_json_and_in_a_report(quorate, check):
 def test_validate_names_a_postcondition(quorate, check):
     assert check(RING + 'P == TLCGet("distinct") = 4', "POSTCONDITION P").status == 0
     Path("log.ndjson").write_text('{"event": "Next"}\n')
-    told = " ".join(quorate("validate", "log.ndjson", "--model", "M.tla", "-v").out.split())
-    assert "about a search, which only `quorate check` judges: P" in told
+    ran = quorate("validate", "log.ndjson", "--model", "M.tla", "--json", "-")
+    (text,) = ran.omissions("out_of_scope", "text")
+    assert text.startswith("postconditions")
+    assert text.endswith(": P")
 
 
 def test_no_adapter_has_to_show_the_level(check):

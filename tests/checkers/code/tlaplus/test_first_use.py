@@ -56,14 +56,17 @@ def test_a_mistake_is_known_by_its_constants(quorate):
 
 
 @pytest.mark.parametrize(
-    ("part", "meant"),
-    [('"parameters": {"c": "C1"}', "c1"), ('"global": {"grants": [{"tokn": 1}]}', "token")],
+    ("part", "written", "meant"),
+    [
+        ('"parameters": {"c": "C1"}', "C1", "c1"),
+        ('"global": {"grants": [{"tokn": 1}]}', "tokn", "token"),
+    ],
 )
-def test_a_misspelt_string_in_a_log_is_named(quorate, part, meant):
+def test_a_misspelt_string_in_a_log_is_named(quorate, part, written, meant):
     Path("log").write_text(f'{{"event": "Acquire", {part}}}', encoding="utf-8")
-    ran = quorate("validate", "log", "--model", "Fence.tla")
+    ran = quorate("validate", "log", "--model", "Fence.tla", "--json", "-")
     assert ran.status == 1
-    assert f"occurs nowhere in the spec; did you mean '{meant}'?" in ran.out
+    assert ran.json["why_not"][0]["step"].split("'")[1::2] == [written, meant]
 
 
 @pytest.mark.slow

@@ -90,9 +90,9 @@ def test_a_module_needs_a_kind_for_a_sending_and_is_told_so(quorate, kind, statu
     Path("manifest.toml").write_text(f'{MANIFEST}Send = "{kind}"')
     Path("pyproject.toml").write_text('[tool.quorate]\nmanifests = ["manifest.toml"]')
     Path("log.jsonl").write_text('{"event": "Send", "node": "a", "message": {"to": "b"}}\n')
-    ran = quorate("validate", "log.jsonl", "--model", "pings")
+    ran = quorate("validate", "log.jsonl", "--model", "pings", "--json", "-")
     assert ran.status == status, ran
-    assert ("is taken for a delivery" in " ".join(ran.out.split())) is (kind == "internal")
+    assert any("[kinds]" in one["step"] for one in ran.json["why_not"]) is (kind == "internal")
 
 
 def delivery_for_node1(folder, field, guard, roles="", node="node2"):

@@ -184,10 +184,11 @@ def test_a_change_may_leave_a_property_fewer_parts():
 @pytest.mark.slow
 def test_a_mutant_that_cannot_be_evaluated_is_not_counted(quorate):
     module("Init == x = 1\nNext == x # 0 /\\ x' = (1 \\div x) - 1", ENDING)
-    found = quorate("mutate", "M.tla", "--json", "-").json
+    ran = quorate("mutate", "M.tla", "--json", "out.json")
+    found = ran.json
     assert [mutant["outcome"] for mutant in found["mutants"]] == ["invalid", "survives"]
     assert (found["mistakes"], found["noticed"]) == (1, 0)
-    assert "1 further mutant is invalid" in quorate("mutate", "M.tla").out
+    assert "invalid" in ran.out
 
 
 @pytest.mark.slow
