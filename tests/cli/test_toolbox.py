@@ -114,7 +114,7 @@ def test_tlc_finds_the_same_number(name, quorate):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("changes", "words"),
+    ("changes", "claim"),
     [
         ({"modelCorrectnessCheckDeadlock": "true"}, "deadlock"),
         ({"modelCorrectnessCheckDeadlock": ""}, "deadlock"),
@@ -133,9 +133,9 @@ def test_tlc_finds_the_same_number(name, quorate):
         ),
     ],
 )
-def test_a_claim_is_checked(changes, words, quorate):
-    ran = quorate("check", write(**changes))
-    assert (ran.status, words in ran.out.splitlines()[0]) == (1, True), ran.out + ran.err
+def test_a_claim_is_checked(changes, claim, quorate):
+    ran = quorate("check", write(**changes), "--json", "-")
+    assert (ran.status, list(ran.violations)) == (1, [claim]), ran.out + ran.err
 
 
 def test_a_module_without_a_configuration_points_to_its_models(quorate):

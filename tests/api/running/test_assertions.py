@@ -99,8 +99,13 @@ def test_a_manifest_names_them_and_the_trace_shows_its_own_output(quorate) -> No
 
 @pytest.mark.parametrize("engine", ["explore", "bmc"])
 def test_an_endless_loop_is_an_error_with_a_trace(quorate, engine) -> None:
-    ran = quorate("check", "counter.py:Counter", "--set", "top=7", "--engine", engine)
-    assert "error: the `while` in line 18 goes on after 2 rounds" in ran.out
+    ran = quorate(
+        "check", "counter.py:Counter", "--set", "top=7", "--engine", engine, "--json", "-"
+    )
+    (error,) = ran.json["spec_errors"]
+    assert (ran.json["verdict"], error["code"], error["line"]) == ("error", "Q601", 18)
+    assert ran.violations == {"bounds": 1}
+    assert "2 rounds" in error["message"]
     assert quorate("replay", *Path().rglob("*.itf.json")).status == 0
 
 
@@ -135,7 +140,7 @@ AGAINST = "counter.py:Counter --against code_of.py:Adapter --set"
     ("command", "status", "text"),
     [
         (f"{VALIDATE} top=9", 0, "valid"),
-        (f"{VALIDATE} top=1", 1, "it fails: `assert self.n != self.top"),
+        (f"{VALIDATE} top=1", 1, "`assert self.n != self.top"),
         (f"{VALIDATE} top=0", 2, "top is 0"),
         (f"conform {AGAINST} top=9", 0, "conforms"),
         (f"conform {AGAINST} top=2", 2, "violates an assertion"),
@@ -147,9 +152,15 @@ def test_code_and_logs_are_compared_with_a_spec_that_asserts(
 ) -> None:
     Path("code_of.py").write_text(ADAPTER)
     Path("log.ndjson").write_text('{"event": "up", "global": {"n": 1}}\n')
-    ran = quorate(*command.split())
+    ran = quorate(*command.split(), "--json", "out.json")
     assert ran.status == status, ran.err
-    assert text in ran.out + ran.err
+    if status == 0:
+        assert ran.json["verdict"] == text
+    elif status == 1:
+        (reason,) = ran.json["why_not"]
+        assert text in reason["differences"][-1]
+    else:
+        assert text in ran.out + ran.err
 
 
 @pytest.mark.slow

@@ -47,10 +47,10 @@ def test_an_engine_that_counts_no_states_says_so(quorate: Quorate, lock: str) ->
 
 @pytest.mark.slow
 def test_a_limit_is_inconclusive_and_no_pass(quorate: Quorate, lock: str) -> None:
-    ran = quorate("check", lock, "--engine", "bmc", "--max-depth", "1")
-    assert ran.status == 3
-    assert "inconclusive: the limit of depth 1 was reached" in ran.out
-    assert "no counterexample of up to 0 steps" in ran.out
+    ran = quorate("check", lock, "--engine", "bmc", "--max-depth", "1", "--json", "-")
+    assert (ran.status, ran.json["verdict"], ran.json["depth"]) == (3, "inconclusive", 1)
+    assert "depth 1" in ran.json["reason"]
+    assert ran.json["reason"].endswith(" 0 steps")
 
 
 @pytest.mark.slow

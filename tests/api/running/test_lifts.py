@@ -201,13 +201,36 @@ def test_the_run_follows_the_trace_and_only_flawed_code_follows_the_run(quorate)
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
+    ("old", "new", "steps", "code", "lifted"),
+    [
+        ('"ajar" in flaws', "True", ENTER, "bad", {}),
+        ("self.ajar or", "True or", ENTER, "bad", {}),
+        (
+            'model = "door"',
+            'model = "door.py:Door"',
+            ENTER,
+            "good",
+            {"model": "specs/door.py:Door"},
+        ),
+        ('"rang": self.rang, ', "", ENTER, "good", {}),
+        ("# more", 'ignore = ["lit"]', LIGHT, "good", {"ignored": ["lit"]}),
+        ("# more", "detour = true", LIGHT, "good", {"detour": True, "follows": [0, 0, 1, 1]}),
+    ],
+)
+def test_a_lifted_run_is_reproduced(quorate, old, new, steps, code, lifted):
+    project(old, new)
+    ran = quorate("replay", record(steps), "--against", "real", "--json", "out.json")
+    assert (ran.status, ran.ending) == (0, ("reproduced", "implementation", 4))
+    assert (ran.replayed["property"], ran.replayed["code"]) == ("fits", code)
+    assert {key: ran.replayed["lifted"][key] for key in lifted} == lifted
+    assert ("admit(caller1)  (detour)" in ran.out) is ("detour" in lifted)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
     ("old", "new", "steps", "status", "told"),
     [
-        ('"ajar" in flaws', "True", ENTER, 0, "the code has this mistake"),
-        ("self.ajar or", "True or", ENTER, 0, "the code has this mistake"),
         ("c: self.passed[c]", "c: self.loud and c in self.rang", ENTER, 3, "without flaws too"),
-        ('model = "door"', 'model = "door.py:Door"', ENTER, 0, "fits is violated"),
-        ('"rang": self.rang, ', "", ENTER, 0, "fits is violated"),
         (SHOWN, "", ENTER, 3, "reads what the adapter does not show: passed"),
         (SHOWN, SHOWN + " | {min(self.passed): IGNORE}", ENTER, 3, "show: passed[caller1]"),
         (SHOWN, SHOWN + " | {min(self.passed): any_of(IGNORE)}", ENTER, 3, "show: passed[caller1]"),
@@ -215,8 +238,6 @@ def test_the_run_follows_the_trace_and_only_flawed_code_follows_the_run(quorate)
         ("# more", "max_states = 1", ENTER, 3, "within max_states = 1, no run"),
         ("inside=inside", "inside=inside, lit=True", ENTER, 3, "no initial state of door"),
         ("", "", LIGHT, 3, "follows step 2 of the trace, light()"),
-        ("# more", 'ignore = ["lit"]', LIGHT, 0, "ignoring lit"),
-        ("# more", "detour = true", LIGHT, 0, "admit(caller1)  (detour)"),
         (', ajar" }', '" }\ndetour = true', LIGHT, 3, "no run"),
         (', ajar" }', '" }\nignore = ["inside"]', ENTER, 3, "to where fits is violated"),
         ('"guests" }', '"guests", seats = 2 }', ENTER, 2, "seats = 2, but the trace has 1"),
@@ -224,9 +245,13 @@ def test_the_run_follows_the_trace_and_only_flawed_code_follows_the_run(quorate)
 )
 def test_outcomes(quorate, old, new, steps, status, told):
     project(old, new)
-    ran = quorate("replay", record(steps), "--against", "real")
-    assert told in ran.out + ran.err
+    ran = quorate("replay", record(steps), "--against", "real", "--json", "out.json")
     assert ran.status == status
+    if status == 2:
+        assert told in ran.out + ran.err
+    else:
+        assert (ran.replayed["outcome"], ran.replayed["code"]) == ("inconclusive", "open")
+        assert told in ran.replayed["reason"]
 
 
 @pytest.mark.slow

@@ -124,9 +124,10 @@ def test_a_forbidden_step_is_blamed_on_its_check(quorate, tmp_path, monkeypatch,
     code = edited(CODE, ("if self.sold < 1:\n            ", f"{check}\n        "))
     write(tmp_path, "office.py", code)
     against = f"{write(tmp_path, 'adapter.py', ADAPTER)}:Adapter"
-    ran = quorate("conform", write(tmp_path, "seats.py", spec), "--against", against)
-    assert [code.splitlines()[line - 1].strip() for _, line in _named(ran.out)] == named, ran.out
-    assert "in sell: a check may be missing in this function" in ran.out
+    ran = quorate("conform", write(tmp_path, "seats.py", spec), "--against", against, "--json", "-")
+    places = ran.json["places"]
+    assert [code.splitlines()[one["line"] - 1].strip() for one in places] == named
+    assert (places[-1]["function"], places[-1]["missing"]) == ("sell", "a check")
 
 
 def test_a_write_is_found_under_any_name_and_in_the_handler(quorate, tmp_path):

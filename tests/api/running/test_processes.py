@@ -101,21 +101,35 @@ def counter(quorate):
 
 
 @pytest.mark.parametrize(
-    ("options", "said"),
+    ("options", "facts"),
     [
-        (["--property", "deadlock", "--property", "done"], "8 distinct states, 10 generated"),
-        (["--engine", "python", "--property", "deadlock", "--property", "done"], "8 distinct"),
-        (["--symmetry", "--set", "workers=3", "--property", "counted"], "7 distinct states"),
+        (
+            ["--property", "deadlock", "--property", "done"],
+            {"distinct_states": 8, "generated_states": 10},
+        ),
+        (
+            ["--engine", "python", "--property", "deadlock", "--property", "done"],
+            {"distinct_states": 8},
+        ),
+        (["--symmetry", "--set", "workers=3", "--property", "counted"], {"distinct_states": 7}),
         *when_deep(
-            (["--engine", "prove", "--property", "alone"], "proved for any number of workers"),
-            (["--partial-order", "--property", "counted"], "partial order reduction skipped"),
-            (["--engine", "induction", "--property", "alone"], "kept by 3 actions"),
+            (
+                ["--engine", "prove", "--property", "alone"],
+                {"engine": "prove"},
+            ),
+            (["--partial-order", "--property", "counted"], {"skipped_steps": 0}),
+            (["--engine", "induction", "--property", "alone"], {"engine": "induction"}),
         ),
     ],
 )
-def test_the_correct_spec_holds(quorate, options, said):
-    ran = quorate("check", FILE, *options)
-    assert (ran.status, said in ran.out, "never taken" in ran.out) == (0, True, False), ran
+def test_the_correct_spec_holds(quorate, options, facts):
+    ran = quorate("check", FILE, *options, "--json", "-")
+    assert (ran.status, ran.omissions("untaken_action")) == (0, []), ran
+    assert {key: ran.json[key] for key in facts} == facts
+    if "prove" in options:
+        assert "any number of workers" in ran.json["covered"]
+    if "induction" in options:
+        assert len({one["action"] for one in ran.json["obligations"] if one["action"]}) == 3
 
 
 @pytest.mark.parametrize("engine", ["explore", "python", *when_deep("bmc", "stateful", "swarm")])

@@ -73,19 +73,31 @@ def test_a_counterexample_is_shown_and_told_to_github(
 
 
 @pytest.mark.parametrize(
-    ("change", "status", "said"),
+    ("change", "said"),
     [
-        (("specs/lock/lock.py", "def x(:\n"), 2, "lock/three\n  cannot be judged: error[Q101]"),
-        (("specs/lock/manifest.toml", "[model]\nname = 1\n"), 2, "name: must be a string"),
-        (("pyproject.toml", PROJECT + "max_states = 1\n"), 3, "the limit of 1 state was reached"),
-        (("pyproject.toml", PROJECT + "total_time = 0\n"), 0, "passed: 2 instances"),
+        (("specs/lock/lock.py", "def x(:\n"), "lock/three\n  cannot be judged: error[Q101]"),
+        (("specs/lock/manifest.toml", "[model]\nname = 1\n"), "name: must be a string"),
     ],
 )
-def test_statuses(quorate: Quorate, change: tuple[str, str], status: int, said: str) -> None:
+def test_a_broken_file_is_an_error(quorate: Quorate, change: tuple[str, str], said: str) -> None:
     write(Path(), *change)
     ran = quorate("ci", "--no-cache")
-    assert ran.status == status
+    assert ran.status == 2
     assert said in ran.out
+
+
+def test_a_limit_of_states_is_inconclusive(quorate: Quorate) -> None:
+    write(Path(), "pyproject.toml", PROJECT + "max_states = 1\n")
+    ran = quorate("ci", "--no-cache", "--json", "-")
+    job = ran.json["instances"][0]
+    assert (ran.status, job["standing"], job["result"]["distinct_states"]) == (3, "inconclusive", 1)
+    assert "1 state" in job["result"]["reason"]
+
+
+def test_a_total_time_of_zero_stops_nothing(quorate: Quorate) -> None:
+    write(Path(), "pyproject.toml", PROJECT + "total_time = 0\n")
+    ran = quorate("ci", "--no-cache", "--json", "-")
+    assert (ran.status, [job["standing"] for job in ran.json["instances"]]) == (0, ["expected"] * 2)
 
 
 @pytest.mark.parametrize(

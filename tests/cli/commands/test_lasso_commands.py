@@ -92,10 +92,13 @@ def test_code_without_a_switch_for_the_flaw_does_not_reproduce_it(quorate):
 @pytest.mark.slow
 def test_a_manifest_s_loop_is_compared_although_the_verdict_is_remembered(quorate):
     assert quorate(*CI).status == 0
-    assert "cached)" in quorate(*CI, "--junit", "j.xml").out
+    assert quorate(*CI, "--junit", "j.xml", "--json", "-").json["instances"][0]["cached"]
     assert "<system-out>assumes: sends" in Path("j.xml").read_text()
     edit("manifest.toml", "loop = 2", "loop = 1")
-    assert "expected a loop back to state 1, got one to state 2" in quorate(*CI).out
+    _, job = quorate(*CI, "--json", "-").json["instances"]
+    assert (job["standing"], job["result"]["violations"][0]["loop"]) == ("surprising", 2)
+    (surprise,) = job["surprises"]
+    assert "back to state 1" in surprise
     edit("manifest.toml", "loop = 1", "loop = 3")
     assert quorate(*CI).status == 2
 

@@ -381,9 +381,9 @@ def test_prove_looks_for_an_untaken_action_in_a_larger_instance(quorate: Quorate
     model = write(
         THIRDS.replace("3 * len(self.votes) > 2 * len(self.nodes)", "len(self.votes) > 2")
     )
-    ran = quorate("check", model, "--engine", "prove")
-    assert ran.status == 0
-    assert "the axioms are true of nodes=3" in ran.out
+    ran = quorate("check", model, "--engine", "prove", "--json", "-")
+    assert (ran.status, ran.omissions("untaken_action")) == (0, [])
+    assert any("true of nodes=3" in one for one in ran.json["assumptions"])
 
 
 # --- Commands that a result prints ---

@@ -346,9 +346,11 @@ def test_only_sizes_are_lowered(quorate):
 @pytest.mark.usefixtures("patient")
 def test_another_process_does_the_work(quorate):
     module = write_module(*COUNTERS, cfg="CONSTANTS Size = 1 Top = 4 INVARIANT Fine")
-    ran = quorate("check", module, "--max-states", 2)
-    assert "most different values in 5 random states: x (5)" in ran.out
-    assert "it was seen to end after 4 states" in ran.out
+    ran = quorate("check", module, "--max-states", 2, "--json", "-")
+    explanation = ran.json["explanation"]
+    assert (explanation["sampled"], explanation["values"]) == (5, {"x": 5})
+    (advice,) = explanation["advice"]
+    assert advice["states"] == 4
 
 
 @pytest.mark.slow
@@ -363,9 +365,12 @@ def test_a_short_search_gets_only_what_costs_nothing(quorate, monkeypatch):
     monkeypatch.setattr(advice, "_USUAL", math.inf)
     monkeypatch.setattr(background, "SubprocessCall", None)
     module = write_module(*COUNTERS, cfg="CONSTANTS Size = 2 Top = 9 INVARIANT Fine")
-    assert "the levels no longer widen" in quorate("check", module, "--max-depth", 14).out
-    assert "the levels still widen" in quorate("check", module, "--max-depth", 5).out
-    assert "a search of a minute" in quorate("check", module, "--max-depth", 5).out
+    late, early = (
+        quorate("check", module, "--max-depth", depth, "--json", "-").json["explanation"]
+        for depth in (14, 5)
+    )
+    assert late["widening"] <= 1 < early["widening"]
+    assert (early["sampled"], early["advice"]) == (0, [])
     assert quorate("check", module, "--json", "-").json["explanation"] is None
 
 

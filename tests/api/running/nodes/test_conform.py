@@ -76,22 +76,29 @@ def test_runs_that_show_nothing_are_no_pass(project, code, words, doubt):
 
 
 @pytest.mark.parametrize(
-    ("code", "words"),
+    ("code", "failure", "flaws"),
     [
-        ("Expires", "grows is broken in the code's own state"),
-        ("Right --flaw expires", "the code was told to switch on: expires"),
-        ("Panics", "has panicked: RuntimeError"),
-        ("Lies", "answers are not linearizable"),
-        ("Idle", "no progress"),
+        ("Expires", ("claim", "grows"), []),
+        ("Right --flaw expires", ("claim", "grows"), ["expires"]),
+        ("Panics", ("panic", "no-exception"), []),
+        ("Lies", ("answers", "clients-see-linearizable"), []),
+        ("Idle", ("progress", "settles-after-faults"), []),
     ],
 )
-def test_a_failure_is_repeated_by_the_printed_command(project, code, words):
-    ran = conform(project, *code.split())
-    assert (ran.status, words in ran.out) == (1, True), ran
+def test_a_failure_is_repeated_by_the_printed_command(project, code, failure, flaws):
+    ran = conform(project, *code.split(), "--json", "out.json")
+    assert (ran.status, ran.failures, ran.json["flaws"]) == (1, [failure], flaws), ran
+    assert ("RuntimeError" in ran.json["reason"]) is (code == "Panics")
+    details = ran.json["failures"][0]["details"]
+    assert any(line.endswith("on: expires") for line in details) is bool(flaws)
     command = next(line for line in ran.out.splitlines() if line.startswith("replay: "))
-    again = project(*shlex.split(command)[2:])
-    assert (again.status, words in again.out) == (1, True), again
-    assert again.out.startswith("reproduced")
+    again = project(*shlex.split(command)[2:], "--json", "-")
+    assert (again.status, again.failures, again.replayed["flaws"]) == (1, [failure], flaws), again
+    assert (again.replayed["outcome"], again.replayed["reason"]) == (
+        "reproduced",
+        ran.json["reason"],
+    )
+    assert again.replayed["nodes"]["failures"][0]["details"] == details
 
 
 def test_the_first_failure_is_drawn_and_the_others_are_listed(project):

@@ -298,27 +298,31 @@ class AnswersInVain(DataFirst):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("name", "stage", "status", "words"),
+    ("name", "stage", "status", "found"),
     [
-        ("DataFirst", "crashes", 0, "a crash can leave half a step"),
-        ("FlagFirst", "crashes", 1, "the step half done"),
-        ("ListensLater", "overlaps", 3, "before its recovery has ended: read during recover"),
-        ("UpAtOnce", "overlaps", 1, "recover() and read() overlap"),
+        ("DataFirst", "crashes", 0, {"half_step": ["store"]}),
+        ("FlagFirst", "crashes", 1, "half done"),
+        ("ListensLater", "overlaps", 3, {"early_step": ["read during recover"]}),
+        ("UpAtOnce", "overlaps", 1, "recover() and read()"),
         *when_deep(
-            ("DataFirst", "overlaps", 0, "conforms"),
-            ("AnswersInVain", "overlaps", 1, "recover() and store() overlap"),
+            ("DataFirst", "overlaps", 0, {"early_step": []}),
+            ("AnswersInVain", "overlaps", 1, "recover() and store()"),
         ),
     ],
 )
 @pytest.mark.usefixtures("replay_names_no_cause")
-def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, words):
+def test_half_a_step_and_a_node_that_is_starting(quorate, name, stage, status, found):
     Path("slot.py").write_text(SLOT)
     options = "--against", f"slot.py:{name}", "--stages", stage, "--schedules", 40
-    ran = quorate("conform", "slot.py", *options, "--workers", 1)
-    assert (ran.status, words in ran.out) == (status, True), ran.out
+    ran = quorate("conform", "slot.py", *options, "--workers", 1, "--json", "-")
+    assert ran.status == status, ran.out
     if status == 1:
+        assert ran.json["stage"] == stage
+        assert found in ran.json["groups"][0]["reason"]
         assert quorate("replay", "quorate-traces", "--against", f"slot.py:{name}").status == 1
         assert quorate("replay", "quorate-traces", "--against", "slot.py:DataFirst").status == 0
+    else:
+        assert {kind: ran.omissions(kind) for kind in found} == found
 
 
 @pytest.mark.slow

@@ -87,20 +87,24 @@ class Tears(Awaits):
 @pytest.mark.slow
 @pytest.mark.parametrize(("kind", "status"), [("request", 1), ("action", 0)])
 @pytest.mark.parametrize(
-    ("code", "stage", "words"),
+    ("code", "stage", "divergence"),
     [
-        ("Awaits", "crashes", "`sits` is still False"),
-        ("Tears", "transitions", "no crash of the spec leaves that state"),
+        ("Awaits", "crashes", ("state_mismatch", "promote", 3)),
+        ("Tears", "transitions", ("unexpected_effect", "promote", 2)),
     ],
 )
 def test_only_a_step_that_needs_no_client_excuses_half_a_step(
-    quorate, code, stage, words, kind, status
+    quorate, code, stage, divergence, kind, status
 ):
     Path("seat.py").write_text(SEAT.replace("KIND", kind))
     against = "--against", f"seat.py:{code}"
-    ran = quorate("conform", "seat.py", *against, "--stages", stage, "--workers", 1)
-    assert (ran.status, words in " ".join(ran.out.split())) == (status, bool(status)), ran.out
+    ran = quorate("conform", "seat.py", *against, "--stages", stage, "--workers", 1, "--json", "-")
+    assert (ran.status, len(ran.json["groups"])) == (status, status), ran.out
     if status:
+        (group,) = ran.json["groups"]
+        assert (ran.divergence, ran.json["stage"]) == (divergence, stage)
+        assert group["diff"][2:] == ["@@ sits @@", "- True", "+ False"]
+        assert ("half done" if code == "Awaits" else "no crash") in group["reason"]
         assert quorate("replay", "quorate-traces", *against).status == 1
 
 

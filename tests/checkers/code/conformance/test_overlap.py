@@ -563,9 +563,10 @@ def test_a_damaged_overlap_is_refused(conform, quorate):
 @pytest.mark.usefixtures("first_failure_is_enough")
 def test_a_counterexample_with_processes_is_steered(conform, quorate, name, status):
     assert quorate("check", "counter.py", "--set", "workers=2", "--flaw", "blind").status == 1
-    ran = quorate("replay", "quorate-traces", "--against", f"workers.py:{name}")
+    ran = quorate("replay", "quorate-traces", "--against", f"workers.py:{name}", "--json", "-")
     assert ran.status == status
-    assert ("does not have this mistake" if status else "has this mistake") in ran.out
+    expected = ("state_mismatch", "good") if status else ("reproduced", "bad")
+    assert (ran.replayed["outcome"], ran.replayed["code"]) == expected
 
 
 FORGETS = """
@@ -628,9 +629,11 @@ def test_both_races_of_the_job_service(quorate, race):
         file = Path("jobsvc", name)
         file.write_text(file.read_text().replace(old, new))
     options = "--set", "workers=2", "--schedules", RUNS, "--against", f"{adapter}:Adapter"
-    ran = quorate("conform", "claims.py", *options)
+    ran = quorate("conform", "claims.py", *options, "--json", "out.json")
     assert ran.status == bool(race)
-    assert not race or ("overlap, and no order" in ran.out and "worker.py:32" in ran.out)
+    if race:
+        assert (ran.json["stage"], ran.divergence[0]) == ("overlaps", "state_mismatch")
+        assert "worker.py:32" in ran.out
 
 
 @pytest.mark.slow

@@ -278,19 +278,26 @@ class CannotLose(Right):
 
 
 @pytest.mark.parametrize(
-    ("name", "stage", "status", "words"),
+    ("name", "stage", "divergence"),
     [
-        ("Right", "larger,overlaps", 0, "conforms"),
-        ("SweepsWithoutLock", "overlaps", 1, "renew() and tick() and sweep() overlap"),
-        ("SendsOnce", "larger", 1, "with lossy=true"),
-        ("CannotLose", "larger", 0, "messages, as the adapter seems to have no case for `lose`"),
+        ("Right", "larger,overlaps", None),
+        ("SweepsWithoutLock", "overlaps", ("state_mismatch", "sweep", 4)),
+        ("SendsOnce", "larger", ("state_mismatch", "announce", 4)),
+        ("CannotLose", "larger", None),
     ],
 )
 def test_time_passes_within_a_step_and_messages_are_lost(
-    quorate, monkeypatch, name, stage, status, words
+    quorate, monkeypatch, name, stage, divergence
 ):
     monkeypatch.setenv("QUORATE_COUNTS", "runs=18,schedules=60")
     Path("lease.py").write_text(LEASE)
     options = "--against", f"lease.py:{name}", "--stages", stage, "--workers", 1
-    ran = quorate("conform", "lease.py", *options)
-    assert (ran.status, words in ran.out) == (status, True), ran.out
+    ran = quorate("conform", "lease.py", *options, "--json", "-")
+    assert (ran.status, ran.json["verdict"]) == ((1, "diverged") if divergence else (0, "conforms"))
+    assert any("`lose`" in one for one in ran.omissions("no_loss")) is (name == "CannotLose")
+    if divergence:
+        assert (ran.divergence, ran.json["stage"]) == (divergence, stage)
+    if name == "SweepsWithoutLock":
+        assert ran.json["groups"][0]["reason"].startswith("renew() and tick() and sweep()")
+    if name == "SendsOnce":
+        assert ran.json["parameters"]["lossy"] is True

@@ -62,7 +62,8 @@ def test_a_name_is_a_model_value_to_the_claims(quorate):
 
 def test_a_variable_that_is_false_is_not_zero(quorate):
     change("fence_code.py", "self.token = 0", "self.token = False")
-    assert "is FALSE in the code, but 0 in the spec" in quorate(*TRANSITIONS).out
+    (group,) = quorate(*TRANSITIONS, "--json", "-").json["groups"]
+    assert group["diff"][2:] == ["@@ token @@", "- 0", "+ FALSE"]
 
 
 @pytest.mark.slow

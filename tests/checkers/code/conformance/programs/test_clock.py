@@ -293,4 +293,4 @@ def test_time_passes_after_a_crash_and_its_restart(nap):
 def test_a_failure_that_does_not_come_again_is_a_doubt(run):
     ran = run("flaky no_clock")
     assert (ran.status, ran.json["groups"]) == (3, []), ran
-    assert "it failed again in 0 of 3 runs" in ran.out
+    assert any("0 of 3 runs" in text for text in ran.omissions("undecided_step", "text"))
