@@ -375,7 +375,9 @@ class _BoundedModelChecker:
         what = "different states"
         if self.instance.ir.constraint is not None:
             what += " inside the constraint"
-        covered = f"no run of {what} is longer than {self.depth}: all are covered"
+        covered = f"runs of up to {counted(self.depth, 'step')} were checked"
+        if self.covered:
+            covered = f"no run of {what} is longer than {self.depth}: all are covered"
         answers = {p.name: self.found[p.name] for p in self.properties}
         complete = self.covered and self.depth > 0 and not self.trapped
         answers |= assertions.answers(self.instance.ir, self.violations, complete=complete)

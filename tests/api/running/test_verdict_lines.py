@@ -238,3 +238,9 @@ class Named(Cut):
     ran = quorate("check", f"{tmp_path}/named.py:Named", "--engine", "python", "--json", "-")
     assert ran.doubts["untried_value"] == ["greet(name)"]
     assert "strings" in ran.omissions("untried_value", "text")[0]
+
+
+@pytest.mark.slow
+def test_a_bounded_search_that_is_cut_off_does_not_claim_to_cover_all_runs(quorate, lock):
+    found = quorate("check", lock, "--engine", "bmc", "--max-depth", 1, "--json", "-").json
+    assert (found["verdict"], "all" in found["covered"].split()) == ("inconclusive", False)
