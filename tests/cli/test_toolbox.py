@@ -190,5 +190,6 @@ def test_init_makes_it_an_instance(named, quorate):
     write()
     assert quorate("init", named).status == 0
     assert f'cfg = "{LAUNCH}"' in Path("Pool.manifest.toml").read_text()
-    assert states_in(quorate("check", "pool-tla", "--no-reduce").out) == 43
-    assert "reduced to a search" in quorate("check", "pool-tla").out
+    assert quorate("check", "pool-tla", "--no-reduce", "--json", "-").json["distinct_states"] == 43
+    reduction = quorate("check", "pool-tla", "--json", "-").json["reduction"]
+    assert (reduction["left_out"], reduction["symmetric"]) == (["last"], [["u1", "u2", "u3"]])

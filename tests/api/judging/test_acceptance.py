@@ -254,9 +254,11 @@ def test_an_acceptance_that_is_not_needed_is_named(quorate, project):
     project(LARGE, CODE, hidden("is_open", "is_used", "level"), UNTAKEN)
     ran = quorate("ci", "--json", "j")
     assert ran.status == 0
-    assert "the acceptance of hidden_state for level is no longer needed" in ran.out
-    assert "the acceptance of untaken_action is no longer needed" in ran.out
-    assert len(json.loads(Path("j").read_text())["unneeded_acceptances"]) == 2
+    variable, action = ran.json["unneeded_acceptances"]
+    assert "hidden_state for level " in variable
+    assert "untaken_action" in action
+    assert variable in ran.out
+    assert action in ran.out
     quorate("report", "--trials", 0)
     assert "is no longer needed" in Path("quorate-report.html").read_text()
 

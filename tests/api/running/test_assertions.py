@@ -203,8 +203,10 @@ def test_a_simulation_of_code_judges_the_assertions_of_invariants_only(quorate) 
     Path("strict.py").write_text(STRICT)
     adapter = "quorate.implementations.two_phase_commit.adapters.system:adapter"
     command = "check strict.py:Strict --set participants=2 --engine simulate --against"
-    ran = quorate(*command.split(), adapter, "--time-limit", "20", "-v")
+    ran = quorate(*command.split(), adapter, "--time-limit", "20", "-v", "--json", "out.json")
     assert ran.status == 1, ran.err
-    assert "somebody agrees" in ran.out
-    assert "assertions in the spec's actions" in ran.out
+    (violation,) = ran.json["violations"]
+    assert (violation["property"], violation["kind"]) == ("quiet", "assertion")
+    assert violation["message"].endswith("somebody agrees")
+    assert any(one["subject"].startswith("assertions in") for one in ran.json["limits"])
     assert quorate("replay", *Path().rglob("*.itf.json")).status == 0

@@ -133,10 +133,14 @@ def test_others_see_the_finally_of_an_uncaught_exception(quorate, engine):
 
 @pytest.mark.slow
 def test_the_exception_fails_the_last_step_of_the_finally(quorate):
-    ran = checked(quorate, FAILING, "--engine", "python", "--property", "is_empty")
-    assert "KeyError in line 13" in ran.out, ran
+    ran = checked(
+        quorate, FAILING, "--engine", "python", "--property", "is_empty", "--json", "out.json"
+    )
+    (error,) = ran.json["spec_errors"]
+    assert (error["code"], error["line"], ran.violations) == ("Q601", 13, {"bounds": 2}), ran
+    assert error["message"].startswith("KeyError")
     assert "failure='KeyError in line 13" in " ".join(ran.out.split())
-    assert "an uncaught exception leads into a `finally`" in ran.out
+    assert "`finally`" in ran.json["not_compiled"]
     (file,) = Path("quorate-traces").iterdir()
     assert quorate("replay", file, "--json", "-").ending[:2] == ("reproduced", "spec")
 

@@ -106,12 +106,24 @@ def counter(tmp_path: Path) -> Path:
 def test_a_property_without_a_value_is_named_with_a_trace_that_shows_it(
     quorate: Quorate, counter: Path, name: str, workers: str
 ) -> None:
-    ran = quorate("check", f"{counter}:{name}", "--trace-dir", "kept", "--workers", workers, "-v")
+    ran = quorate(
+        "check",
+        f"{counter}:{name}",
+        "--trace-dir",
+        "kept",
+        "--workers",
+        workers,
+        "-v",
+        "--json",
+        "out.json",
+    )
     which = "the constraint" if name == "Bounded" else "fits"
     reason = f"{which} cannot be evaluated: division by zero"
     assert ran.status == 2
-    assert f"error: {reason}" in ran.out
-    assert "2 steps; a claim or the constraint cannot be evaluated in the last state" in ran.out
+    assert ran.json["verdict"] == "error"
+    assert ran.json["reason"].startswith(reason)
+    assert list(ran.violations.values()) == [3]
+    assert "cannot be evaluated in the last state" in ran.out
     again = quorate("replay", "kept", "--json", "-")
     (told,) = again.json["traces"]
     assert (again.status, told["outcome"], told["reason"]) == (0, "reproduced", reason)

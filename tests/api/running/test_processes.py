@@ -198,11 +198,9 @@ def test_a_step_that_never_reaches_a_point_is_an_error(quorate, monkeypatch, eng
     busy = "while self.holder is not None:\n            pass"
     waiting = 'await point("lock", until=lambda: self.holder is None)'
     write(Path.cwd(), FILE, SPEC.replace(waiting, busy))
-    ran = quorate("check", FILE, "--engine", engine)
-    assert ran.status == 2
-    assert re.search(
-        "error: .* in line (10 goes on after 32 rounds|1[01] is still running)", ran.out
-    )
+    ran = quorate("check", FILE, "--engine", engine, "--json", "-")
+    assert (ran.status, ran.json["verdict"]) == (2, "error")
+    assert re.search("line (10 .* 32 rounds|1[01] is still running)", ran.json["reason"])
 
 
 BANKS = """\

@@ -36,7 +36,9 @@ def test_random_walks_take_seeds_too(quorate: Quorate, lock: str) -> None:
     check = "check", lock, "--engine", "simulate", "--seeds", 2
     assert quorate(*check, "--property", "held").status == 0
     assert quorate(*check, "--flaw", "steal").status == 1
-    assert "of seeds 0 to 1" in quorate(*check, "--time-limit", 0.05).out
+    ran = quorate(*check, "--time-limit", 0.05, "--json", "-")
+    assert ran.json["verdict"] == "inconclusive"
+    assert "seeds 0 to 1" in ran.json["reason"]
 
 
 @pytest.mark.parametrize(

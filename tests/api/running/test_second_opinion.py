@@ -212,14 +212,14 @@ step snap(a: Node, b: Node):
     if {}: self.y = self.x
 step put(a: Node): self.x.add(a)
 claim: all(one in self.x for one in self.y)"""
-    ran = check(body.format("True"), "--engine", "prove")
-    assert (ran.status, "nothing is proved" in ran.out) == (3, True)
+    ran = check(body.format("True"), "--engine", "prove", "--json", "-")
+    assert (ran.status, "nothing is proved" in ran.json["reason"]) == (3, True)
     with_three = "any(c != a and c != b for c in self.nodes) and a != b"
     for guard in (with_three, "len(self.nodes) > 2"):
-        ran = check(body.format(guard), "--engine", "prove")
-        assert (ran.status, "one object in y" in " ".join(ran.out.split())) == (3, True)
-    ran = check(body.format("a in self.y and a not in self.x"), "--engine", "prove")
-    assert (ran.status, "doubt" in ran.out) == (0, False)
+        ran = check(body.format(guard), "--engine", "prove", "--json", "-")
+        assert (ran.status, "one object in y" in ran.json["second_opinion"]["store"]) == (3, True)
+    ran = check(body.format("a in self.y and a not in self.x"), "--engine", "prove", "--json", "-")
+    assert (ran.status, ran.doubts) == (0, {})
 
 
 @pytest.mark.slow

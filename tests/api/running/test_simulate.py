@@ -58,11 +58,18 @@ def test_a_flaw_becomes_a_trace_of_the_spec_that_replays(
 def test_where_the_implementation_parts_from_the_spec_is_said(quorate: Quorate) -> None:
     Path("strange.py").write_text(STRANGE, encoding="utf-8")
     ran = quorate(
-        *SIMULATE, "--against", "strange.py:adapter", "--set", f"servers={by_depth(2, 3)}"
+        *SIMULATE,
+        "--against",
+        "strange.py:adapter",
+        "--set",
+        f"servers={by_depth(2, 3)}",
+        "--json",
+        "-",
     )
     assert ran.status == 1
-    assert "the implementation diverges from the spec" in ran.out
-    assert "voted_for" in ran.out
+    (violation,) = ran.json["violations"]
+    assert "implementation diverges" in violation["message"]
+    assert "voted_for" in violation["message"]
 
 
 STRANGE = """

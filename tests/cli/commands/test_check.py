@@ -437,12 +437,14 @@ class Elect(Spec):
     monkeypatch.chdir(spec.parent)
     ran = quorate("check", f"{spec}:Elect", "--symmetry", "--json", "out.json")
     assert ran.status == 0
-    assert "symmetry not used: elect.py:17: " in ran.out
-    assert ran.json["unreduced"]
+    (obstacle,) = ran.json["unreduced"]
+    assert "elect.py:17: " in obstacle
+    assert ": elect.py:17: " in ran.out  # only the terminal shortens the path
 
     spec.write_text(text.format("self.owner = min(self.nodes)"), encoding="utf-8")
-    ordered = quorate("check", f"{spec}:Elect", "--symmetry")
-    assert "symmetry not used: the nodes have an order" in ordered.out
+    ordered = quorate("check", f"{spec}:Elect", "--symmetry", "--json", "-")
+    (obstacle,) = ordered.json["unreduced"]
+    assert obstacle.startswith("the nodes have an order")
 
     spec.write_text(text.format(loop.format("nodes")), encoding="utf-8")
     refused = quorate("check", f"{spec}:Elect", "--symmetry")

@@ -25,11 +25,11 @@ def adapter(tmp_path: Path) -> str:
 
 
 def test_what_conforms(quorate: Quorate, lock: str, adapter: str) -> None:
-    ran = quorate("conform", lock, "--against", adapter, "-v")
+    ran = quorate("conform", lock, "--against", adapter, "-v", "--json", "out.json")
     assert (ran.status, ran.err) == (0, "")
-    assert f"conforms: {adapter} agreed with the spec after every step" in ran.out
-    assert "4 of the spec's 4 transitions, between 3 states" in ran.out
-    assert "take     2 of 2" in ran.out
+    assert (ran.json["verdict"], ran.json["against"]) == ("conforms", adapter)
+    assert (ran.json["edges_driven"], ran.json["edges"], ran.json["states"]) == (4, 4, 3)
+    assert ran.json["actions"]["take"] == {"driven": 2, "edges": 2}
     assert not Path("quorate-traces").exists()
 
 

@@ -83,10 +83,11 @@ def test_a_log_is_accepted_or_its_false_conjunct_is_shown(quorate, check, name):
     assert "nothing was claimed" not in ran.out
     assert "door.ndjson" in subjects(ran)
     write_log("true", "true", "true")
-    ran = check(DOOR, cfg)
+    ran = check(DOOR, cfg, "--json", "-")
     assert ran.status == 1
-    assert ran.out.splitlines()[0].endswith("after 2 steps")
-    assert "false at M.tla:8 for Log[l].open = TRUE: open' = Log[l].open" in ran.out
+    assert ran.violations == {name: 3}
+    why = ran.json["violations"][0]["why"][0]
+    assert "false at M.tla:8 for Log[l].open = TRUE: open' = Log[l].open" in why
     assert quorate("replay", "quorate-traces").status == 0
 
 
@@ -393,13 +394,17 @@ def test_a_missing_witness_names_the_reduction_that_may_hide_it(
     check, quorate, monkeypatch, compiling, definitions, statements, cause
 ):
     monkeypatch.setenv("QUORATE_COMPILE", compiling)
-    ran = check(RING + definitions, f"_POSSIBLE W {statements}")
-    assert f"witness of W, unless {cause}" in ran.out
+    ran = check(RING + definitions, f"_POSSIBLE W {statements}", "--json", "-")
+    (violation,) = ran.json["violations"]
+    assert (violation["property"], violation["kind"]) == ("W", "sometimes")
+    assert f"unless {cause}" in violation["message"]
     assert f"witness of W, unless {cause}" in quorate("tlc", "M.tla").out
 
 
 def test_a_witness_that_nothing_can_hide_is_plainly_missing(check):
-    assert "is a witness of W\n" in check(RING + "W == x = 9", "_POSSIBLE W").out
+    (violation,) = check(RING + "W == x = 9", "_POSSIBLE W", "--json", "-").json["violations"]
+    assert (violation["property"], violation["kind"]) == ("W", "sometimes")
+    assert violation["message"].endswith("witness of W")
 
 
 def test_a_claim_of_fairness_is_quoted_with_its_subscript(check):
@@ -516,7 +521,9 @@ def test_a_spec_that_exits_may_read_past_the_end_of_its_log(check):
 def test_a_false_disjunction_about_the_state_is_shown_whole(check):
     write_log("true", "false")
     body = DOOR.replace("open' = ~open", "(l = 9 \\/ ~open) /\\ open' = ~open")
-    assert "l = 9 \\/ ~open" in check(body, "POSTCONDITION ByDepth", "--no-deadlock").out
+    ran = check(body, "POSTCONDITION ByDepth", "--no-deadlock", "--json", "-")
+    (violation,) = ran.json["violations"]
+    assert "l = 9 \\/ ~open" in violation["why"][0]
 
 
 @pytest.mark.parametrize(("count", "status"), [(2, 0), (1, 3)])

@@ -133,7 +133,8 @@ def test_right_code_chooses_in_every_stage(run, words):
     assert (ran.status, ran.json["doubts"]) == (0, []), ran
     assert ran.json["crash_points"]["write"]
     assert ran.json["overlaps"]["cases"]
-    assert ("the program's own timers" in ran.out) is (words == "no_clock")
+    subjects = [one["subject"] for one in ran.json["limits"]]
+    assert any("own timers" in one for one in subjects) is (words == "no_clock")
 
 
 @pytest.mark.parametrize(
@@ -159,7 +160,7 @@ def test_a_wait_that_real_time_ends_is_a_doubt(run, monkeypatch):
     options = "--workers", 1, "--stages", "transitions", "--json", "-"
     ran = run("stops_at_restart fast_ticker", "conform", "outbox.py", *options)
     assert (ran.status, ran.json["groups"]) == (3, []), ran
-    assert "a fast timer has kept more from being simulated" in ran.out
+    assert any("a fast timer" in one["text"] for one in ran.json["doubts"]), ran
 
 
 SWEEP = """---- MODULE Sweep ----
