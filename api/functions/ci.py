@@ -278,7 +278,6 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
     elif found:
         outcome = "inconclusive" if found[0].open else "failed"
         reason = _in_one_line(found[0])
-        # The doubts about one spec or code are one finding, in however many jobs they arise.
         others = {_subject(finding) for finding in found} - {_subject(found[0])}
         if others:
             reason += f"; and {counted(len(others), 'more finding')}"
@@ -296,6 +295,7 @@ def _verdict(judged: Sequence[JobResult], seconds: float) -> CommandResult[Seque
 
 
 def _subject(finding: ReportedFinding) -> tuple[str, ...]:
+    """The key by which findings are counted. All doubts about one spec or code share one."""
     job = finding.judged
     owner = job.model, job.implementation
     return owner if finding.open and job.stopping_doubts else (*owner, finding.title, finding.text)

@@ -172,7 +172,7 @@ def _is_acceptable(finding: ReportedFinding) -> bool:
 def _details(
     result: Result[Sequence[JobResult]], review: ChangeReview | None, judged: Sequence[JobResult]
 ) -> Iterator[ScreenSection]:
-    """What was tried, and the findings with one counterexample."""
+    """The table of the work that was done, and the findings with one counterexample."""
     several = len({job.model for job in judged}) > 1
     for text, promise in promise_sentences(review, with_models=several) if review else ():
         yield Text(text, style="red" if promise.fails and not promise.accepted else "yellow")
@@ -249,10 +249,12 @@ def _described(finding: ReportedFinding, *, verdict: str, has_title: bool) -> It
     is_said = lines[0].removeprefix("inconclusive: ") in verdict and not (is_error and lines[1:])
     if is_error and not lines[1:] and (entry := finding.judged.described):
         lines.append(f"it is listed at {entry.file}:{entry.line}")
-    if (has_title or place) and lines[is_said:]:
+    if is_said:
+        del lines[0]
+    if lines and (has_title or place):
         style = "bold yellow" if finding.open else "bold red"
         yield Text.assemble((f"\n{finding.title}", style), place)
-    yield from (f"  {line}" for line in lines[is_said:])
+    yield from (f"  {line}" for line in lines)
 
 
 def _steps(finding: ReportedFinding, trace: Trace) -> Iterator[ScreenSection]:

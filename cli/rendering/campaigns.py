@@ -23,7 +23,7 @@ from quorate.api.running.conform import ConformanceReport
 from quorate.api.running.second_opinion import remarks_on
 from quorate.checkers.code.conformance import Conformance, DivergenceGroup
 from quorate.checkers.code.stages import CampaignStage
-from quorate.reports.evidence.tried import campaign_rows, table
+from quorate.reports.evidence.tried import aligned, campaign_rows
 from quorate.support.plurals import counted
 from quorate.traces.display.diagram import sketch, steps_heading
 from quorate.traces.display.fitting import Line
@@ -47,7 +47,7 @@ def conformance_details(report: ConformanceReport) -> Iterator[ScreenSection]:
         yield from _titles(report)
     yield from remarks_on(report.instance, report.opinion)
     if first is None:
-        yield from table([("", list(campaign_rows(result, brief=not is_verbose())))])
+        yield from aligned(campaign_rows(result, brief=not is_verbose()))
     if is_verbose():
         yield from _everything(report)
     elif first is not None:

@@ -9,7 +9,7 @@ from functools import partial
 from rich.text import Text
 
 from quorate.api.running.replay_verdict import ReplayedFile
-from quorate.reports.evidence.tried import line_rows, table
+from quorate.reports.evidence.tried import aligned, line_rows
 from quorate.reports.summaries import NodeFailureSummary, NodeSummary, NodeVerdict
 from quorate.support.results import Status
 from quorate.traces.display.diagram import sketch
@@ -31,7 +31,7 @@ def node_details(test: NodeSummary, *, is_replay: bool = False) -> Iterator[Scre
     if test.tried not in test.reason:
         yield f"tried: {test.tried}"
     if not test.failures:
-        yield from table([("", list(line_rows(test.result.evidence, brief=not is_verbose())))])
+        yield from aligned(line_rows(test.result.evidence, brief=not is_verbose()))
     if is_verbose():
         yield test.claims_judged(brief=False)
         yield from _figures(test)

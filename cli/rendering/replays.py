@@ -16,7 +16,7 @@ from quorate.harness.flaw_findings import FlawEvidence
 from quorate.harness.judgement import CodeGrade, has_mistake
 from quorate.harness.repairs import is_repaired
 from quorate.harness.replay import ALL_AGREE, IMPLEMENTATION, SPEC
-from quorate.reports.evidence.tried import line_rows, table
+from quorate.reports.evidence.tried import aligned, line_rows
 from quorate.reports.evidence.words import lines_that_ran
 from quorate.support.omissions import sentences
 from quorate.support.plurals import counted
@@ -117,7 +117,7 @@ def _account(replayed: FinishedReplay) -> Iterator[Line]:
     yield from (f"  {line}" for line in _statements(result.statements, result.reason))
     yield from _about_trace(replayed)
     if result.code_evidence and replayed.status is Status.HOLDS:
-        yield from table([("", list(line_rows(result.code_evidence, brief=not is_verbose())))])
+        yield from aligned(line_rows(result.code_evidence, brief=not is_verbose()))
     yield from _advice(replayed)
 
 

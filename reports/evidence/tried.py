@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from quorate.checkers.code.result_parts import CoverageGoal, PlannedCases
@@ -129,6 +129,11 @@ def line_rows(evidence: Evidence, *, brief: bool) -> Iterator[Row]:
 def _files(evidence: Evidence) -> str:
     first, *others = evidence.files
     return counted(len(evidence.files), "file") if others else short_name(first.file)
+
+
+def aligned(rows: Iterable[Row]) -> Iterator[str]:
+    """The table of one thing, which needs no name."""
+    return table([("", list(rows))])
 
 
 def table(sections: Sequence[tuple[str, Sequence[Row]]]) -> Iterator[str]:

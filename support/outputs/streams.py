@@ -9,6 +9,7 @@ That concerns every thread. So only the commands and the fixtures do it, and no 
 
 from __future__ import annotations
 
+import logging
 import os
 import sys
 from collections.abc import Iterator, Mapping
@@ -43,6 +44,7 @@ def muted(into: IO[bytes] | None = None) -> Iterator[None]:
             outputs = _Outputs(sys.stdout, sys.stderr, copies)
             _kept.append((outputs, _copied_stderr(outputs)))
             stack.callback(_kept.clear)
+            _keep_warnings(stack)
         file = into or stack.enter_context(open(os.devnull, "wb"))
         files = dict.fromkeys(descriptors, file.fileno())
         with _redirected(_Outputs(_on(1, sys.stdout), _on(2, sys.stderr), files)):
@@ -61,6 +63,15 @@ def audible() -> Iterator[None]:
 def stream_on(descriptor: int) -> TextIO:
     """A stream for the user's code. It takes any text, and leaves the descriptor open."""
     return open(descriptor, "w", 1, "utf-8", "backslashreplace", closefd=False)
+
+
+def _keep_warnings(stack: ExitStack) -> None:
+    """The engines warn through `logging`, whose usual handlers are about to be muted."""
+    handler = logging.StreamHandler(own_stderr())
+    handler.setLevel(logging.WARNING)
+    logger = logging.getLogger("quorate")
+    logger.addHandler(handler)
+    stack.callback(logger.removeHandler, handler)
 
 
 def _on(descriptor: int, stream: TextIO) -> TextIO:

@@ -26,6 +26,13 @@ def test_a_muted_block_drops_all_but_our_own_messages(capfd):
     assert tuple(capfd.readouterr()) == ("before\ncallback\nafter\n", "ours\n")
 
 
+def test_our_own_warnings_are_not_dropped(capfd):
+    with muted():
+        logging.getLogger("quorate").warning("ours")
+        logging.getLogger("code").warning("theirs")
+    assert capfd.readouterr().err == "ours\n"
+
+
 def test_a_handler_that_a_callback_makes_works_afterwards(capfd):
     logger = logging.Logger("progress")
     with muted(), audible():
