@@ -73,7 +73,9 @@ class SupervisedProcess(_Supervisor):
             tie_to_this_process(self._handle)
             return
         # A folder is removed when its lifeline closes, which has to wait for its programs.
-        held = [one.lifeline.fileno() for one in _folders if not one.lifeline.closed]
+        # The list keeps them open if the garbage collector ends a forgotten folder meanwhile.
+        lifelines = [one.lifeline for one in _folders if not one.lifeline.closed]
+        held = [line.fileno() for line in lifelines]
         options["pass_fds"] = [*held, *options.get("pass_fds", ())]
         super().__init__("run", " ".join(map(str, held)), str(grace), user, *command, **options)
 

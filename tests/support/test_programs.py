@@ -96,3 +96,17 @@ def test_descendants_are_found_without_proc(monkeypatch):
     monkeypatch.setattr(supervisor, "_LINUX", False)
     with SupervisedProcess(["sleep", "600"]) as process:
         assert [process.program_pid] == supervisor.descendants(process.pid)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="no supervisor holds a folder there")
+def test_a_forgotten_folder_may_be_collected_while_a_program_starts(monkeypatch):
+    forgotten = [programs.scratch_folder()]
+    forgotten[0].__enter__()
+    fork_exec = subprocess._fork_exec
+
+    def collecting(*arguments):
+        forgotten.clear()
+        return fork_exec(*arguments)
+
+    monkeypatch.setattr(subprocess, "_fork_exec", collecting)
+    assert programs.run(["true"]).returncode == 0
