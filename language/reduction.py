@@ -28,6 +28,10 @@ class SoundReduction:
     """The places that keep values from being permuted, in words."""
     blanked: tuple[Field, ...] = ()
     """The fields of a class's records that the explorer keeps constant."""
+    declined: tuple[str, ...] = ()
+    """The reasons why a symmetry that the spec declares is not used, or only in part."""
+    renames: bool = True
+    """False if nothing is left of such a symmetry, and no other takes its place."""
 
     @property
     def strength(self) -> tuple[int, int]:

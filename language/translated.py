@@ -119,8 +119,15 @@ class TranslatableInstance(Instance, ABC):
         """
 
     @abstractmethod
-    def reducer(self, *, symmetry: bool) -> Reducer:
-        """The means to find the reductions that are sound for some of its claims."""
+    def reducer(self, *, symmetry: bool, derives: bool = True) -> Reducer:
+        """The means to find the reductions that are sound for some of its claims.
+
+        Unless it `derives` some, it only tests those that the spec declares.
+        """
+
+    @abstractmethod
+    def asymmetry(self, near: Sequence[State]) -> list[Omission]:
+        """A doubt, if steps near the start or some states show a declared symmetry to be false."""
 
     @abstractmethod
     def starting_in(self, state: MachineState) -> Instance:

@@ -26,6 +26,7 @@ from ..observer import notify
 from .advice import SpeedupAdvisor
 from .coroutines import decided_with_coroutines
 from .engines import EXPLORE, CheckLimits
+from .follow_ups.symmetry import Decide, with_declared_symmetry
 from .instances import build, runnable, under_python
 from .results import CheckReport, command_line, finished
 
@@ -109,11 +110,13 @@ def _decided(
     *,
     quiet: bool,
 ) -> tuple[Instance, CheckResult]:
-    decide = partial(decided_with_coroutines, engine, model, quiet=quiet)
+    decide: Decide = partial(decided_with_coroutines, engine, model, quiet=quiet)
     if settings.reduce and engine == EXPLORE:
         from .follow_ups.reducing import ReducedCheck  # Most checks do without it.
 
         return ReducedCheck(decide, instance, settings, limits).decided()
+    if engine in (EXPLORE, PYTHON):
+        decide = partial(with_declared_symmetry, decide)
     try:
         return decide(instance, settings, limits)
     except CheckpointOfOtherRelease as refusal:

@@ -332,7 +332,9 @@ def _limits(
         is_unchecked = OmissionKind.UNCHECKED_FORMULA in kinds and not result.stopped_by
         is_counted = OmissionKind.EXCLUDED_STATES in kinds and not result.cut_short
         has_all_states = is_unchecked or is_counted or result.stopped_after_search
-        if not (has_all_states or result.is_open_for((*result.assumed, DEADLOCK))):
+        of_views = (violation.property for violation in result.claims.possible_violations)
+        open_claims = (*result.assumed, *result.claims.passed_by_tlc, *of_views, DEADLOCK)
+        if not (has_all_states or (result.is_open_for(open_claims) and not result.cut_short)):
             yield OmissionKind.STOPPED.of("states not reached yet", result.reason)
     elif result.engine in (EXPLORE, PYTHON) and any(v.kind in OF_RUNS for v in result.violations):
         pass  # these are looked for after a complete search

@@ -7,7 +7,7 @@ such steps are taken out of a counterexample.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Hashable, Iterable, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from functools import reduce
 from operator import or_
 from typing import Any, Generic, NamedTuple, TypeVar
@@ -21,7 +21,7 @@ State = TypeVar("State", bound=Hashable)
 EMPTY_CLAIM = "the claim is empty: no run satisfies its assumptions"
 CUT = "a bound cuts a run on which the formula is not yet decided; raise the bound"
 TOO_LARGE = "the automaton of its formula is too large; split it into several claims"
-ONLY_VIEWS = "a cycle of views refutes it, but no run was found that repeats it; use --no-view"
+ONLY_VIEWS = "a cycle of views refutes it, but no run was found in which the states repeat too"
 
 _MOST_ROUNDS = 24  # of a cycle of views, until the hidden variables repeat too
 
@@ -121,6 +121,7 @@ class FormulaVerdict(NamedTuple, Generic[State]):
 
     The last state of a lasso is `states[loop]` again. `formula` is the case that it refutes.
     A counterexample without a `fair_run` is only known to go on as far as a bound.
+    If ONLY_VIEWS leave a claim open, the last of some `views` has only the view of `views[loop]`.
     """
 
     states: Sequence[State] = ()
@@ -128,6 +129,7 @@ class FormulaVerdict(NamedTuple, Generic[State]):
     formula: Formula | None = None
     open: str = ""
     fair_run: bool | None = None
+    views: Sequence[State] = ()
 
 
 class LabelledGraph(ABC, Generic[State]):
@@ -157,12 +159,21 @@ class LabelledGraph(ABC, Generic[State]):
     def successor(self, state: State, edge: Any) -> State | None:
         """The state behind an edge. Under a view, the state may lack that step."""
 
+    @abstractmethod
+    def view_of(self, state: State) -> Hashable:
+        """All of a state that its view shows."""
+
+    def distinct(self, formulas: Iterable[Formula], assumed: Formula) -> Iterator[Formula]:
+        """Formulas that hold if and only if some do. Products are for the one yielded last."""
+        return iter(formulas)
+
     def verdict(
         self, formulas: Iterable[Formula], assumed: Formula, *, needs_lasso: bool = False
     ) -> FormulaVerdict[State]:
         """Judge the cases of a claim on the fair runs that satisfy the `assumed` formula."""
-        is_cut = is_unconfirmed = False
-        for formula in formulas:
+        is_cut = False
+        unconfirmed = None
+        for formula in self.distinct(formulas, assumed):
             try:
                 automata = Automata(formula, assumed)
             except AutomatonTooLarge:
@@ -173,12 +184,12 @@ class LabelledGraph(ABC, Generic[State]):
                 if is_finite and not product.meets_goal:
                     continue
                 is_cut |= product.is_cut and not is_finite
-                found = self._counterexample(product, formula, needs_lasso=needs_lasso)
+                found = self.counterexample(product, formula, needs_lasso=needs_lasso)
                 if found is not None and found.states:
                     return found
-                is_unconfirmed |= found is not None
-        if is_unconfirmed:
-            return FormulaVerdict(open=ONLY_VIEWS)
+                unconfirmed = unconfirmed or found
+        if unconfirmed:
+            return unconfirmed
         if is_cut or self.is_undefined_beyond:
             return FormulaVerdict(open=CUT)
         if assumed not in self._has_run:
@@ -198,12 +209,12 @@ class LabelledGraph(ABC, Generic[State]):
             for automaton in (one for one in automata.refuting if one.is_finite):
                 product = self.product(automata, automaton)
                 if product.meets_goal:
-                    found = self._counterexample(product, formula, needs_lasso=False)
+                    found = self.counterexample(product, formula, needs_lasso=False)
                     if found is not None and found.states:
                         return found
         return None
 
-    def _counterexample(
+    def counterexample(
         self, product: Product, formula: Formula, *, needs_lasso: bool
     ) -> FormulaVerdict[State] | None:
         """A run that the product accepts. It has no states if only views make it one."""
@@ -213,6 +224,8 @@ class LabelledGraph(ABC, Generic[State]):
             # The automaton reads a state together with the step out of it, which may be of no use.
             while len(states) > 1 and Run(states[:-1], None, self.is_true).refutes(formula):
                 states.pop()
+            if not states:
+                return FormulaVerdict(open=ONLY_VIEWS)
             return FormulaVerdict(states, None, formula, fair_run=has_loop or None)
         if not has_loop:
             return None
@@ -220,11 +233,17 @@ class LabelledGraph(ABC, Generic[State]):
         loop = product.fair_loop(path.end)
         states = self._along([self.initial_state(path.start)], path.steps)
         rounds: dict[State, int] = {}
-        while states and states[-1] not in rounds and len(rounds) < _MOST_ROUNDS:
+        views: dict[Hashable, int] = {}
+        of_views: FormulaVerdict[State] = FormulaVerdict(open=ONLY_VIEWS)
+        # Under symmetry, a round may end in a renaming of the view with which it has begun.
+        while states and states[-1] not in rounds and len(rounds) <= _MOST_ROUNDS * len(views):
             rounds[states[-1]] = len(states) - 1
+            first = views.setdefault(self.view_of(states[-1]), len(states) - 1)
+            if first < len(states) - 1 and not of_views.views:
+                of_views = of_views._replace(views=tuple(states), loop=first, fair_run=True)
             states = self._along(states, loop)
         if not states or states[-1] not in rounds:
-            return FormulaVerdict()
+            return of_views
         start = rounds[states[-1]]
         # The automaton may need a round or two to settle, which the run itself does not.
         while 0 < start < len(states) - 1 and states[start - 1] == states[-2]:

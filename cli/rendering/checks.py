@@ -72,8 +72,20 @@ def check_details(report: CheckReport) -> Iterator[ScreenSection]:
         yield from _first_failure(report, failures, first, why)
     else:
         yield from _brief_verdicts(report)
+    yield from _cycle_of_views(result)
     if is_verbose() or not failures:
         yield NotChecked(_limits(report))
+
+
+def _cycle_of_views(result: CheckResult) -> Iterator[ScreenSection]:
+    """The first counterexample that only a view makes one."""
+    for violation in result.claims.possible_violations:
+        if violation.trace and violation.trace.loop is not None and violation.kind in OF_RUNS:
+            from quorate.traces.display.diagram import sketch  # A pass shows no trace.
+
+            yield heading(f"{violation.property}, on a cycle of views")
+            yield partial(sketch, violation.trace, focus=violation.trace.variables)
+            return
 
 
 def counterexample_lines(report: CheckReport) -> Iterator[ScreenSection]:

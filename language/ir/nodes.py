@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ..base.kinds import Durability as Durability
 from ..base.kinds import Kind as Kind
@@ -352,6 +352,7 @@ class Atom:
 
     With `steps`, the predicate is a constant. The atom has that value if one of those steps leads
     to the later state or, in a state, to another state or to a bound. If not, it has the opposite.
+    `patterns`: see `SpecIR`.
     """
 
     predicate: Expr
@@ -360,6 +361,7 @@ class Atom:
     text: str = field(default="", compare=False)
     span: SourceSpan | None = field(default=None, compare=False)
     steps: ActionSteps | None = None
+    patterns: tuple[Any, ...] = ()
 
 
 class AtomCase(NamedTuple):
@@ -399,6 +401,7 @@ class Property:
     ranking: tuple[Expr, ...] = ()
     atoms: tuple[Atom, ...] = field(default=(), kw_only=True)
     formulas: tuple[Formula, ...] = field(default=(), kw_only=True)
+    patterns: tuple[Any, ...] = field(default=(), kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -419,6 +422,7 @@ class Fairness:
     per: tuple[str, ...] | None = ()
     span: SourceSpan | None = field(default=None, compare=False)
     step: Action | None = None
+    patterns: tuple[Any, ...] = field(default=(), kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -446,6 +450,8 @@ class SpecIR:
     5. With `trusts_symmetry`, unordered sorts are permuted whatever the code does with their nodes.
     6. Claims with formulas are about the runs that satisfy the TEMPORAL properties in `assumed`.
     7. With `is_confidential`, constants may be secrets, so no cache keeps what is made of the spec.
+    8. With `is_symmetry_tested`, the trusted symmetry holds of whole runs too. The int parameter of
+       a claim, an atom or a fairness then numbers its `patterns` (`symmetry/patterns.py`).
     """
 
     name: str
@@ -461,6 +467,7 @@ class SpecIR:
     trusts_symmetry: bool = False
     assumed: tuple[Property, ...] = field(default=(), kw_only=True)
     is_confidential: bool = field(default=False, kw_only=True)
+    is_symmetry_tested: bool = field(default=False, kw_only=True)
 
     def with_only(self, actions: tuple[Action, ...], added: Iterable[Variable] = ()) -> SpecIR:
         """A spec of some actions alone, on the same variables and the `added` ones."""

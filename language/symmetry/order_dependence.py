@@ -100,7 +100,7 @@ class _SpecAnalysis:
             claim = item.kind in (nodes.PropertyKind.ALWAYS, nodes.PropertyKind.STEP)
             unit = None if needs_graph(item) else SpecUnit("property", item.name)
             yield from self._of_unit(item.predicate, unit, _TRUE if claim else _EITHER)
-            for condition in (item.when, item.once):
+            for condition in (item.when, item.once, *(atom.predicate for atom in item.atoms)):
                 if condition is not None:
                     yield from self._of_unit(condition, None)
         for refinement in spec.refinements:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 
 from quorate.support.limits import Deadline, Limit, LimitReached
 from quorate.support.omissions import Omission, OmissionKind, SourceLine
@@ -14,7 +14,9 @@ from .core.uses import Level, UseTable
 from .core.values import FALSE, Value
 from .evaluation.errors import EvaluationError
 from .evaluation.evaluator import Evaluator
-from .formulas.primitives import FIGURES
+from .evaluation.runtime.registers import BEFORE_SEARCH
+from .formulas.primitives import FIGURES, figure_of
+from .formulas.registers import search_bounds
 from .formulas.rewriting import call_of
 from .formulas.tlc import objection_to
 
@@ -35,11 +37,16 @@ def figures_by_name(figures: SearchFigures) -> Mapping[Value, Value]:
 
 
 class SearchEnding:
-    """Heeds `TLCSet("exit")` and `_PERIODIC` in one search at a time."""
+    """Heeds `TLCSet("exit")` and `_PERIODIC` in one search at a time.
+
+    `bound` is the first read of a figure by a constraint, if there is one.
+    """
 
     def __init__(self, module: ConfiguredModule, evaluator: Evaluator) -> None:
         self._module = module
         self._evaluator = evaluator
+        self.bound = next(iter(search_bounds(module)), None)
+        self._cut_at: Mapping[Value, Value] | None = None
         self.restart()
 
     def restart(self) -> None:
@@ -54,6 +61,7 @@ class SearchEnding:
         """Take note of the expansion of a state. Raises LimitReached."""
         self._evaluator.registers.figures = figures_by_name(figures)
         if not figures.waiting:
+            self.lift_bounds()
             return
         if self._module.periodic and self._period.is_over:
             self._period = Deadline(PERIOD_SECONDS)
@@ -61,6 +69,19 @@ class SearchEnding:
         if self._is_exit_due(figures.distinct):
             self.has_ended = True
             raise LimitReached('the spec has ended the search with TLCSet("exit")', Limit.STATES)
+
+    def lift_bounds(self) -> None:
+        """Keep the figures of a search that is over from bounding a run, as in a replay."""
+        if self.bound:
+            self._evaluator.registers.figures = BEFORE_SEARCH
+
+    def note_cut(self, is_allowed: Callable[[], object]) -> None:
+        """Take note of a constraint that is false, if only the figures make it so."""
+        registers = self._evaluator.registers
+        figures = registers.figures
+        if self._cut_at is None:
+            with registers.showing(BEFORE_SEARCH):
+                self._cut_at = figures if is_allowed() else None
 
     def _is_exit_due(self, states: int) -> bool:
         registers = self._evaluator.registers
@@ -104,6 +125,12 @@ class SearchEnding:
         if periodic and not self._is_periodic_evaluated:
             place = SourceLine(periodic.span.file, periodic.span.line)
             yield OmissionKind.UNUSED_PERIODIC.of(periodic.name, place=place)
+        if self.bound and (cut := self._cut_at):
+            where = f"depth {cut['diameter']}, {cut['distinct']:,} distinct states"
+            where += f" and {cut['generated']:,} generated"
+            why = f'a constraint has ended the search there, by TLCGet("{figure_of(self.bound)}")'
+            place = SourceLine(self.bound.span.file, self.bound.span.line)
+            yield OmissionKind.SEARCH_BOUND.of(where, why, place=place)
         if self._excused:
             place = SourceLine(self._excused.span.file, self._excused.span.line)
             yield OmissionKind.FAILED_AFTER_EXIT.of(place=place)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate.support.errors import UsageError
-from quorate.support.omissions import Omission
+from quorate.support.omissions import Omission, OmissionKind, SourceLine
 
 from ..base.kinds import Kind
 from ..inspection import SpecVariants
@@ -20,6 +21,7 @@ from ..machine import Alternative
 from ..outline import OBJECT, UNSEEN, FairnessFormula, SpecOutline, UncompiledProperty
 from ..roles.table import Role, SpecRoles
 from ..translated import TranslatableInstance, Translator
+from ..values.labels import Trapped
 from .constants import (
     MOST_MODEL_VALUES,
     Setting,
@@ -42,6 +44,7 @@ from .formulas.specifying import specification_of
 from .formulas.tlc import draws_in
 from .modules.finding import text_of
 from .modules.reading import Amendments, read_module
+from .public import exact_state
 from .semantics import ModuleSemantics
 from .syntax.configuration import Assignment, parse_configuration
 from .syntax.errors import deep_stack
@@ -262,12 +265,30 @@ class ModuleInstance(TranslatableInstance):
         translator = ModuleTranslator(self, semantics, split, remembers=False)
         return list(semantics.machine.alternatives(parts)), translator
 
-    def reducer(self, *, symmetry: bool) -> Reducer:
+    def reducer(self, *, symmetry: bool, derives: bool = True) -> Reducer:
         """See `TranslatableInstance`."""
         from .reduction.reducer import ModuleReducer
 
-        evaluator = self.module_evaluator
-        return ModuleReducer(self.specification, evaluator, self.with_specification, symmetry)
+        parts = self.specification, self.module_evaluator, self.with_specification
+        return ModuleReducer(*parts, symmetry, derives)
+
+    def asymmetry(self, near: Sequence[State]) -> list[Omission]:
+        """See `TranslatableInstance`."""
+        from .reduction.declared import asymmetric_action
+
+        semantics = self.evaluator()
+        assert isinstance(semantics, ModuleSemantics)
+        machine = semantics.machine
+        source = self.specification.module.symmetry
+        group = self.specification.symmetry
+        action = ""
+        with suppress(Trapped), machine.entered(), machine.hooks.printer.redirected(None):
+            action = asymmetric_action(machine, group, map(exact_state, near)) if group else ""
+        if not (action and source):
+            return []
+        why = f"{action} takes other steps once the values are renamed"
+        place = SourceLine(source.span.file, source.span.line)
+        return [OmissionKind.UNSOUND_SYMMETRY.of(source.name, why, place=place)]
 
     def starting_in(self, state: State) -> ModuleInstance:
         """See `TranslatableInstance`."""

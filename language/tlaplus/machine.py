@@ -192,6 +192,7 @@ class ModuleMachine:
             yield
         finally:
             gc.set_threshold(*thresholds)
+            self._ending.lift_bounds()
 
     def initial_states(self, cuts: list[PrunedStep] | None = None) -> Iterator[State | Trap]:
         """See `Machine`."""
@@ -249,7 +250,11 @@ class ModuleMachine:
             return True
         after = states[1] if len(states) > 1 else None
         try:
-            return bool(function()(states[0], after, *arguments))
+            if function()(states[0], after, *arguments):
+                return True
+            if self._ending.bound and function in (self._constraint, self.action_constraint):
+                self._ending.note_cut(partial(function(), states[0], after))
+            return False
         except EvaluationError as error:
             raise Trapped(trap_of(error)) from None
 
@@ -265,6 +270,7 @@ class ModuleMachine:
         orbits = None
         if symmetry and specification.symmetry:
             orbits = Orbits(specification.symmetry)
+        if orbits and not specification.is_symmetry_tested:
             assumptions += _naming(OmissionKind.TRUSTED_SYMMETRY, module.symmetry)
         if specification.view is None:
             return Reduction(orbits.key, tuple(assumptions), is_symmetric=True) if orbits else None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from functools import lru_cache
 
 from .core.values import Function, ModelValue, Value
@@ -32,6 +32,14 @@ class _Images(dict[Value, int]):
             image = self._permutation.get(value, value)
         number = self[value] = self._numbers.setdefault(image, len(self._numbers))
         return number
+
+
+def moved_sets(group: Iterable[Mapping[ModelValue, ModelValue]]) -> frozenset[frozenset[Value]]:
+    """The sets within which a group permutes values."""
+    images: dict[Value, set[Value]] = {}
+    for value, image in {pair for renaming in group for pair in renaming.items()}:
+        images.setdefault(value, {value}).add(image)
+    return frozenset(frozenset(members) for members in images.values() if len(members) > 1)
 
 
 class Orbits:

@@ -37,6 +37,8 @@ class OmissionKind(BaseKind):
     NOT_COMPILED = auto()
     LATE_GUARD = auto()
     TRUSTED_SYMMETRY = auto()
+    UNSOUND_SYMMETRY = auto()
+    SEARCH_BOUND = auto()
     TRUSTED_VIEW = auto()
     UNUSED_ALIAS = auto()
     UNUSED_PERIODIC = auto()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from pathlib import Path
@@ -12,6 +12,7 @@ from quorate.checkers.result import (
     CheckResult,
     PropertyVerdict,
     SymmetryObstacle,
+    Violation,
 )
 from quorate.checkers.specs.explorer.blanked import FieldFails
 from quorate.checkers.specs.translated.results import left_open
@@ -20,32 +21,41 @@ from quorate.language.reduction import Reducer, SoundReduction, class_reductions
 from quorate.language.translated import TranslatableInstance
 from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
-from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
+from quorate.support.omissions import Omission, OmissionKind
 
 from ...catalog.settings import CheckSettings
 from ...observer import notify
 from ..engines import EXPLORE, CheckLimits
+from .symmetry import (
+    OTHER_ORDER,
+    Decide,
+    Decision,
+    failed_guards,
+    obstacle_of,
+    searched_with,
+    unevaluated,
+    unsoundness,
+)
 
-Decision = tuple[Instance, CheckResult]
 Claims = tuple[str, ...]
 
 TRIAL_STATES = 200_000
 """A search for all claims that ends within so many states is not worth dividing."""
 _GROWTH = 8
-_OTHER_ORDER = "errors and assertions that a quantifier meets only in another order of its set"
 
 
 @dataclass
 class ReducedCheck:
     """One check. Claims that allow more reduction than others get a search of their own."""
 
-    decide: Callable[[Instance, CheckSettings, CheckLimits], Decision]
+    decide: Decide
     instance: Instance
     settings: CheckSettings
     limits: CheckLimits
 
     def __post_init__(self) -> None:
         self._reductions = cache(reducer_of(self.instance, self.settings))
+        self._furthest: CheckResult | None = None
         self._deadline = Deadline(self.limits.time_limit)
         asked = self.settings.properties
         spans = {claim.name: claim.span for claim in self.instance.ir.properties}
@@ -57,7 +67,19 @@ class ReducedCheck:
         for option in self.limits.given("cluster", "checkpoint", "resume"):
             raise UsageError(f"{option} is for one search, and reducing takes several: --no-reduce")
         claims = sorted(self._spans, key=lambda name: self._reductions((name,))[0].strength)
-        return self._divided(tuple(reversed(claims)), self.limits)
+        instance, result = self._divided(tuple(reversed(claims)), self.limits)
+        if self._furthest and result.cut_short and not result.violations:
+            result = _with_figures(result, max(result, self._furthest, key=_states))
+        return instance, result
+
+    def _decided(
+        self, instance: Instance, settings: CheckSettings, limits: CheckLimits
+    ) -> Decision:
+        """One search. A later one begins anew, and a limit may end it before it is as far."""
+        instance, result = self.decide(instance, settings, limits)
+        if result.cut_short:
+            self._furthest = max(self._furthest or result, result, key=_states)
+        return instance, result
 
     def _gains(self, claims: Claims) -> list[str]:
         best = self._reductions(claims)[0]
@@ -107,15 +129,16 @@ class ReducedCheck:
         settings = self.settings
         if len(claims) < len(self._spans):
             settings = replace(settings, properties=claims)
-        failures: list[SymmetryObstacle] = []
+        failures: list[Violation] = []
         for reduction in self._reductions(claims):
             try:
                 instance, result = self._with(reduction, settings, limits.within(self._deadline))
             except FieldFails:
                 continue
-            own = list(_failures(result))
+            has_guards = self.instance.is_translatable and reduction.renames
+            own = list(failed_guards(result, self.instance)) if has_guards else []
             failures += own
-            if not own or self.instance.compiled:  # Only a module has guards.
+            if not own:
                 break
         if self.instance.is_translatable:  # Its traces are those of the spec as it is written.
             instance = self.instance
@@ -123,18 +146,19 @@ class ReducedCheck:
             reduction = replace(reduction, left_out=(), symmetric=())
         declined = result.search.symmetry_obstacles
         symmetric = () if declined else reduction.symmetric
-        unsound = (failure for failure in dict.fromkeys(failures) if failure not in own)
+        unsound = (*map(SymmetryObstacle, reduction.declined), *map(obstacle_of, failures))
         why_not = result.search.partial_order_obstacle if settings.partial_order else ""
         search = replace(
             result.search,
             reduction=AppliedReduction(
                 reduction.left_out, symmetric, obstacles + reduction.obstacles
             ),
-            symmetry_obstacles=(*declined, *unsound),
+            symmetry_obstacles=tuple(dict.fromkeys((*declined, *unsound))),
             partial_order_obstacle=why_not,
         )
         result = replace(result, search=search)
-        return instance, result.omitting(*_unevaluated(result))
+        doubts = unsoundness(self.instance, reduction, failures)
+        return instance, result.omitting(*_unevaluated(result), *doubts)
 
     def _with(
         self, reduction: SoundReduction, settings: CheckSettings, limits: CheckLimits
@@ -145,8 +169,12 @@ class ReducedCheck:
             settings = replace(settings, symmetry=True)
         if reduction.left_out:  # The states that stand for others do not show all values.
             limits = replace(limits, proposals_up_to=0, blanked=reduction.blanked)
-        search = partial(self.decide, reduction.applied())
-        if reduction.left_out or settings.given.partial_order is not None:
+        settings = searched_with(reduction, settings)
+        search = partial(self._decided, reduction.applied())
+        asked = settings.properties
+        kinds = (it.kind for it in self.instance.ir.properties if asked is None or it.name in asked)
+        needs_all_steps = not is_compiled and any(kind.of_runs for kind in kinds)
+        if needs_all_steps or reduction.left_out or settings.given.partial_order is not None:
             return search(settings, limits)
         if not is_compiled:  # Only compiled code skips steps, and a small search does without it.
             turn = _at_most(limits, TRIAL_STATES)
@@ -173,7 +201,7 @@ def _at_most(limits: CheckLimits, states: int) -> CheckLimits:
 
 def _has_filled(result: CheckResult, limits: CheckLimits) -> bool:
     is_open = result.cut_short and not result.violations
-    return is_open and (result.distinct_states or 0) >= (limits.max_states or 0)
+    return is_open and _states(result) >= (limits.max_states or 0)
 
 
 def _with_verdicts(result: CheckResult, part: CheckResult) -> CheckResult:
@@ -185,17 +213,26 @@ def _with_verdicts(result: CheckResult, part: CheckResult) -> CheckResult:
     return result.omitting(*_unevaluated(part)) if known else result
 
 
-def _failures(result: CheckResult) -> Iterator[SymmetryObstacle]:
-    for violation in result.violations:
-        if trap := violation.trap():
-            place = violation.place or SourceLine("", 0)
-            yield SymmetryObstacle(trap.message, place.file, place.line)
+def _states(result: CheckResult) -> int:
+    return result.distinct_states or 0
+
+
+def _with_figures(result: CheckResult, other: CheckResult) -> CheckResult:
+    """A result that was cut short, with the figures of a search that has come further."""
+    return replace(
+        result,
+        distinct_states=other.distinct_states,
+        generated_states=other.generated_states,
+        depth=other.depth,
+        seconds=other.seconds,
+        covered=other.covered,
+        search=replace(result.search, levels=other.search.levels, coverage=other.search.coverage),
+    )
 
 
 def _unevaluated(result: CheckResult) -> list[Omission]:
     reduction = result.search.reduction or AppliedReduction()
-    texts = [_OTHER_ORDER] if reduction.phrases() else []
+    texts = [OTHER_ORDER] if reduction.phrases() else []
     if reduction.left_out:
         texts.insert(0, f"errors in computing {', '.join(reduction.left_out)}")
-    omissions = (OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.CHOSEN) for text in texts)
-    return [replace(omission, own_remedy="check with --no-reduce") for omission in omissions]
+    return [unevaluated(text, "--no-reduce") for text in texts]

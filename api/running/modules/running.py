@@ -38,6 +38,7 @@ from ...observer import notify, progress_meter
 from ..advice import SpeedupAdvisor
 from ..coroutines import decided_with_coroutines
 from ..engines import EXPLORE, CheckLimits
+from ..follow_ups.symmetry import with_declared_symmetry
 from ..results import omissions_of
 from .describing import WITNESSES, Describer
 from .report import FailureKind, ModuleFailure, ModuleReport, ModuleRun
@@ -129,9 +130,13 @@ class ModuleRunner:
             module_model(source.path, str(source.cfg_file.absolute()), None), source=files
         )
         with SpeedupAdvisor(written, instance, self._settings, self._deadline).attending():
-            _, result = decided_with_coroutines(
-                EXPLORE, self._model, instance, self._settings, limits, quiet=False
+            decide = partial(decided_with_coroutines, EXPLORE, self._model, quiet=False)
+            _, result = with_declared_symmetry(
+                decide, instance, self._settings, limits, as_tlc=True
             )
+        if OmissionKind.TRUSTED_SYMMETRY in {omission.kind for omission in result.omissions}:
+            for obstacle in result.unreduced:
+                notify(f"note: the SYMMETRY is trusted, as under TLC, although {obstacle}")
         return result
 
     def _own_search(self) -> CPythonStateSearch:

@@ -156,7 +156,7 @@ class CompiledSearch:
         return opinion if opinion.difference else replace(result, compilation=compilation)
 
     def _search(self) -> CheckResult:
-        """Run the engine. Symmetry hides and invents cycles, so progress gets a search without."""
+        """Run the engine. If progress needs a search without symmetry, the figures are with it."""
         ir = self.compiled.ir
         settings = replace(self.settings, properties=self._names, symmetry=ir.trusts_symmetry)
         limits = replace(
@@ -165,15 +165,23 @@ class CompiledSearch:
         progress = tuple(claim.name for claim in ir.properties if claim.kind.of_runs)
         if not (progress and ir.trusts_symmetry):
             return self._run(settings, limits)
-        others = tuple(name for name in self._names if name not in progress)
         deadline = Deadline(limits.time_limit)
-        safety = self._run(replace(settings, properties=others), limits)
+        unsaved = replace(self.limits, checkpoint=None, checkpoint_every=None, resume=None)
+        others = replace(settings, properties=tuple(it for it in self._names if it not in progress))
+        if ir.is_symmetry_tested:
+            whole = self._run(settings, limits)
+            obstacles = whole.search.symmetry_obstacles
+            if not obstacles or whole.stopped_by:
+                return whole
+            safety = self._run(others, unsaved.within(deadline))
+            safety = replace(safety, search=replace(safety.search, symmetry_obstacles=obstacles))
+            return whole if safety.stopped_by else results.with_progress(safety, whole, progress)
+        safety = self._run(others, limits)
         if safety.verdict is not Verdict.HOLDS:
             return results.left_open(safety, progress, "")
         ir = self.compiled.ir
         settings = replace(settings, properties=progress, symmetry=False, deadlock=False)
-        limits = replace(self.limits, checkpoint=None, checkpoint_every=None, resume=None)
-        whole = self._run(settings, limits.within(deadline))
+        whole = self._run(settings, unsaved.within(deadline))
         if self.compiled.ir is not ir:
             search = replace(safety.search, shortest_runs=())
             safety = replace(safety, search=search)  # Their states have the earlier types.

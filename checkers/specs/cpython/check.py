@@ -260,15 +260,21 @@ class _CPythonModelCheck:
             if found.open and found.is_unrefuted:
                 self._unrefuted.append(claim.name)
             if found.is_unconfirmed:
-                self._unconfirmed.append(Violation(claim.name, claim.kind.value, None, found.open))
+                self._unconfirmed.append(self._of_views(claim, found))
             if found.remark:
                 self._empty[claim.name] = found.remark
             if found.fair_run is not None:
                 self._fair_runs[claim.name] = found.fair_run
-            if found.finding is not None:
+            if found.finding is not None and not found.is_unconfirmed:
                 self._add(found.finding, found.loop)
             elif not found.open:
                 verdicts[claim.name] = PropertyVerdict.HOLDS
+
+    def _of_views(self, claim: PropertyRule, found: cycles.LivenessVerdict) -> Violation:
+        meta = dataclasses.replace(self._meta, property=claim.name, property_kind=claim.kind.value)
+        path = found.finding and found.finding.path
+        trace = None if path is None else self._trace(path, meta, found.loop)
+        return Violation(claim.name, claim.kind.value, trace, found.open)
 
     def _answer(self, claim: PropertyRule) -> cycles.LivenessVerdict:
         reduction = self._search.reduction

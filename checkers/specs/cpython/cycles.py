@@ -31,6 +31,7 @@ class LivenessVerdict(NamedTuple):
 
     `loop` counts the steps at the end of the finding's run that repeat for ever. The graph may
     have no counterexample to an open claim, which `is_unrefuted`, or one that `is_unconfirmed`.
+    The finding is then only a cycle of views.
     """
 
     finding: EvidenceRun | None = None

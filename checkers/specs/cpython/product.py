@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import islice, pairwise
@@ -160,16 +160,16 @@ class _Graph(LabelledGraph[MachineState]):
         needs_lasso = claim.kind is not PropertyKind.TEMPORAL
         found = self.verdict(claim.temporal.formulas, assumed, needs_lasso=needs_lasso)
         if found.states and self.search.reduction and not self._is_real(found, assumed):
-            found = FormulaVerdict(open=ONLY_VIEWS)
-        if not found.states:
-            return LivenessVerdict(
-                open=found.open,
-                fair_run=found.fair_run,
-                is_unrefuted=found.open != ONLY_VIEWS,
-                is_unconfirmed=found.open == ONLY_VIEWS,
-            )
-        repeated = None if found.loop is None else len(found.states) - 1 - found.loop
-        return LivenessVerdict(self._finding(found.states), repeated, fair_run=found.fair_run)
+            found = found._replace(states=(), open=ONLY_VIEWS, views=found.states)
+        states = found.states or found.views
+        return LivenessVerdict(
+            finding=self._finding(states) if states else None,
+            loop=None if found.loop is None else len(states) - 1 - found.loop,
+            open=found.open,
+            fair_run=found.fair_run,
+            is_unrefuted=found.open != ONLY_VIEWS,
+            is_unconfirmed=found.open == ONLY_VIEWS,
+        )
 
     def finite_finding(self) -> EvidenceRun | None:
         """A finite counterexample to the first claim, which assumes only fairness."""
@@ -216,6 +216,11 @@ class _Graph(LabelledGraph[MachineState]):
         assert self._claim.temporal is not None
         predicate, arguments = self._claim.temporal.predicate_of(atom)
         return self.search.machine.is_true(predicate, states, arguments)
+
+    def view_of(self, state: MachineState) -> Hashable:
+        """See `LabelledGraph`."""
+        view = self.search.reduction
+        return state if view is None else view.key(state)
 
     def initial_state(self, node: int) -> MachineState:
         """See `LabelledGraph`."""

@@ -125,6 +125,7 @@ class CompiledCheck:
             step_reads=self._step_reads(),
             constraint=addresses.get("constraint", 0),
             canonical=addresses["canonical"] if self.symmetric else 0,
+            renaming=addresses["renaming"] if self.symmetric else 0,
             expand_only=native.numbered("expand_only"),
             conditions=native.numbered("conditions"),
             atoms=native.numbered("atoms"),

@@ -122,6 +122,13 @@ class TraceBuilder:
         run = ReferenceRun(run.states, tuple(labels))
         return self._confirmed.lasso(run, loop, item, knows_start=knows_start)
 
+    def of_views(self, states: Sequence[Words], loop: int | None, item: Property) -> Trace | None:
+        """The run through some real states, of which the last has the view of `states[loop]`."""
+        if not states:
+            return None
+        run = self._confirmed.run(list(map(self._compiled.unpack, states)), knows_start=True)
+        return replace(self._confirmed.trace(run, item.name, item.kind.value), loop=loop)
+
     def trap(self, path: Sequence[Words]) -> Trace:
         """A run to a state out of which a step has no next state."""
         return self._confirmed.trap(self._follow(path))[0]

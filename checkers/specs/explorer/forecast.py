@@ -116,11 +116,11 @@ def _expanded(figures: SearchProgress) -> int:
 def symmetry_gain(instance: Instance, properties: Sequence[str] | None) -> int:
     """The most times fewer states that symmetry reduction gives; 1 unless it will surely be used.
 
-    A search gives it up if a watched loop or a fairness turns out to tell nodes apart.
+    A search gives it up if a watched loop turns out to tell nodes apart.
     """
     ir = restricted_to(instance.ir, properties)
     try:
-        reduction = SymmetryReduction.of(ir, ir.fairness)
+        reduction = SymmetryReduction.of(ir)
     except AsymmetricSpec:
         return 1
     if reduction.open or reduction.watched:

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import ctypes
 import random
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import accumulate
@@ -22,6 +23,8 @@ from .bfs.search import TRAPS, BreadthFirstSearch
 from .calls import CountingExpander, call, call_with_trap, canonical_form
 from .compiled import CompiledCheck, TooNarrow
 from .jit.native import NativeSpec
+from .kernels.graph import fields as f
+from .lowering.claims import batches
 from .store.interface import StateStore
 from .threads.workers import Words, packed, unpacked
 
@@ -71,6 +74,7 @@ class _SymmetrySpotCheck:
         self._compiled = compiled
         self._native = compiled.native
         self._chance = chance
+        self._batches = batches(self._native.spec)
         self._sorts = [sort for sort in self._native.spec.sorts if not sort.ordered]
 
     def compare(self, state: Words) -> None:
@@ -88,9 +92,8 @@ class _SymmetrySpotCheck:
             if self._forms(one) != self._forms(other):
                 self._differs("one of the actions", ", ".join(names), state)
         self._same_bits("predicates", (state,), (image,))
-        for number in self._native.numbered("conditions"):
-            if len({self._bits(f"conditions_{number}", (one,)) for one in (state, image)}) > 1:
-                self._differs("a condition", "of a liveness property", state)
+        if self._conditions(state) != self._conditions(image):
+            self._differs("a condition", "of a liveness property", state)
         self._same_bits("constraint", (state,), (image,))
         if ours and self._native.step_names:
             for after in self._chance.sample(ours, min(_STEPS, len(ours))):
@@ -99,6 +102,18 @@ class _SymmetrySpotCheck:
         for number, abstract in enumerate(self._compiled.abstract):
             if self._abstract(number, abstract, state) != self._abstract(number, abstract, image):
                 self._differs("refinement", self._compiled.refinements[number].name, state)
+
+    def _conditions(self, state: Words) -> Counter[tuple[str, int]] | None:
+        """The number of each claim's cases with the same marks. A renaming permutes the cases."""
+        counts = Counter[tuple[str, int]]()
+        of_first_case = sum(1 << shift for shift in (f.UNMET, f.ASKED, f.SETTLED))
+        for number, batch in enumerate(self._batches):
+            marks = self._bits(f"conditions_{number}", (state,))
+            if marks is None:
+                return None
+            for bit, (claim, _) in enumerate(batch):
+                counts[claim.name, marks >> bit & of_first_case] += 1
+        return counts
 
     def _differs(self, kind: str, name: str, state: Words) -> None:
         shown = self._native.unpack(state)

@@ -7,8 +7,8 @@ the loop that fails then, and the search starts again without trusting that loop
 action or predicate in doubt is compared on all renamings of each state, if these are few
 (`lowering/equivariance.py`).
 
-A spec that trusts its symmetry is not analysed. It loses the reduction for claims about runs, and
-once a counterexample turns out to be no real run.
+A spec that trusts its symmetry is not analysed. It loses the reduction once a counterexample turns
+out to be no real run and, unless it was tested, for claims about runs.
 """
 
 from __future__ import annotations
@@ -29,23 +29,24 @@ from quorate.language.ir.nodes import (
     Const,
     Do,
     Expr,
-    Fairness,
     Fold,
     For,
     Local,
     Op,
+    SourceSpan,
     SpecIR,
 )
 from quorate.language.ir.types import BOOL, IntType
 from quorate.language.ir.walk import locals_bound, mapped, rewritten, with_sorts
+from quorate.language.symmetry.atoms import with_all_renamings
 from quorate.language.symmetry.errors import asymmetry_error
 from quorate.language.symmetry.order_dependence import (
     SpecUnit,
     SymmetryBreak,
     dependences,
     needs_graph,
-    symmetric_sorts,
 )
+from quorate.language.symmetry.patterns import Interchangeable
 from quorate.language.values.labels import Trap
 
 from ...errors import AsymmetricSpec
@@ -56,12 +57,23 @@ from .lowering.equivariance import NOTHING_COMPARED, ComparedUnits, difference_i
 N = TypeVar("N")
 _NONE = IntType(0, 0)
 _ONE = IntType(0, 1)
+_SEPARATELY = "check the other claims separately to keep the reduction for them"
 
 MOST_RENAMINGS = 144
 """Renamings of a state that are compared, at most: those of five nodes, or of four and three."""
 
-Doubted = For | Fairness | SpecUnit
-"""A watched loop or a compared unit that has told nodes apart, or a fairness that needs to."""
+
+@dataclass(frozen=True)
+class Unfollowed:
+    """The reason why a claim of progress cannot follow the nodes of some sorts along a run."""
+
+    why: str
+    sorts: frozenset[str]
+    span: SourceSpan | None
+
+
+Doubted = For | SpecUnit | Unfollowed
+"""A watched loop or a compared unit that has told nodes apart, or a claim that needs to."""
 
 TRUST = SpecUnit("spec")
 """Stands for a trusted symmetry among the doubted."""
@@ -80,7 +92,7 @@ class SymmetryRules(IntEnum):
 
 
 class SymmetryUnsound(Exception):
-    """Nodes must be told apart: in a loop or a unit, or to judge a fairness (NOTE(blurred))."""
+    """Nodes must be told apart: in a loop or a unit, or to judge a claim of progress."""
 
     def __init__(self, loop: Doubted) -> None:
         super().__init__()
@@ -112,8 +124,7 @@ class SymmetryReduction:
         With `any_order`, loops are not looked at: each may take a set in whatever order it meets
         it.
         """
-        has_formulas = any(claim.formulas for claim in ir.properties)
-        if ir.trusts_symmetry or has_formulas or any(not role.is_transition for role in roles(ir)):
+        if ir.trusts_symmetry or any(not role.is_transition for role in roles(ir)):
             return cls._unanalysed(ir, doubted)
         found = [] if any_order else dependences(ir, lists_as_bags=rules >= SymmetryRules.LISTS)
         certain = [asymmetry_error(one) for one in found if one.trouble and one.trouble.surely]
@@ -129,8 +140,8 @@ class SymmetryReduction:
                 comparable.append(place)
             else:
                 left.append(place)
-        named = list(_named(ir, doubted))
-        sorts = _sorts_in(left).union(*(names for names, _ in named))
+        unfollowed = [doubt for doubt in doubted if isinstance(doubt, Unfollowed)]
+        sorts = _sorts_in(left).union(*(doubt.sorts for doubt in unfollowed))
         compared = _compared(comparable, sorts)
         if _renamings(ir, compared) > MOST_RENAMINGS:
             left += comparable
@@ -140,25 +151,29 @@ class SymmetryReduction:
         labels = {f"the rounds of loop {number}": one for number, one in enumerate(claims, 1)}
         watched: dict[str, Doubted] = {difference_in(unit).subject: unit for unit in compared.units}
         watched |= {label: one.loop for label, one in labels.items() if one.loop is not None}
-        reasons = [*map(asymmetry_error, left), *(reason for _, reason in named), *_all_ordered(ir)]
+        reasons = [*map(asymmetry_error, left), *map(_reason, unfollowed), *_all_ordered(ir)]
         if claims:
             ir = _watching(ir, labels)
         if sorts:
             ir = with_sorts(ir, lambda s: replace(s, ordered=True) if s.name in sorts else s)
+        nodes = Interchangeable(ir.sorts)
+        ir = replace(ir, properties=tuple(with_all_renamings(one, nodes) for one in ir.properties))
         return cls(ir, watched, tuple(_each_once(reasons)), compared)
 
     @classmethod
     def _unanalysed(cls, ir: SpecIR, doubted: Sequence[Doubted]) -> SymmetryReduction:
-        if doubted:
+        if doubted and isinstance(doubted[0], Unfollowed):
+            reason = _reason(doubted[0])
+        elif doubted:
             message = "the spec is not symmetric, since a counterexample was no real run"
-            advice = "all states were searched instead"
-        elif any(map(needs_graph, ir.properties)):  # A trusted reduction may not keep runs.
+            reason = Diagnostic(Code.ORDER, message, None, "all states were searched instead")
+        elif any(map(needs_graph, ir.properties)) and not ir.is_symmetry_tested:
             message = "renaming may change the verdict on a liveness property"
-            advice = "check the other claims separately to keep the reduction for them"
+            reason = Diagnostic(Code.ORDER, message, None, _SEPARATELY)
         else:
             return cls(ir, {}, ())
         ordered = with_sorts(ir, lambda sort: replace(sort, ordered=True))
-        return cls(ordered, {}, (Diagnostic(Code.ORDER, message, None, advice),))
+        return cls(ordered, {}, (reason,))
 
     def require_held(self, trap: Trap) -> None:
         """Raise SymmetryUnsound for the trap of a watched loop or of a compared unit."""
@@ -206,19 +221,8 @@ def _all_ordered(ir: SpecIR) -> Iterator[Diagnostic]:
         yield Diagnostic(Code.ORDER, message, None, advice)
 
 
-def _named(ir: SpecIR, doubted: Sequence[Doubted]) -> Iterator[tuple[frozenset[str], Diagnostic]]:
-    """The sorts whose nodes a claim of progress follows along a run, with the reason."""
-    followed = [(one.parameters, one.span, f"{one.name} is claimed") for one in ir.properties]
-    followed += [
-        (key, one.span, f"a loop has to be judged by {one.name}, which is assumed")
-        for _, one, key in roles(ir)
-        if one is not None and one in doubted
-    ]
-    for parameters, span, what in followed:
-        for sorts in filter(None, (symmetric_sorts(one.type) for one in parameters)):
-            message = f"{what} for each of {', '.join(sorted(sorts))}, and renaming mixes them up"
-            advice = "check the other claims separately to keep the reduction for them"
-            yield sorts, Diagnostic(Code.DECLARATION, message, span, advice)
+def _reason(doubt: Unfollowed) -> Diagnostic:
+    return Diagnostic(Code.DECLARATION, doubt.why, doubt.span, _SEPARATELY)
 
 
 def _obstacle(found: Diagnostic) -> SymmetryObstacle:

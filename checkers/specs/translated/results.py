@@ -72,12 +72,31 @@ def refuted_at_start(
 
 def confirmed(result: CheckResult, original: Instance, compiled: TranslatedInstance) -> CheckResult:
     """The result with the machine's own counterexamples. Raises InternalDisagreement."""
+    possible = (_of_views(it, original, compiled) for it in result.claims.possible_violations)
+    claims = replace(result.claims, possible_violations=tuple(possible))
+    return _confirmed(replace(result, claims=claims), original, compiled)
+
+
+def _of_views(violation: Violation, original: Instance, compiled: TranslatedInstance) -> Violation:
+    """A cycle of views, with the machine's states and steps."""
+    if (trace := violation.trace) is None:
+        return violation
+    confirmer = TraceConfirmer(original, trace.meta.engine, ())
+    shown = [compiled.machine.shown(compiled.decoded(state)) for state in trace.states]
+    run = confirmer.run(shown, knows_start=True)
+    own = confirmer.trace(run, violation.property, violation.kind)
+    return replace(violation, trace=replace(own, loop=trace.loop))
+
+
+def _confirmed(
+    result: CheckResult, original: Instance, compiled: TranslatedInstance
+) -> CheckResult:
     if not result.violations:
         return result
     unreached = tuple(found for found in result.violations if found.kind == "sometimes")
     if unreached:  # A witness that no state satisfies has no run to confirm.
         others = tuple(found for found in result.violations if found not in unreached)
-        result = confirmed(replace(result, violations=others), original, compiled)
+        result = _confirmed(replace(result, violations=others), original, compiled)
         return replace(result, violations=(*result.violations, *unreached))
     are_lassos = all(_follows_search(found.trace) for found in result.violations)
     are_false = all(found.kind in _FALSE for found in result.violations)

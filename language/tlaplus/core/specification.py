@@ -61,6 +61,8 @@ class ConfiguredModule:
     """The files with an algorithm in PlusCal that is not ignored."""
     level: Variable | None = None
     """The last of the `variables`, if it was added for `TLCGet("level")`."""
+    is_simulated: bool = False
+    """True for the random runs of TLC, in which the figures of a search mean something else."""
     overridden: tuple[str, ...] = ()
     """The names to which the configuration gives a value or another definition."""
     roles: SpecRoles = field(default_factory=SpecRoles)
@@ -231,6 +233,7 @@ class Specification:
 
     `symmetry` is the whole group of permutations, without the identity. `init` is None if the
     configuration names no behaviour, so that only the assumptions are checked.
+    If `is_symmetry_tested`, no constant breaks the symmetry, and the terms fail if an order does.
     """
 
     module: ConfiguredModule
@@ -246,6 +249,7 @@ class Specification:
     evaluator_need: EvaluatorNeed | None = None
     symmetry: tuple[Mapping[ModelValue, ModelValue], ...] = ()
     assumed: tuple[AssumedFormula, ...] = ()
+    is_symmetry_tested: bool = False
 
     @property
     def is_confidential(self) -> bool:

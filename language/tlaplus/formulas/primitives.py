@@ -52,8 +52,8 @@ def refusal_of(use: Builtin, figures: Container[str] = ()) -> str:
 
 def _advice_for(use: Builtin) -> str:
     match figure_of(use):
-        case "diameter" | "distinct":
-            return f'{LEAVE_OUT}; a CONSTRAINT can bound TLCGet("level")'
+        case "diameter" | "distinct" | "generated":
+            return f"{LEAVE_OUT}; only a CONSTRAINT can read it, and not in random runs"
         case "spec":
             return "it only asks how TLC was started, so remove the test or the ASSUME around it"
     return LEAVE_OUT

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import TypeGuard
 
 from ...base.diagnostics import Code, DiagnosticSink
@@ -96,14 +97,24 @@ def refuse_deciding_reads(module: ConfiguredModule, sink: DiagnosticSink) -> Non
     """Report each read on which the value of a formula may depend.
 
     The clock is exempt, since it is stopped, and so is a register that only an `ASSUME` writes.
+    A constraint may read the figures: it then bounds the search, and no run.
     """
+    others = set(_deciding_reads(replace(module, constraints=(), action_constraints=()).formulas))
+    bounds = set(search_bounds(module)) - others
     for read in _deciding_reads(module.formulas):
-        if is_constant_read(read, module):
+        if read in bounds or is_constant_read(read, module):
             continue
         if _is_read(read):
             sink.error(Code.SUBSET, _MISPLACED, read.span, _ADVICE)
         elif figure_of(read) != "duration":
             refuse(read, None, sink)
+
+
+def search_bounds(module: ConfiguredModule) -> list[Builtin]:
+    """The reads of a search's figures on which the value of a constraint may depend."""
+    sources = () if module.is_simulated else (*module.constraints, *module.action_constraints)
+    reads = _deciding_reads([source.body for source in sources])
+    return [read for read in reads if figure_of(read) not in (None, "duration")]
 
 
 def deciding_clock(roots: Iterable[Term]) -> Builtin | None:

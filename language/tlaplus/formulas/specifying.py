@@ -11,6 +11,7 @@ from ...base.kinds import PropertyKind, SourceSpan
 from ...ltl import formulas as ltl
 from ...ltl.automata import Automata, AutomatonTooLarge
 from ...ltl.formulas import Formula
+from ...ltl.progress import progress_formula
 from ..core.specification import (
     AssumedFormula,
     Atom,
@@ -380,16 +381,10 @@ def _safety_claim(source: Definition, conjuncts: Sequence[Conjunct]) -> Claim:
 
 
 def _progress_formula(claim: Claim, values: tuple[Value, ...]) -> Formula:
-    def literal(term: Term) -> Formula:
-        return Formula(ltl.Operator.PREDICATE, atom=Atom(term, term, claim.cases.names, values))
+    def atom(term: Term) -> Atom:
+        return Atom(term, term, claim.cases.names, values)
 
-    goal = literal(claim.predicate)
-    if claim.kind is PropertyKind.EVENTUALLY_ALWAYS:
-        return ltl.eventually(ltl.always(goal))
-    if claim.kind is PropertyKind.EVENTUALLY:
-        return ltl.eventually(goal)
-    excuses = [ltl.negation(literal(claim.when))] if claim.when else []
-    return ltl.always(ltl.any_of([*excuses, ltl.eventually(goal)]))
+    return progress_formula(claim.kind, atom(claim.predicate), claim.when and atom(claim.when))
 
 
 def _confined(specification: Specification, condition: Term) -> Specification:

@@ -92,6 +92,8 @@ class TlcUses:
         """The module with a further variable for the level, if a checked formula reads that."""
         if self._configuration["mode"] == "bfs":
             self._bound_by_level(module)
+        else:
+            module = replace(module, is_simulated=True)
         level = self._level
         if level is None or not module.variables or level not in parts_of(module.formulas):
             return module

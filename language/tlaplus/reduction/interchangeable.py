@@ -10,10 +10,12 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
+from typing import TypeGuard
 
 from ..core import terms
 from ..core.terms import Binder, Binding, Builtin, Call, Literal, Term, behind_names, reached
 from ..core.values import TRUE, ModelValue, Value
+from ..formulas.primitives import figure_of
 from ..formulas.rewriting import Copier, applied
 from ..library.index import NOT_A_STRING, OF_STRINGS, SYMMETRIC, UNORDERED
 from ..symmetry import Orbits
@@ -25,6 +27,10 @@ _SUMS = "BagCardinality", "BagUnion", "SumSet", "ProductSet", "SumFunction", "Su
 """The folds of the library whose order does not matter."""
 
 
+def _may_tell_apart(term: Term) -> TypeGuard[Builtin]:
+    return isinstance(term, Builtin) and term.name not in SYMMETRIC and figure_of(term) is None
+
+
 def constants_in(roots: Iterable[Term], value_of: ValueOf) -> set[Value] | None:
     """The largest constants in some terms, or None if one of their operators is not symmetric."""
     found: set[Value] = set()
@@ -34,7 +40,7 @@ def constants_in(roots: Iterable[Term], value_of: ValueOf) -> set[Value] | None:
         return value is not None
 
     for term in reached(roots, skips=is_constant):
-        if isinstance(term, Builtin) and term.name not in SYMMETRIC:
+        if _may_tell_apart(term):
             return None
         if isinstance(term, terms.Record):
             found.update(name for name, _ in term.fields)
@@ -44,7 +50,7 @@ def constants_in(roots: Iterable[Term], value_of: ValueOf) -> set[Value] | None:
 def obstacles_in(roots: Collection[Term], value_of: ValueOf) -> Iterator[str]:
     """The operators that are not symmetric, and each constant `CHOOSE` that singles out a name."""
     for term in reached(roots, skips=lambda term: value_of(term) is not None):
-        if isinstance(term, Builtin) and term.name not in SYMMETRIC:
+        if _may_tell_apart(term):
             yield f"{term.name} ({_place_of(term)}) rules out symmetry"
     for term in reached(roots):
         is_choice = isinstance(term, Binding) and term.binder is Binder.CHOOSE
@@ -85,6 +91,7 @@ class Guarding(Copier):
         self._members = frozenset(members)
         self._has_strings = any(type(member) is str for member in members)
         self._value_of = value_of
+        self.has_guards = False
 
     def term(self, term: Term) -> Term:
         """See `Copier`."""
@@ -102,8 +109,10 @@ class Guarding(Copier):
             case Builtin("SetToSeq", (values,)):
                 return replace(term, arguments=(self._unordered(values),))
             case Builtin(name, (items, *rest)) if name in OF_STRINGS and self._has_strings:
+                self.has_guards = True
                 return replace(term, arguments=(applied(NOT_A_STRING, items), *rest))
         return term
 
     def _unordered(self, values: Term) -> Term:
+        self.has_guards = True
         return applied(UNORDERED, Literal(self._members, values.span), values)

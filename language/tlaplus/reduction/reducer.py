@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
-from itertools import chain, permutations, product
+from itertools import chain, islice, permutations, product
 from math import factorial, inf
 
 from quorate.support.limits import LimitReached, interrupting_after
@@ -16,7 +16,7 @@ from ...reduction import SoundReduction
 from ..compiled.samples import ExtremeStates, RandomRuns
 from ..core.parts import EACH, OUTLINE, WHOLE, Paths, below, projected
 from ..core.printing import shown
-from ..core.specification import Claim, Specification
+from ..core.specification import Specification
 from ..core.terms import Builtin, Call, Literal, Record, Term
 from ..core.uses import Level, UseTable
 from ..core.values import State, Value, nested_values, pairs_of
@@ -25,8 +25,10 @@ from ..formulas.rewriting import applied
 from ..formulas.tlc import draws_in
 from ..library.index import PROJECTED
 from ..syntax.errors import deep_stack
+from .declared import Renaming, keeping, moved_by
 from .influence import Influence
 from .interchangeable import Guarding, constants_in, interchangeable, obstacles_in
+from .judged import JudgedParts
 
 _LARGEST_CONSTANT = 500  # elements; a larger set is judged by the terms that it is made of
 _SECONDS = 0.5  # for a constant, after which it is judged by its terms too
@@ -36,46 +38,57 @@ _SAMPLE = 4000  # successors
 
 @dataclass(eq=False)
 class ModuleReducer:
-    """See `Reducer`. A declared `VIEW` stays as it is, and a declared `SYMMETRY` is extended."""
+    """See `Reducer`. A declared `VIEW` stays as it is, and a declared `SYMMETRY` is tested.
+
+    If it `_derives`, it also looks for a view, and for further symmetric sets.
+    """
 
     _whole: Specification
     _evaluator: Evaluator
     _instance_of: Callable[[Specification], Instance]
     _symmetry: bool
+    _derives: bool = True
 
     def __post_init__(self) -> None:
         self._uses = UseTable()
         self._value_of = cache(self._constant)
         self._actions = [action.body for action in self._whole.actions]
-        self._influence = Influence(self._actions, self._uses)
 
     @deep_stack()
     def __call__(self, names: Collection[str]) -> list[SoundReduction]:
         """See `Reducer`."""
         whole = self._whole
-        claims = [claim for claim in whole.claims if claim.name in names]
+        judged = JudgedParts(whole, [claim for claim in whole.claims if claim.name in names])
+        declared, declined = self._declared(judged)
         # These formulas see the search itself, and a reduction would be another search.
         sees_search = whole.evaluator_need or whole.module.level or draws_in(whole.module)
         is_judged_later = whole.assumed or any(part.of_search for part in whole.unchecked)
-        if sees_search or is_judged_later or not whole.init or any(c.kind.of_runs for c in claims):
-            return [SoundReduction(partial(self._instance_of, whole))]
-        parts = [part for claim in claims for part in (claim.predicate, claim.initially)]
-        parts += [whole.constraint, whole.action_constraint, whole.view]
-        predicates = [part for part in parts if part is not None]
-        view, left_out = (whole.view, ()) if whole.view else self._view(predicates)
-        sets = self._symmetric_sets(predicates)
+        left_out: tuple[str, ...] = ()
+        sets: list[list[Value]] = []
+        obstacles: tuple[str, ...] = ()
+        if self._derives and whole.init and not (sees_search or is_judged_later):
+            if not (whole.view or judged.is_about_runs):
+                view, left_out = self._view(judged.terms())
+                judged = replace(judged, whole=replace(whole, view=view)) if view else judged
+            written = replace(judged, whole=whole)
+            sets = self._symmetric_sets(written, len(declared))
+            roots = [whole.init, *self._actions, *written.terms()] if self._symmetry else []
+            obstacles = tuple(dict.fromkeys(obstacles_in(roots, self._value_of)))
         singles = [[members] for members in sets] if len(sets) > 1 else []
-        choices = [sets, *singles, []] if sets else [sets]
+        choices = [(choice, declared) for choice in ([sets, *singles, []] if sets else [sets])]
+        if declared and self._guarding(judged, moved_by(declared))[1]:
+            choices.append(([], ()))
         order = whole.module.order
-        roots = [whole.init, *self._actions, *predicates] if self._symmetry else []
         return [
             SoundReduction(
-                partial(self._applied, claims, view, choice),
+                partial(self._applied, judged, choice, group),
                 left_out,
                 tuple(tuple(shown(member, order) for member in members) for members in choice),
-                tuple(dict.fromkeys(obstacles_in(roots, self._value_of))),
+                obstacles,
+                declined=declined,
+                renames=bool(choice or group or not (whole.symmetry and self._symmetry)),
             )
-            for choice in choices
+            for choice, group in choices
         ]
 
     def _constant(self, term: Term) -> Value | None:
@@ -90,6 +103,10 @@ class ModuleReducer:
         with suppress(LimitReached), interrupting_after(_SECONDS):  # No search may need it.
             return self._evaluator.constant_or_none(term, _LARGEST_CONSTANT)
         return None
+
+    @cached_property
+    def _influence(self) -> Influence:
+        return Influence(self._actions, self._uses)
 
     @cached_property
     def _sample(self) -> list[State]:
@@ -118,18 +135,40 @@ class ModuleReducer:
             return None, ()
         return Builtin("tuple", tuple(parts), self._whole.module.variables[0].span), tuple(left_out)
 
-    def _symmetric_sets(self, predicates: Sequence[Term]) -> list[list[Value]]:
+    def _constants(self, judged: JudgedParts) -> set[Value] | None:
+        """All that may tell values apart in a step or a claim; None if anything may."""
+        found = constants_in([*self._actions, *judged.terms()], self._value_of)
+        return None if found is None else found | judged.domains()
+
+    def _declared(self, judged: JudgedParts) -> tuple[tuple[Renaming, ...], tuple[str, ...]]:
+        """The part of the declared symmetry that no constant breaks, and why that is not all."""
+        whole = self._whole
+        if not (self._symmetry and whole.symmetry):
+            return (), ()
+        constants = self._constants(judged)
+        if constants is None:
+            roots = [*self._actions, *judged.terms()]
+            return (), tuple(islice(obstacles_in(roots, self._value_of), 1))
+        order = whole.module.order
+        group = keeping(constants, whole.symmetry, order)
+        if len(group) == len(whole.symmetry):
+            return group, ()
+        lost = order.sorted(moved_by(whole.symmetry) - moved_by(group) or moved_by(group))
+        names = ", ".join(shown(value, order) for value in lost)
+        rest = "; the rest of the SYMMETRY is used" if group else ""
+        return group, (f"the spec or a claim tells {names} from other values{rest}",)
+
+    def _symmetric_sets(self, judged: JudgedParts, declared: int) -> list[list[Value]]:
         """The sets that no constant tells apart, the largest first, as far as there is room."""
         whole = self._whole
         assert whole.init is not None
         of_steps = constants_in([whole.init, *self._actions], self._value_of)
-        of_claims = constants_in(predicates, self._value_of)
+        of_claims = self._constants(judged)
         if not self._symmetry or of_steps is None or of_claims is None:
             return []
-        declared = {value for renaming in whole.symmetry for value in renaming}
-        candidates = set(nested_values(of_steps)) - declared
+        candidates = set(nested_values(of_steps)) - moved_by(whole.symmetry)
         classes = interchangeable(whole.module.order.sorted(candidates), of_steps | of_claims)
-        room = _MOST_PERMUTATIONS // (len(whole.symmetry) + 1)
+        room = _MOST_PERMUTATIONS // (declared + 1)
         sets = []
         for members in sorted(classes, key=len, reverse=True):
             size = max(n for n in range(min(len(members), 8) + 1) if factorial(n) <= max(room, 1))
@@ -137,39 +176,28 @@ class ModuleReducer:
             sets += [members[:size]] if size > 1 else []
         return sets
 
+    def _guarding(self, judged: JudgedParts, members: set[Value]) -> tuple[Specification, bool]:
+        """The specification with guards for the symmetry of some values, and if it needs any.
+
+        The start gets none: where a run begins does not decide if two states are alike.
+        """
+        guarding = Guarding(members, self._value_of)
+        guarded = judged.changed(guarding.term)
+        return (guarded, True) if guarding.has_guards else (judged.whole, False)
+
     @deep_stack()
     def _applied(
-        self, claims: Sequence[Claim], view: Term | None, sets: Sequence[Sequence[Value]]
+        self, judged: JudgedParts, sets: Sequence[Sequence[Value]], declared: Sequence[Renaming]
     ) -> Instance:
-        whole = self._whole
         members = list(chain.from_iterable(sets))
-        if not members:
-            return self._instance_of(replace(whole, view=view))
-        guarding = Guarding(members, self._value_of).term
-
-        def guarded(term: Term | None) -> Term | None:
-            return term and guarding(term)
-
-        own = {
-            claim: replace(
-                claim, predicate=guarding(claim.predicate), initially=guarded(claim.initially)
-            )
-            for claim in claims
-        }
+        if not (members or declared):
+            return self._instance_of(replace(judged.whole, symmetry=()))
+        guarded, _ = self._guarding(judged, {*members, *moved_by(declared)})
         images = (chain(*rows) for rows in product(*map(permutations, sets)))
         found = [dict(zip(members, image, strict=True)) for image in images]
-        mixed = ({**theirs, **ours} for theirs in whole.symmetry for ours in found)
-        reduced = replace(
-            whole,
-            init=guarded(whole.init),
-            actions=tuple(replace(action, body=guarding(action.body)) for action in whole.actions),
-            claims=tuple(own.get(claim, claim) for claim in whole.claims),
-            constraint=guarded(whole.constraint),
-            action_constraint=guarded(whole.action_constraint),
-            view=guarded(view),
-            symmetry=(*found[1:], *mixed),
-        )
-        return self._instance_of(reduced)
+        mixed = ({**theirs, **ours} for theirs in declared for ours in found)
+        group = (*found[1:], *mixed)
+        return self._instance_of(replace(guarded, symmetry=group, is_symmetry_tested=True))
 
 
 def _unread(value: Value, paths: Paths) -> Iterator[str]:

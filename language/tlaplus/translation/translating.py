@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from itertools import chain
 from pathlib import Path
@@ -19,6 +19,7 @@ from ...ir.types import BOOL
 from ...ir.walk import children, has_choice
 from ...ltl import formulas as ltl
 from ...ltl.formulas import Formula, Operator
+from ...symmetry.patterns import Pattern, pattern_of
 from ...values.universe import Universe
 from ..core import terms
 from ..core.specification import Atom, Cases, Claim, Fairness, Specification
@@ -27,6 +28,7 @@ from ..core.values import TRUE, State, Value, function_of
 from ..core.warnings import SpecWarning
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
+from ..symmetry import moved_sets
 from ..syntax.errors import deep_stack
 from .building import loops
 from .building.builder import Builder, NotTranslatable, TooLarge, Undefined
@@ -195,6 +197,7 @@ class _Translator:
             trusts_symmetry=bool(self._sorts),
             assumed=self._assumed(),
             is_confidential=specification.is_confidential,
+            is_symmetry_tested=bool(self._sorts) and specification.is_symmetry_tested,
         )
         own = tuple(self._shapes[: len(self._module.variables)])
         return Translation(ir, own, frozenset().union(*self._unwatched.values()))
@@ -323,7 +326,19 @@ class _Translator:
         body = self._body(fairness.step, Frame.ACTION, fairness.cases, of_fairness=True)
         parameters = _case_parameters(fairness.cases)
         step = nodes.Action(fairness.name, Kind.INTERNAL, parameters, body.statements)
-        return nodes.Fairness(fairness.name, fairness.is_strong, (), span=fairness.span, step=step)
+        return nodes.Fairness(
+            fairness.name,
+            fairness.is_strong,
+            (),
+            span=fairness.span,
+            step=step,
+            patterns=self._patterns(fairness.cases),
+        )
+
+    def _patterns(self, cases: Cases) -> tuple[Pattern, ...]:
+        members = (member for sort in self._sorts for member in sort.members)
+        positions = {member: position for position, member in enumerate(members)}
+        return tuple(pattern_of(values, positions) for values in cases.values if positions)
 
     # Variables and claims
 
@@ -386,6 +401,7 @@ class _Translator:
             fairness=tuple(formula.name for formula in fairness),
             atoms=atoms,
             formulas=formulas,
+            patterns=self._patterns(claim.cases),
         )
 
     def _assumed(self) -> tuple[nodes.Property, ...]:
@@ -417,7 +433,8 @@ class _Translator:
             cases = Cases(atom.names, tuple(rows[term]))
             predicate = self._predicate(term, cases)
             of_steps = kind is Operator.ACTION
-            atoms.append(nodes.Atom(predicate, _case_parameters(cases), of_steps, span=term.span))
+            own = nodes.Atom(predicate, _case_parameters(cases), of_steps, span=term.span)
+            atoms.append(replace(own, patterns=self._patterns(cases)))
         return tuple(atoms), tuple(ltl.with_atoms(formula, numbered) for formula in formulas)
 
 
@@ -471,10 +488,7 @@ def _table_of(code: Context, column: Sequence[Value], case: Symbolic) -> tuple[S
 def _symmetric_sets(specification: Specification) -> list[Nodes]:
     """The orbits of the symmetry, which has to permute each of them freely."""
     group = specification.symmetry
-    moved = {node for renaming in group for node, image in renaming.items() if node != image}
-    orbits = {
-        frozenset({node, *(renaming.get(node, node) for renaming in group)}) for node in moved
-    }
+    orbits = moved_sets(group)
     if math.prod(math.factorial(len(orbit)) for orbit in orbits) != len(group) + 1:
         definition = specification.module.symmetry
         raise _refused(

@@ -70,15 +70,17 @@ def progress_instance(seed: int, claims: int = 24) -> Instance:
 
 def nameless_instance(seed: int, claims: int = 24) -> Instance:
     """An instance with three nodes, of which no fairness and no claim names one."""
-    return instance_of(_Writer(seed, nameless=True).source(claims), nodes=3)
+    return instance_of(ProgressWriter(seed, nameless=True).source(claims), nodes=3)
 
 
 def progress_source(seed: int, claims: int = 24) -> str:
     """The source of a spec whose claims are `claim_0`, `claim_1` and so on."""
-    return _Writer(seed).source(claims)
+    return ProgressWriter(seed).source(claims)
 
 
-class _Writer:
+class ProgressWriter:
+    """Writes one spec."""
+
     def __init__(self, seed: int, *, nameless: bool = False) -> None:
         self.nameless = nameless
         self.acyclic = seed % 64 >= 48  # for engines that have a short cut for such graphs

@@ -30,7 +30,7 @@ class SpecEntryPoints:
     `step_reads` are a word and a mask with all that step properties and refinements read, if one
     word has that; otherwise the mask is 0. The counters of branches begin at `first_branch`.
     The last `hidden_words` of a state do not tell it from others. `atoms` evaluates those of
-    temporal formulas: 0 is for states, and 1 for steps.
+    temporal formulas: 0 is for states, 1 for steps, and 2 for the conditions of simple claims.
     """
 
     words: int
@@ -53,6 +53,7 @@ class SpecEntryPoints:
     first_branch: int = 0
     hidden_words: int = 0
     atoms: Mapping[int, int] = field(default_factory=dict)
+    renaming: int = 0
 
     def moved(self, addresses: Mapping[int, int]) -> SpecEntryPoints:
         """The functions that a search calls, at other addresses."""

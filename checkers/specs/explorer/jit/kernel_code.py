@@ -47,7 +47,8 @@ _NAMES = {
     ),
     "product": (
         *("labelled", "label_all", "number_starts", "classify", "spread_nodes"),
-        *("nearest_fair", "nearest_goal", "route", "fair_parts"),
+        *("nearest_fair", "nearest_goal", "nearest_cut", "route", "fair_parts"),
+        "number_same_names",
     ),
     "swarm": ("walk", "simulate"),
 }

@@ -25,6 +25,7 @@ between calls, so any number of threads may call them at once):
         interchangeable sort, in order
     signature(state*, sort, node) -> a number that does not depend on how nodes are numbered
     canonical(state*, out*): the representative of the state under all permutations
+    renaming(state*, out*, permutation*): the same, and the permutation that leads to it
 
 `*trap` has to be 0 before a call; for `predicates` and `steps` the first trap of a call is kept.
 A negative trap says that a value does not fit a narrow type (`narrowing/`).

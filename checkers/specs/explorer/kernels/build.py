@@ -47,7 +47,7 @@ def _kernels(family: str) -> dict[str, Any]:
     """The kernels of a family by name. Once they are imported, Numba takes no other settings."""
     from . import flat, level, tree, visited, work_sharing
     from .graph import components, edges, paths, reach, states, survey
-    from .product import labelling, nodes, parts
+    from .product import labelling, nodes, parts, renamings, walks
     from .runs import segments, sorting
     from .swarm import uniform, walking
 
@@ -69,8 +69,8 @@ def _kernels(family: str) -> dict[str, Any]:
         ),
         "product": (
             *(labelling.labelled, labelling.label_all, labelling.number_starts, labelling.classify),
-            *(nodes.spread_nodes, nodes.nearest_fair, nodes.nearest_goal, nodes.route),
-            parts.fair_parts,
+            *(nodes.spread_nodes, nodes.nearest_fair, nodes.nearest_goal, nodes.nearest_cut),
+            *(parts.fair_parts, walks.route, renamings.number_same_names),
         ),
         "swarm": (walking.walk, uniform.simulate),
     }

@@ -9,19 +9,21 @@ from quorate.language.ltl.automata import Automata, Automaton
 from quorate.support.system import machine_memory
 from quorate.traces.claims.verification import trapping_property
 
-from ...automaton_products import LabelledGraph, Product
+from ...automaton_products import LabelledGraph
 from ..bfs.search import HitKind, SearchHit
 from ..calls import call_with_trap
 from ..compiled import CompiledCheck, TooNarrow
 from ..control import NONE
 from ..kernels.graph import fields as f
 from ..kernels.product import fields as p
-from ..lowering.claims import AtomBits, roles
+from ..lowering.claims import OF_SIMPLE_CLAIMS, OF_STATES, OF_STEPS, AtomBits, roles
 from ..threads.memory import affordable
 from ..threads.workers import Words
-from .products import CompiledProduct, KeyTable, halves_at, words_for
+from .products import CompiledProduct, Edge, Placements, Symmetry, stored_edges
 from .progress import role_words
+from .renamings import Orbits, Renamings
 from .stored_graph import LivenessGraph, UndefinedConditionError, words_at
+from .tables import KeyTable, halves_at, words_for
 
 _MOST_LABELS = 1 << 28
 
@@ -38,16 +40,23 @@ class CompiledGraph(LabelledGraph[Words]):
         super().__init__()
         self._graph = graph
         self._compiled = compiled
+        self.claim = claim
+        """The claim that is being judged."""
         self._state = ctypes.c_uint64 * graph[f.WORDS]
         spec = compiled.native.spec
         every = roles(spec)
         graph.load("product")
+        is_simple = all(own.name != claim.name for own in AtomBits(spec).claims)
+        graph.atoms = (OF_SIMPLE_CLAIMS, None) if is_simple else (OF_STATES, OF_STEPS)
+        graph.further_bytes = lambda: 0
         graph.put(f.ROLES, [it for role in every for it in role_words(spec, every, role, [claim])])
         graph.forget_edges()
         graph.begin()
-        graph.further_bytes = self._bytes
         self._product: CompiledProduct | None = None
         self._labels = self._reserve(words_for(bits.count))
+        self._renamings = Renamings(graph, compiled)
+        self._placements = self._obligations = Orbits(self._renamings.nodes)
+        graph.further_bytes = self._bytes
         self._store_edges()
         self._starts = self._numbered_starts()
         if graph[p.UNDEFINED]:
@@ -56,11 +65,14 @@ class CompiledGraph(LabelledGraph[Words]):
     def _reserve(self, words: int) -> KeyTable:
         graph = self._graph
         graph[p.LETTER_WORDS] = words
-        graph.reserve(p.KEY, 8 * (1 + words))
+        nodes = sum(sort.size for sort in self._compiled.native.spec.sorts)
+        graph.reserve(p.KEY, 8 * max(1 + words, nodes))
         for field in (p.EDGE_COUNT, p.UNDEFINED, f.TRAP):
             graph[field] = 0
         graph[p.EDGE_LIMIT] = affordable(machine_memory() // 8, 8)
-        graph.reserve(p.EDGES, 8 * (graph[p.EDGE_LIMIT] + 2 * (1 + graph.entries)))
+        edges = graph[p.EDGE_LIMIT] + 2 * (1 + graph.entries)
+        graph.reserve(p.EDGES, 8 * edges)
+        graph.reserve(p.RENAMING_OF, 4 * edges if self._compiled.symmetric else 0)
         graph.reserve(p.OFFSETS, 8 * (graph.states + 1), whole=True)
         graph.reserve(p.RECENT, 8 * p.RECENT_SLOTS)
         graph.reserve(p.FIRST, 8 * graph[f.RAW_LIMIT])
@@ -71,7 +83,8 @@ class CompiledGraph(LabelledGraph[Words]):
 
     def _bytes(self) -> int:
         graph = self._graph
-        own = 8 * (graph[p.EDGE_COUNT] + graph.states) + self._labels.size
+        edges = (12 if self._compiled.symmetric else 8) * graph[p.EDGE_COUNT]
+        own = edges + 8 * graph.states + self._labels.size + self._renamings.size
         return own + (self._product.size if self._product else 0)
 
     def _store_edges(self) -> None:
@@ -97,6 +110,7 @@ class CompiledGraph(LabelledGraph[Words]):
             count, _ = call_with_trap(graph.search.functions.initial, states, limit)
             limit *= 4
         graph.reserve(p.STARTS, 4 * count)
+        graph.reserve(p.START_RENAMINGS, 4 * count)
         graph.run("number_starts", states, count)
         if graph[f.TRAP]:
             raise TooNarrow
@@ -117,11 +131,16 @@ class CompiledGraph(LabelledGraph[Words]):
     def _state_at(self, address: int, position: int) -> Words:
         return tuple(self._state.from_address(address + ctypes.sizeof(self._state) * position))
 
-    def product(self, automata: Automata, automaton: Automaton) -> Product:
+    def product(self, automata: Automata, automaton: Automaton) -> CompiledProduct:
         """See `LabelledGraph`."""
-        self._product = CompiledProduct(self._graph, self._labels, automata, automaton)
+        placed = self._placed(automata)
+        symmetry = Symmetry(self._renamings, self._placements, self._obligations)
+        self._product = CompiledProduct(self._graph, self._labels, automaton, placed, symmetry)
         self._product.spread()
         return self._product
+
+    def _placed(self, automata: Automata) -> Placements:
+        return Placements([list(automata.atoms)])
 
     def is_true(self, atom: int, state: Words, after: Words | None) -> bool:
         """See `LabelledGraph`."""
@@ -139,16 +158,26 @@ class CompiledGraph(LabelledGraph[Words]):
         numbers = halves_at(graph[p.STARTS], graph[p.START_COUNT])
         return self._state_at(self._starts, list(numbers).index(node))
 
-    def successor(self, state: Words, edge: int) -> Words | None:
+    def successor(self, state: Words, edge: Edge) -> Words | None:
         """See `LabelledGraph`."""
+        return next((after for own, after in self._steps(state) if own == edge), None)
+
+    def view_of(self, state: Words) -> Words:
+        """See `LabelledGraph`."""
+        return state[: self._graph[f.SHOWN_WORDS]]
+
+    def _steps(self, state: Words) -> list[tuple[Edge, Words]]:
+        """The edges of any state that do not stutter, each with the state that it leads to."""
         graph = self._graph
         given = self._state(*state)
-        count = graph.call("labelled", ctypes.addressof(given), 0)
+        count = max(graph.call("labelled", ctypes.addressof(given), 0), 0)
         is_too_narrow = graph[f.TRAP] < 0  # The search has only expanded another with this view.
         graph[f.TRAP] = 0
         if is_too_narrow:
             raise TooNarrow
-        edges = list(words_at(graph[p.EDGES] + 8 * graph[p.EDGE_COUNT], max(count, 0)))
-        if edge not in edges:
-            return None
-        return self._state_at(graph[f.RAW], words_at(graph[p.PLACES], count)[edges.index(edge)])
+        edges = stored_edges(graph, graph[p.EDGE_COUNT], graph[p.EDGE_COUNT] + count)
+        return [
+            (edge, self._state_at(graph[f.RAW], place))
+            for edge, place in zip(edges, words_at(graph[p.PLACES], count), strict=True)
+            if not self._labels[edge.label] & p.STUTTERS
+        ]

@@ -7,8 +7,8 @@ stops waiting. A case fails if it waits in a fair loop, or stop, with a state th
 NOTE(blurred): under symmetry, an obligation that names a node has no identity from one
 representative to the next. Such obligations are ignored in loops, which can only add loops: if
 there is none, there is none in the full graph. A stop is exact, since "no obligation is enabled"
-names no node. An answer that would rest on such a loop raises SymmetryUnsound, and the search
-begins again without renaming those nodes.
+names no node. If an answer would rest on such a loop, or if the cases name nodes themselves, the
+claim is left to `followed.py`, which has to store the edges.
 """
 
 from __future__ import annotations
@@ -20,19 +20,18 @@ from functools import cached_property
 from quorate.language.ir.bounds import bounds_of, without_bounds
 from quorate.language.ir.nodes import Property, PropertyKind, SpecIR
 from quorate.language.progress import assumed_fairness, is_budget
-from quorate.language.symmetry.order_dependence import symmetric_sorts
 
 from ..bfs.search import initial_states
 from ..calls import call_with_trap
 from ..compiled import CompiledCheck, TooNarrow
 from ..jit.native import compile_quickly
 from ..kernels.graph import fields as f
-from ..lowering.claims import Batch, FairActionRole, roles
-from ..symmetry_reduction import SymmetryUnsound
+from ..lowering.claims import Batch, FairActionRole, names_nodes, roles
 from ..threads.workers import Words
-from .lassos import LassoBuilder
+from .lassos import LassoBuilder, LivenessStateEdges
 from .stored_graph import LivenessGraph
 
+WAITING_KINDS = (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
 _FOR_EVER = (PropertyKind.ALWAYS_EVENTUALLY, PropertyKind.EVENTUALLY_ALWAYS)
 
 
@@ -43,7 +42,7 @@ class LivenessFinding:
     `cut` describes a bound that hides the answer. `fair_run`: a run satisfies the assumptions.
     `asked`: `when` is true somewhere on such a run; `arises`: in any stored state. If it is not,
     `arises_beyond` tells if a wait begins in a step that a `within` leaves out. `arises_outside`:
-    one begins outside the constraint.
+    one begins outside the constraint. If it `needs_renamings`, all facts about runs are still open.
     """
 
     lasso: tuple[list[Words], int] | None = None
@@ -53,6 +52,7 @@ class LivenessFinding:
     arises: bool = False
     arises_beyond: bool = False
     arises_outside: bool = False
+    needs_renamings: bool = False
 
 
 def role_words(
@@ -84,8 +84,25 @@ def role_words(
     return row
 
 
+def every_run_can_be_fair(spec: SpecIR, claim: Property) -> bool:
+    """True if any run can go on fairly, by taking the obligation that has waited longest."""
+    fairness = assumed_fairness(spec, claim)
+    forced = any(one.action.kind.is_fault and one.fairness in fairness for one in roles(spec))
+    can_be_taken = all(assumed.step is None for assumed in fairness)
+    return can_be_taken and claim.once is None and not (claim.faults_stop and forced)
+
+
+def cut_text(compiled: CompiledCheck, exits: LivenessStateEdges, number: int) -> str:
+    """Describe the first cut of a state, which is the step of some number in its run."""
+    role, bound = exits.cuts[0]
+    step = f"step {number} ({roles(compiled.native.spec)[role].action.name})"
+    if bound is None:
+        return f"the constraint cuts a run at {step}"
+    return f"a bound that leaves out {compiled.native.bounds[bound]} cuts a run at {step}"
+
+
 class LivenessBatchCheck:
-    """The judging of a batch. Raises SymmetryUnsound, and all that the graph does."""
+    """The judging of a batch. Raises all that the graph does."""
 
     def __init__(
         self, graph: LivenessGraph, compiled: CompiledCheck, number: int, batch: Batch
@@ -102,7 +119,7 @@ class LivenessBatchCheck:
         graph[f.FAULT_FREE] = self._mask(lambda claim: claim.faults_stop)
         graph[f.BLURRED] = self._mask(self._blurred)
         graph[f.REGION] = f.SETTLED
-        self._ask(self._mask(lambda _: True))
+        self._ask(self._mask(lambda claim: not self._is_for_each_node(claim)))
         if not graph.survey(number, ascending=not compiled.symmetric):
             self._components(one_is_enough=False)
         self._suspects = graph[f.FOUND_STAY] | graph[f.FOUND_LOOP]
@@ -113,29 +130,37 @@ class LivenessBatchCheck:
         """Add the facts about this batch's cases of a claim."""
         own = self._mask(lambda other: other is claim)
         cases = [1 << bit for bit in range(f.BATCH) if own >> bit & 1]
-        for case in cases:
-            if case & self._suspects and not found.lasso:
-                lassos, prefix = self._find_prefix(claim, case)
-                found.lasso = lassos.lasso(prefix) if prefix else None
+        if not found.lasso and (refutation := self.refutation(claim, found)):
+            lassos, prefix = refutation
+            found.lasso = lassos.lasso(prefix)
+        found.arises |= bool(own & self._asked)
         for case in cases:
             if not found.lasso and not found.cut:
                 found.cut = self._cut(claim, case)
         if claim.kind is PropertyKind.LEADS_TO and not (found.lasso or found.cut):
             found.arises_outside |= bool(own & self._waits_outside)
-            found.arises |= bool(own & self._asked)
             found.arises_beyond |= not found.arises and bool(own & self._waits_beyond(claim))
-        if found.lasso or found.cut or found.asked:
+        if found.lasso or found.cut or found.asked or found.needs_renamings:
             return
-        found.asked = bool(own & self._asked) and self._has_run(claim, own, anywhere=False)
+        found.asked = bool(own & self._asked) and self._has_run(claim, own, found, anywhere=False)
         found.fair_run |= found.asked
         if not found.fair_run and claim.when is not None:
-            found.fair_run = self._has_run(claim, own, anywhere=True)
+            found.fair_run = self._has_run(claim, own, found, anywhere=True)
 
-    def refutes(self, claim: Property) -> bool:
-        """True if one of this batch's cases of a claim has a counterexample."""
+    def refutation(
+        self, claim: Property, found: LivenessFinding
+    ) -> tuple[LassoBuilder, list[int]] | None:
+        """The way into a counterexample to one of this batch's cases of a claim, if one is sure."""
+        found.needs_renamings |= self._is_for_each_node(claim)
         suspects = self._mask(lambda other: other is claim) & self._suspects
-        cases = (1 << bit for bit in range(f.BATCH) if suspects >> bit & 1)
-        return any(self._find_prefix(claim, case)[1] for case in cases)
+        for case in (1 << bit for bit in range(f.BATCH) if suspects >> bit & 1):
+            self._ask(case)
+            lassos = LassoBuilder(self._graph, self._compiled, self._starts, case)
+            if prefix := lassos.find_prefix(to_cut=False):
+                if not self._blurred(claim) or lassos.may_stay(prefix[-1]):
+                    return lassos, prefix
+                found.needs_renamings = True
+        return None
 
     # The question
 
@@ -143,7 +168,10 @@ class LivenessBatchCheck:
         return sum(1 << bit for bit, (claim, _) in enumerate(self._batch) if test(claim))
 
     def _names_nodes(self, role: FairActionRole) -> bool:
-        return self._compiled.symmetric and any(symmetric_sorts(one.type) for one in role.key)
+        return self._compiled.symmetric and role.names_nodes
+
+    def _is_for_each_node(self, claim: Property) -> bool:
+        return self._compiled.symmetric and names_nodes(claim.parameters, claim.patterns)
 
     def _blurred(self, claim: Property) -> list[FairActionRole]:
         fairness = assumed_fairness(self._spec, claim)
@@ -182,20 +210,6 @@ class LivenessBatchCheck:
             found.setdefault(self._compiled.canonical(state), state)
         return found
 
-    def _require_sharp(self, claim: Property) -> None:
-        """Raise SymmetryUnsound if the claim's loops may be unfair: NOTE(blurred)."""
-        for role in self._blurred(claim):
-            assert role.fairness is not None
-            raise SymmetryUnsound(role.fairness)
-
-    def _find_prefix(self, claim: Property, case: int) -> tuple[LassoBuilder, list[int]]:
-        self._ask(case)
-        lassos = LassoBuilder(self._graph, self._compiled, self._starts, case)
-        prefix = lassos.find_prefix(to_cut=False)
-        if prefix and not lassos.may_stay(prefix[-1]):
-            self._require_sharp(claim)
-        return lassos, prefix
-
     def _cut(self, claim: Property, case: int) -> str:
         """Describe the nearest cut that hides the answer; empty if there is none."""
         graph = self._graph
@@ -212,13 +226,7 @@ class LivenessBatchCheck:
         self._ask(case, hopeless=for_ever)
         lassos = LassoBuilder(graph, self._compiled, self._starts, case)
         prefix = lassos.find_prefix(to_cut=True)
-        if not prefix:
-            return ""
-        role, bound = lassos.exits(prefix[-1]).cuts[0]
-        step = f"step {len(prefix)} ({self._roles[role].action.name})"
-        if bound is None:
-            return f"the constraint cuts a run at {step}"
-        return f"a bound that leaves out {self._compiled.native.bounds[bound]} cuts a run at {step}"
+        return cut_text(self._compiled, lassos.exits(prefix[-1]), len(prefix)) if prefix else ""
 
     @cached_property
     def _waits_outside(self) -> int:
@@ -256,19 +264,16 @@ class LivenessBatchCheck:
             for bound in bounds_of(action.body)
         )
 
-    def _has_run(self, claim: Property, cases: int, *, anywhere: bool) -> bool:
+    def _has_run(
+        self, claim: Property, cases: int, found: LivenessFinding, *, anywhere: bool
+    ) -> bool:
         """True if a run satisfies the assumptions or leaves the bounds, after `when` was true."""
         graph = self._graph
-        fairness = assumed_fairness(self._spec, claim)
-        forced = any(one.action.kind.is_fault and one.fairness in fairness for one in self._roles)
-        can_be_taken = all(assumed.step is None for assumed in fairness)
-        if can_be_taken and claim.once is None and not (claim.faults_stop and forced):
-            # Any run can go on fairly, by taking the enabled obligation that has waited longest.
+        if every_run_can_be_fair(self._spec, claim):
             return graph.states > 0
         self._ask(cases, hopeless=True, anywhere=anywhere or claim.when is None)
         self._components(one_is_enough=True)
         if graph[f.FOUND_STAY] or graph[f.FOUND_CUT]:
             return True
-        if graph[f.FOUND_LOOP]:
-            self._require_sharp(claim)
+        found.needs_renamings |= bool(graph[f.FOUND_LOOP] and self._blurred(claim))
         return bool(graph[f.FOUND_LOOP])

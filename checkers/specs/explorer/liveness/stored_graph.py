@@ -86,6 +86,7 @@ class LivenessGraph:
         self._kept: dict[object, object] = {}
         self._batch = 0
         self.actions: Sequence[int] = ()  # that `reach` takes, by number
+        self.atoms: tuple[int, int | None] = 0, None  # the functions for states and for steps
         self._pool = ThreadPoolExecutor(len(workers))
         search.space.rest(self.states * (8 * search.functions.words + _MOST_BYTES))
         self._describe(roles)
@@ -245,8 +246,10 @@ class LivenessGraph:
         self[f.CANONICAL] = functions.canonical
         self[f.CONSTRAINT] = functions.constraint if search.figures.cut else 0
         self[f.CONDITIONS] = functions.conditions.get(self._batch, 0)
-        self[p.PREDICATES] = functions.atoms.get(0, 0)
-        self[p.ACTIONS] = functions.atoms.get(1, 0)
+        of_states, of_steps = self.atoms
+        self[p.PREDICATES] = functions.atoms.get(of_states, 0)
+        self[p.ACTIONS] = 0 if of_steps is None else functions.atoms[of_steps]
+        self[p.RENAMING] = functions.renaming
         chosen = [*(functions.expand_only[number] for number in self.actions), 0]
         words_at(self[f.ACTIONS], len(chosen))[:] = [*chosen]
 
@@ -286,6 +289,13 @@ class LivenessGraph:
         """The words of an obligation."""
         size = f.OBLIGATION_KEY + self[f.KEY_WORDS]
         return words_at(self[f.OBLIGATIONS] + 8 * size * number, size)
+
+    def add_obligation(self, role: int) -> None:
+        """Give the next number to an obligation that no state has, of the role at an address."""
+        self[f.OBLIGATION_COUNT] += 1
+        if self[f.OBLIGATION_COUNT] >= self[f.OBLIGATION_LIMIT]:
+            raise MemoryError
+        self.obligation(self[f.OBLIGATION_COUNT])[f.OBLIGATION_ROLE] = role
 
     def is_strong(self, obligation: int) -> bool:
         """True for an obligation of strong fairness."""

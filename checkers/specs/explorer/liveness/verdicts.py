@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import closing
 from typing import NamedTuple
 
@@ -20,13 +20,16 @@ from ..bfs.paths import path_to
 from ..bfs.search import BreadthFirstSearch
 from ..compiled import CompiledCheck
 from ..counterexamples import TraceBuilder
-from ..lowering.claims import AtomBits, Batch, batches, roles
+from ..lowering.claims import AtomBits, Batch, batches, roles, simple_claims_as_formulas
 from ..store.interface import StateStoreError
+from ..symmetry_reduction import SymmetryUnsound, Unfollowed
 from ..threads.workers import Words
+from .followed import FollowedClaim
 from .labelled_graph import CompiledGraph
 from .possible import out_of_reach
-from .progress import LivenessBatchCheck, LivenessFinding
-from .stored_graph import LivenessGraph
+from .progress import WAITING_KINDS, LivenessBatchCheck, LivenessFinding
+from .quotient import QuotientGraph
+from .stored_graph import LivenessGraph, UndefinedConditionError
 
 _RAISE = "raise the bound, let the goal also be met at the bound"
 
@@ -87,7 +90,7 @@ def _decided(
             trial = LivenessBatchCheck(graph, compiled, number, batch)
             for name, claim in {claim.name: claim for claim, _ in batch}.items():
                 trial.judge(claim, findings[name])
-                if last[name] == number:
+                if last[name] == number and not _is_open(findings[name]):
                     answer = _answer(claim, findings[name], witness, compiled.instance)
                     yield answer._replace(is_unrefuted=True)
         elif not graph.search.figures.cut:
@@ -99,15 +102,63 @@ def _decided(
                 trace = witness.out_of_reach(path_to(graph.search.space, state, level), item)
                 violation = Violation(item.name, item.kind.value, trace, trace.claim)
                 yield LivenessAnswer(item.name, violation)
+    for claim, followed in _followed(graph, compiled, findings):
+        facts = findings[claim.name]
+        followed.find_lasso(facts)
+        if not (facts.lasso or facts.cut):
+            followed.find_fair_run(facts)
+        (own,) = (item for item in spec.properties if item.name == claim.name)
+        yield _answer(own, facts, witness, compiled.instance)._replace(is_unrefuted=True)
     for claim, verdict in _of_formulas(graph, compiled, [item.name for item in spec.properties]):
         yield _formula_answer(claim, verdict, witness, has_view=bool(spec.hidden))
+
+
+def _is_open(found: LivenessFinding) -> bool:
+    return found.needs_renamings and not found.lasso
+
+
+def _followed(
+    graph: LivenessGraph, compiled: CompiledCheck, findings: Mapping[str, LivenessFinding]
+) -> Iterator[tuple[Property, FollowedClaim]]:
+    """Yield the simple claims that only the annotated quotient can decide, with their judges."""
+    names = [name for name, found in findings.items() if _is_open(found)]
+    bits = AtomBits(simple_claims_as_formulas(compiled.native.spec))
+    for claim, labelled in _with_edges(graph, compiled, bits, names):
+        assert isinstance(labelled, QuotientGraph)
+        yield claim, FollowedClaim(graph, labelled, compiled, bits, claim)
 
 
 def _of_formulas(
     graph: LivenessGraph, compiled: CompiledCheck, names: Collection[str]
 ) -> Iterator[tuple[Property, FormulaVerdict[Words]]]:
-    """Yield the verdicts on the named claims with formulas. Equal fairness shares the edges."""
+    """Yield the verdicts on the named claims with formulas."""
     bits = AtomBits(compiled.native.spec)
+    try:
+        for claim, labelled in _with_edges(graph, compiled, bits, names):
+            if labelled.is_undefined_beyond:
+                _require_own_atoms(compiled)
+            needs_lasso = claim.kind is not PropertyKind.TEMPORAL
+            formulas = bits.formulas(claim)
+            yield claim, labelled.verdict(formulas, bits.assumed(claim), needs_lasso=needs_lasso)
+    except UndefinedConditionError:
+        _require_own_atoms(compiled)
+        raise
+
+
+def _require_own_atoms(compiled: CompiledCheck) -> None:
+    """Raise SymmetryUnsound if an atom without a value may be a renaming that no claim has."""
+    written = {claim.name: len(claim.atoms) for claim in compiled.instance.ir.properties}
+    for claim in compiled.properties:
+        if len(claim.atoms) > written[claim.name]:
+            why = f"{claim.name} names some nodes, and has no value for some names"
+            sorts = frozenset(sort.name for sort in compiled.native.spec.sorts)
+            raise SymmetryUnsound(Unfollowed(why, sorts, claim.span))
+
+
+def _with_edges(
+    graph: LivenessGraph, compiled: CompiledCheck, bits: AtomBits, names: Collection[str]
+) -> Iterator[tuple[Property, CompiledGraph]]:
+    """Yield the named claims, each with the stored edges. Equal fairness shares them."""
     groups = defaultdict[object, list[Property]](list)
     for claim in bits.claims:
         if claim.name in names:
@@ -115,13 +166,13 @@ def _of_formulas(
     for claims in groups.values():
         graph.stage = f"atoms of {', '.join(claim.name for claim in claims)}"
         graph.is_in_product = False
-        labelled = CompiledGraph(graph, compiled, bits, claims[0])
+        kind = QuotientGraph if compiled.symmetric else CompiledGraph
+        labelled = kind(graph, compiled, bits, claims[0])
         graph.is_in_product = True
         for claim in claims:
             graph.stage = claim.name
-            needs_lasso = claim.kind is not PropertyKind.TEMPORAL
-            formulas = bits.formulas(claim)
-            yield claim, labelled.verdict(formulas, bits.assumed(claim), needs_lasso=needs_lasso)
+            labelled.claim = claim
+            yield claim, labelled
 
 
 def _formula_answer(
@@ -136,8 +187,11 @@ def _formula_answer(
             if not has_view:
                 raise
     if found.states or found.open == ONLY_VIEWS:
-        unconfirmed = Violation(name, claim.kind.value, None, ONLY_VIEWS)
-        return LivenessAnswer(name, open=ONLY_VIEWS, unconfirmed=unconfirmed)
+        trace = witness.of_views(found.states or found.views, found.loop, claim)
+        unconfirmed = Violation(name, claim.kind.value, trace, ONLY_VIEWS)
+        return LivenessAnswer(
+            name, open=ONLY_VIEWS, fair_run=found.fair_run, unconfirmed=unconfirmed
+        )
     return LivenessAnswer(name, open=found.open, fair_run=found.fair_run, is_unrefuted=True)
 
 
@@ -153,15 +207,23 @@ def violated_properties(
     the graph does.
     """
     spec = compiled.native.spec
+    findings: dict[str, LivenessFinding] = defaultdict(LivenessFinding)
     with closing(LivenessGraph(search, roles(spec))) as graph:
         for number, batch in enumerate(every):
             claims = {claim.name: claim for claim, _ in batch if claim.name in names}
             if claims and batch[0][0].kind.of_runs:
                 trial = LivenessBatchCheck(graph, compiled, number, batch)
-                yield from (name for name, claim in claims.items() if trial.refutes(claim))
+                for name, claim in claims.items():
+                    if trial.refutation(claim, findings[name]):
+                        del findings[name]
+                        yield name
             elif claims and not search.figures.cut:
                 found = out_of_reach(graph, spec, number, batch)
                 yield from (item.name for item, state in found if state and item.name in claims)
+        for claim, followed in _followed(graph, compiled, findings):
+            followed.find_lasso(findings[claim.name])
+            if findings[claim.name].lasso:
+                yield claim.name
         for claim, verdict in _of_formulas(graph, compiled, names):
             if verdict.states:
                 yield claim.name
@@ -176,7 +238,7 @@ def _answer(
     if found.lasso:
         return LivenessAnswer(name, witness.lasso(*found.lasso, claim), fair_run=True)
     if found.cut:
-        if claim.kind in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO):
+        if claim.kind in WAITING_KINDS:
             why = f"while the claim is waiting; {_RAISE}"
         else:
             why = f"and the claim is about all that follows; use {words.waiting_claims}"

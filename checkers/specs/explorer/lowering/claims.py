@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from quorate.language.ir.atoms import count_of_bindings
@@ -27,8 +27,10 @@ from quorate.language.ir.nodes import (
 from quorate.language.ir.types import SetType
 from quorate.language.ltl import formulas as ltl
 from quorate.language.ltl.formulas import Formula, Operator
+from quorate.language.ltl.progress import progress_formula
 from quorate.language.progress import ClaimWithArguments, cases
-from quorate.language.symmetry.order_dependence import needs_graph
+from quorate.language.symmetry.order_dependence import needs_graph, symmetric_sorts
+from quorate.language.symmetry.patterns import Pattern, nodes_in
 from quorate.language.values.universe import Universe
 
 from ..kernels.graph import fields as f
@@ -39,7 +41,10 @@ from .expressions import condition, over
 from .llvm_builder import Pointer, Word
 
 ATOM_PARAMETERS = "ptr noalias %state, ptr noalias %after, ptr noalias %letter, ptr noalias %trap"
-"""Of `atoms_0`, for the atoms of states, and of `atoms_1`, for those of steps."""
+"""Of the functions `atoms_<i>`."""
+
+OF_STATES, OF_STEPS, OF_SIMPLE_CLAIMS = range(3)
+"""The numbers of those functions. The last has the atoms of `simple_claims_as_formulas`."""
 
 Batch = list[tuple[Property, ClaimWithArguments]]
 
@@ -84,6 +89,16 @@ class FairActionRole(NamedTuple):
     def is_transition(self) -> bool:
         """False for the `step` of a fairness."""
         return self.fairness is None or self.fairness.step is None
+
+    @property
+    def names_nodes(self) -> bool:
+        """True if its obligations differ in interchangeable nodes."""
+        return self.fairness is not None and names_nodes(self.key, self.fairness.patterns)
+
+
+def names_nodes(parameters: Sequence[Parameter], patterns: tuple[Pattern, ...]) -> bool:
+    """True if the values of some parameters name interchangeable nodes, or stand for some."""
+    return any(symmetric_sorts(one.type) for one in parameters) or bool(nodes_in(patterns))
 
 
 def roles(spec: SpecIR) -> list[FairActionRole]:
@@ -147,6 +162,22 @@ class FairnessLogEmitter:
         given = self._arguments[parameter.name]
         assert isinstance(given, LlvmValue)
         return words_of(self.cx.fn, adapted(self.cx, given, layout_of(parameter.type)))
+
+
+def simple_claims_as_formulas(spec: SpecIR) -> SpecIR:
+    """The spec with only its simple claims of progress, which get atoms and formulas."""
+
+    def with_formulas(claim: Property) -> Property:
+        conditions = [claim.predicate, claim.when] if claim.when else [claim.predicate]
+        atoms = (Atom(one, claim.parameters, patterns=claim.patterns) for one in conditions)
+        formulas = (
+            progress_formula(claim.kind, AtomCase(0, case), claim.when and AtomCase(1, case))
+            for case in range(count_of_bindings(claim.parameters))
+        )
+        return replace(claim, atoms=tuple(atoms), formulas=tuple(formulas))
+
+    simple = (claim for claim in spec.properties if claim.kind.of_runs and not claim.formulas)
+    return replace(spec, properties=tuple(map(with_formulas, simple)), assumed=())
 
 
 class AtomBits:

@@ -62,12 +62,16 @@ from . import collections, fair_steps, marks, shapes
 from .access import LlvmValue, write
 from .claims import (
     ATOM_PARAMETERS,
+    OF_SIMPLE_CLAIMS,
+    OF_STATES,
+    OF_STEPS,
     AtomBits,
     FairActionRole,
     FairnessLogEmitter,
     batches,
     conditions,
     roles,
+    simple_claims_as_formulas,
     write_bit,
     write_bits,
 )
@@ -166,8 +170,8 @@ class SpecFunctionEmitter:
         for number, batch in enumerate(batches(self.spec)):
             self._conditions(f"conditions_{number}", conditions(batch))
         if (bits := AtomBits(self.spec)).claims:
-            self._atoms(bits, of_steps=False)
-            self._atoms(bits, of_steps=True)
+            self._atoms(bits, OF_STATES)
+            self._atoms(bits, OF_STEPS)
         self._initial()
         states = [*state_properties(self.spec), *excuses(self.spec)]
         self._predicates("predicates", states, of_steps=False)
@@ -180,6 +184,8 @@ class SpecFunctionEmitter:
             self._abstract(number, refinement)
         if any(sort.size > 1 for sort in self._sorts):
             SymmetryEmitter(self.layout, self.module, self._sorts).write_all()
+            if (bits := AtomBits(simple_claims_as_formulas(self.spec))).claims:
+                self._atoms(bits, OF_SIMPLE_CLAIMS)
 
     def _context(self, fn: LlvmFunction, on_trap: str) -> LoweringContext:
         cx = LoweringContext(fn, self.traps, fn.slot(), on_trap, self.tables)
@@ -391,10 +397,14 @@ class SpecFunctionEmitter:
             fair_steps.try_all(fn, self._fair_steps, constrained=self.spec.constraint is not None)
         fn.give(marks)
 
-    def _atoms(self, bits: AtomBits, *, of_steps: bool) -> None:
+    def _atoms(self, bits: AtomBits, kind: int) -> None:
         """Add the atoms of states, or of steps, to `%letter`. The first trap is kept."""
-        name = f"atoms_{int(of_steps)}"
+        name = f"atoms_{kind}"
+        of_steps = kind == OF_STEPS
         whole = self.module.function(name, ATOM_PARAMETERS, "i64", internal=False)
+        if kind == OF_SIMPLE_CLAIMS and self.spec.constraint is not None:
+            inside = whole.call("constraint", f"ptr %state, ptr {whole.variable(0)}")
+            whole.when(whole.compare("eq", inside, 0), lambda: whole.give(0))  # No claim reads it.
         for number, (atom, first) in enumerate(bits.first.items()):
             if atom.of_steps is not of_steps:
                 continue

@@ -1,4 +1,4 @@
-"""`permute`, `signature` and `canonical`: states up to the names of interchangeable nodes.
+"""The functions of symmetry: states up to the names of interchangeable nodes.
 
 The canonical form of a state is the least (as words) of its renamings in which the nodes of each
 sort are ordered by signature. Signatures do not depend on names, so all renamings of a state have
@@ -56,9 +56,10 @@ class SymmetryEmitter:
         self.inexact: list[tuple[int, int]] = []  # the spans of the sorts whose ties matter
 
     def write_all(self) -> None:
-        """The three functions; nothing where no nodes are interchangeable."""
+        """The four functions; nothing where no nodes are interchangeable."""
         self._permute()
         self._signature()
+        self._renaming()
         self._canonical()
 
     # Renaming
@@ -77,9 +78,10 @@ class SymmetryEmitter:
         working.give(fn, "%state", "%out")
         fn.give()
 
-    def _rename(self, fn: LlvmFunction, order: Pointer, target: Pointer) -> None:
-        """Write the state with the nodes numbered in that order."""
-        permutation = fn.slot(self.total)
+    def _rename(
+        self, fn: LlvmFunction, order: Pointer, target: Pointer, permutation: Pointer
+    ) -> None:
+        """Write the state with the nodes numbered in that order, and the permutation to it."""
         moved: Word = 0
         for lo, hi in self.spans:
             for position in range(lo, hi):
@@ -144,6 +146,12 @@ class SymmetryEmitter:
     def _canonical(self) -> None:
         parameters = "ptr noalias %state, ptr noalias %out"
         fn = self.module.function("canonical", parameters, "void", internal=False)
+        fn.call_void("renaming", f"ptr %state, ptr %out, ptr {fn.slot(self.total)}")
+        fn.give()
+
+    def _renaming(self) -> None:
+        parameters = "ptr noalias %state, ptr noalias %out, ptr noalias %permutation"
+        fn = self.module.function("renaming", parameters, "void", internal=False)
         keys = fn.slot(self.total)
         order = fn.slot(self.total)
         for number, (lo, hi) in enumerate(self.spans):
@@ -167,7 +175,7 @@ class SymmetryEmitter:
 
         if most > FEW_TIES:
             fn.repeat(many, refine)
-        self._rename(fn, order, "%out")
+        self._rename(fn, order, "%out", "%permutation")
         tied = most > 0 and fn.compare("ne", fn.load(ties), 0)
         fn.when(tied, lambda: self._search(fn, keys, order, many()))
         fn.give()
@@ -198,6 +206,7 @@ class SymmetryEmitter:
         words = self.layout.words
         labels = fn.slot(self.total)
         candidate = fn.slot(words)
+        permutation = fn.slot(self.total)
         parameters = "ptr %keys, ptr %labels, ptr %order, i64 %lo, i64 %hi"
         advance = self.module.helper(("advance",), parameters, "i64", _fill_advance)
         tables = f"ptr {keys}, ptr {labels}, ptr {order}"
@@ -208,6 +217,10 @@ class SymmetryEmitter:
             for lo, hi in self.inexact:
                 fn.call(self._relabelling(), f"ptr %state, {tables}, i64 {lo}, i64 {hi}")
 
+        def take() -> None:
+            fn.copy("%out", candidate, words)
+            fn.copy("%permutation", permutation, self.total)
+
         def attempt(after: str) -> None:
             found = fn.block()
             for lo, hi in self.inexact:
@@ -215,9 +228,9 @@ class SymmetryEmitter:
                 fn.when(moved, lambda: fn.jump(found))
             fn.jump(after)
             fn.at(found)
-            self._rename(fn, order, candidate)
+            self._rename(fn, order, candidate, permutation)
             smaller = fn.compare("eq", self._compare(fn, candidate, "%out"), _LESS)
-            fn.when(smaller, lambda: fn.copy("%out", candidate, words))
+            fn.when(smaller, take)
 
         fn.when(many, relabel)
         fn.repeat(lambda: True, attempt)

@@ -182,6 +182,10 @@ class ValuePacker:
             return None if code == 0 else self.value(layout.inner, code - 1)
         return self._wide(layout, [code])
 
+    def of_words(self, layout: ValueLayout, words: Sequence[int]) -> Value:
+        """The value of some words, as `listed` gives them."""
+        return self.value(layout, words[0]) if layout.small else self._wide(layout, words)
+
     def _wide(self, layout: ValueLayout, words: Sequence[int]) -> Value:
         """The value of words. States share most of their parts, so those are decoded once."""
         if (known := self._known.get(key := (id(layout), *words))) is None:

@@ -12,7 +12,7 @@ from ...core.values import TRUE, Function, Value, function_of
 from ...library.index import ALL_NAMED_REGISTERS, ALL_REGISTERS, FRESH, NAMED_REGISTER
 from .failures import Failure, expected
 
-_BEFORE_SEARCH = {"diameter": 1, "distinct": 0, "generated": 0, "queue": 0}
+BEFORE_SEARCH = {"diameter": 1, "distinct": 0, "generated": 0, "queue": 0}
 
 
 class Registers:
@@ -22,7 +22,7 @@ class Registers:
         self._values: dict[Value, Value] = {}
         self._initial: dict[Value, Value] = {}
         self._start = time.monotonic()
-        self.figures: Mapping[Value, Value] = _BEFORE_SEARCH
+        self.figures: Mapping[Value, Value] = BEFORE_SEARCH
         self.is_clock_running = True
         self.has_read_clock = False
         self.has_exited = False
@@ -36,7 +36,7 @@ class Registers:
             self.has_read_clock = self.is_clock_running
             return self._seconds()
         if key == "stats":
-            names = (*_BEFORE_SEARCH, "traces")
+            names = (*BEFORE_SEARCH, "traces")
             figures = {name: self.figures[name] for name in names if name in self.figures}
             return Function(figures, duration=self._seconds(), worker=0)
         if key in (ALL_REGISTERS, ALL_NAMED_REGISTERS):
@@ -76,7 +76,7 @@ class Registers:
         """Forget what earlier searches have set."""
         self._values = dict(self._initial)
         self._start = time.monotonic()
-        self.figures = _BEFORE_SEARCH
+        self.figures = BEFORE_SEARCH
         self.has_read_clock = False
         self.has_exited = False
 

@@ -1,5 +1,6 @@
 """The things that `--reduce` leaves out, keeps, and says."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -285,3 +286,17 @@ def test_a_run_that_fails_in_an_unread_field_is_no_counterexample(stamped):
 def test_a_bound_on_a_set_tells_its_records_apart(stamped):
     result = stamped(votes="Annotated[set[Vote], at_most(4)]").result
     assert [violation.kind for violation in result.violations] == ["bounds"]
+
+
+def test_searches_that_take_turns_report_the_furthest(reduced, monkeypatch):
+    monkeypatch.setattr(reducing, "TRIAL_STATES", 50)
+    turns = iter([50, 1])
+    monkeypatch.setattr(
+        reducing, "_at_most", lambda limits, _: replace(limits, max_states=next(turns, 1))
+    )
+    endless = "VARIABLES up, x", r"Init == up = {} /\ x = 0", r"Next == x' = x + 1 /\ up' = up"
+    result = reduced(
+        *endless, "A == x >= 0", r"B == up = {} /\ x >= 0", cfg="INVARIANTS A B", max_states=1
+    )
+    assert result.cut_short
+    assert result.distinct_states >= 50

@@ -56,6 +56,13 @@ def test_a_cycle_of_views_that_never_closes_is_unconfirmed(check):
     document = ran.document()
     assert (document["verdict"], document["unrefuted"]) == ("inconclusive", [])
     assert [found["property"] for found in document["unconfirmed"]] == ["P"]
+    (cycle,) = ran.evidence.result.claims.possible_violations
+    first, last = cycle.trace.states[cycle.trace.loop], cycle.trace.states[-1]
+    assert (first[0], first[1] + 1) == tuple(last)
+    assert ran.doubts == ()
+    report = api.run_module("Ring.tla")
+    assert len(report.evidence.failures[0].run.states) >= 3
+    assert OmissionKind.STOPPED not in {omission.kind for omission in report.omissions}
 
 
 @pytest.mark.parametrize(

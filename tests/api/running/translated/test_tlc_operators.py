@@ -592,3 +592,31 @@ def test_nothing_is_cached_of_a_module_that_reads_the_environment(
     api.report("m", out=None, trials=0, workers=1)
     kept = {entry.suffix for entry in (tmp_path / "cache").glob("?" * 40 + ".*")}
     assert kept >= {".ir", ".obj", ".verdict"} if is_kept else not kept
+
+
+BUDGET = r"""---- MODULE Budget ---- EXTENDS Naturals, TLC
+VARIABLES sent, acked
+Init == sent = 0 /\ acked = 0
+Next == \/ sent' = sent + 1 /\ UNCHANGED acked
+        \/ acked < sent /\ acked' = acked + 1 /\ UNCHANGED sent
+Near == sent - acked < 4
+Far == sent - acked < 400
+"""
+
+
+@pytest.mark.parametrize("statement", ["CONSTRAINT", "ACTION_CONSTRAINT"])
+@pytest.mark.parametrize(
+    "figure", ['TLCGet("generated")', 'TLCGet("distinct")', 'TLCGet("stats").diameter']
+)
+def test_a_figure_of_the_search_may_bound_it(tmp_path, monkeypatch, statement, figure):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "Budget.tla").write_text(f"{BUDGET}Small == {figure} < 30\n====")
+    (tmp_path / "Budget.cfg").write_text(
+        f"INIT Init NEXT Next {statement} Small INVARIANTS Near Far"
+    )
+    failed = api.check("Budget.tla")
+    assert failed.status == 1
+    assert api.replay(*failed.evidence.saved.values()).status == 0
+    passed = api.check("Budget.tla", properties=["Far"])
+    assert passed.status == 0
+    assert "search_bound" in {omission.kind.name.lower() for omission in passed.omissions}

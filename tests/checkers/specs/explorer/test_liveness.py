@@ -88,17 +88,16 @@ def test_a_loop_through_renamings_of_one_state_is_unrolled():
     assert [label.action for label in trace.labels[trace.loop :]] == ["take", "take"]
 
 
-def test_a_loop_is_not_judged_by_duties_of_renamed_nodes():
+def test_a_loop_meets_the_duties_of_each_node_under_its_real_name():
     result = token("ends_in_turn", symmetry=True)
     trace = result.violations[0].trace
-    assert (result.distinct_states, trace.loop, len(trace)) == (7, 1, 5)
-    assert "a loop has to be judged by turns" in result.unreduced[0]
+    assert (result.distinct_states, result.unreduced) == (3, ())
+    assert len({label.parameters for label in trace.labels[trace.loop :]}) == 3
 
 
-def test_a_claim_for_each_node_keeps_their_names():
+def test_a_claim_for_each_node_keeps_the_symmetry():
     result = token("holds", symmetry=True)
-    assert (result.verdict, result.distinct_states) == (Verdict.HOLDS, 7)
-    assert "holds is claimed for each of nodes" in result.unreduced[0]
+    assert (result.verdict, result.distinct_states, result.unreduced) == (Verdict.HOLDS, 3, ())
 
 
 @pytest.mark.slow

@@ -117,10 +117,10 @@ def test_keys_are_equal_exactly_within_an_orbit():
     [
         (r"ASSUME TRUE /\ 1 > 2", "", "the assumption is false"),
         ('I == TLCSet("pause", x)', BOUNDED + "INVARIANT I", "TLCSet is not supported"),
-        ('I == TLCGet("distinct") < 3', BOUNDED + "I", "TLCGet is not supported"),
+        ('I == TLCGet("distinct") < 3', BOUNDED + "INVARIANT I", "TLCGet is not supported"),
         ('I == LET G(k) == TLCGet(k) IN G("queue") < 5', BOUNDED + "I", "a register can be"),
         ('K == "distinct" I == TLCGet(K) < 5', BOUNDED + "I", "a register can be"),
-        ('I == TLCGet("diameter") < 5', BOUNDED + "I POSTCONDITION I", "TLCGet is not supported"),
+        ('I == TLCGet("diameter") < 5', BOUNDED + "I INVARIANT I", "TLCGet is not supported"),
         ("I == []Low", BOUNDED + "INVARIANT I", "I is a temporal formula"),
         ("I == {1}", BOUNDED + "SYMMETRY I", "not a set of permutations"),
         ("I == [][Next]_x", "SPECIFICATION I", "no initial predicate"),

@@ -86,7 +86,7 @@ OWED_UNMET = 64  # 1: a state in which the goal is not met
 BEYOND = 65  # the `expand` whose successors are looked at
 KNOWN = 66  # a predicate of the successors that need no look, or 0
 
-FIELDS = 128  # from 80 on: see `product/fields.py`
+FIELDS = 160  # from 80 on: see `product/fields.py`
 
 AHEAD = 64  # successors that are looked up together, so that their cache misses overlap
 LOOK_AHEAD = 1 << 12  # words of edges that are computed before the search needs them

@@ -11,10 +11,10 @@ from __future__ import annotations
 
 # The edges.
 PREDICATES = 80  # the functions that add the bits of atoms to a letter
-ACTIONS = 81
+ACTIONS = 81  # 0 if no atom is about steps
 LETTER_WORDS = 82
 LABELS = 83  # a table
-KEY = 84  # room for a label or a mask that is being looked up
+KEY = 84  # room for a label, a mask or a renaming that is being looked up
 EDGES = 85
 EDGE_COUNT = 86
 EDGE_LIMIT = 87
@@ -32,16 +32,18 @@ UNDEFINED = 96  # 1 if an atom has no value beyond a bound
 UNDEFINED_STEP = 97  # the two states of the first such step
 
 # The automaton. Its states are numbered as they are met.
-MASK = 100  # the bits of a letter that it reads
-CLASSES = 101  # a table of letters without other bits
-CLASS_OF = 102  # 32 bits a label
+LABEL_COUNT = 99
+ATOM_COUNT = 100
+CLASSES = 101  # a table of letters with a bit for each of its atoms
+CLASS_OF = 102  # 32 bits for each placement and label
 CLASS_COUNT = 103
 TRANSITIONS = 104  # by state and class: the address of a list of transitions, or 0 if not known yet
 MISSING = 105  # the index of the one that is needed next
 MASK_WORDS = 106  # of the conditions of acceptance
 HAS_MET_GOAL = 107  # a word for each state
 
-# The product. A node has the automaton's state from bit SHIFT on, and the graph's below.
+# The product. A node has the graph's state in STATE_BITS bits, then its placement, and the
+# automaton's state from bit SHIFT on.
 SHIFT = 108
 NODES = 109  # items in breadth-first order
 NODE_COUNT = 110
@@ -51,12 +53,40 @@ BANS = 113  # a table of masks
 BAN_OF = 114  # 32 bits a node: no loop takes a transition from it that requests one of these bits
 FAIR_PARTS = 115
 TOTALS = 116  # three masks about the transitions of a component
-SEEN = 117  # 32 bits a node: the STAMP of the last walk that has reached it
+SEEN = 117  # 32 bits a node: the STAMP of the last search for a goal that has reached it
 
 # The step that a walk looks for.
 WANTED_GRANTS = 118  # the address of a mask
 WANTED_OBLIGATION = 119
 WANTED_NODE = 120
+WALK = 121  # a table of the nodes that it has reached, each below the wanted obligation there
+BEFORE = 122  # 32 bits for each of those: the number of the one that it came from
+
+# Symmetry. A renaming has a word for each interchangeable node: the position that it gets.
+WIDTH = 123  # the number of those nodes; 0 without symmetry
+FIRSTS = 124  # for each node, the position of the first of its sort
+RENAMING = 125  # the function that gives the form of a state, and the renaming that leads to it
+RENAMINGS = 126  # a table
+RENAMED_BY = 127  # by the place in RAW
+RENAMING_OF = 128  # 32 bits for each edge
+START_RENAMINGS = 129  # 32 bits for each initial state
+STATE_BITS = 130
+PLACEMENTS = 131  # an orbit, or 0: the nodes of a state that the formula's nodes may stand for
+FIRST_PLACEMENTS = 132  # those with which runs begin
+FIRST_PLACEMENT_COUNT = 133
+OBLIGATION_ORBITS = 134  # 0 if no obligation names a node
+NAMES_OF = 135  # 32 bits a node: the renaming to the names of its component's first node
+SLOTS = 136  # for each two nodes, room for a renaming and a STAMP
+GENERATORS = 137  # the addresses of the slots that the component has filled
+GENERATOR_COUNT = 138
+
+SAME_NAMES = 1  # the number of the renaming that changes nothing
+
+# Orbits have the address of a row for each numbered item, or 0 if it names no node. The names of
+# the row's nodes are the digits of an index into its table, which has 32 bits for each item.
+ROW_TABLE = 0
+ROW_COUNT = 1
+ROW_NODES = 2
 
 RECENT_SLOTS = 1 << 10
 

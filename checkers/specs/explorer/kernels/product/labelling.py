@@ -8,39 +8,11 @@ from ...control import NONE
 from ..graph import fields as f
 from ..graph.edges import entries, expand, obligation_of, role_of, without_fault
 from ..graph.states import announce, guess, number_of, state_of, stopped
-from ..hashing import hash_words
-from ..intrinsics import call2, call5, load, load_half, peek, poke, signed, store, store_half
+from ..intrinsics import call2, call5, load, peek, poke, signed, store, store_half
 from ..visited import copy, same
 from . import fields as p
-
-
-@njit
-def key_at(table, number):  # type: ignore[no-untyped-def]
-    """The address of a key in a table."""
-    return peek(table, p.TABLE_ENTRIES) + 8 * ((1 + peek(table, p.TABLE_WORDS)) * number + 1)
-
-
-@njit
-def interned(g, table):  # type: ignore[no-untyped-def]
-    """The number of the KEY in a table, which gets it if it is new."""
-    key = peek(g, p.KEY)
-    words = peek(table, p.TABLE_WORDS)
-    chains = peek(table, p.TABLE_CHAINS)
-    chain = signed(hash_words(key, words)) & peek(table, p.TABLE_CHAIN_MASK)
-    number = load_half(chains, chain)
-    while number != 0:
-        if same(key, key_at(table, number), words):
-            return number
-        number = peek(key_at(table, number), -1)
-    number = peek(table, p.TABLE_COUNT) + 1
-    if number >= peek(table, p.TABLE_LIMIT):
-        poke(g, f.STOP, f.NO_MEMORY)
-        return 0
-    poke(table, p.TABLE_COUNT, number)
-    copy(key, key_at(table, number), words)
-    poke(key_at(table, number), -1, load_half(chains, chain))
-    store_half(chains, chain, number)
-    return number
+from .renamings import canonical
+from .tables import interned, key_at
 
 
 @njit
@@ -72,15 +44,21 @@ def _stuttering(g, state):  # type: ignore[no-untyped-def]
 
 
 @njit
-def _number(g, state, guessed):  # type: ignore[no-untyped-def]
-    """The number of any state, of which a guess is known."""
+def _form_at(g, place):  # type: ignore[no-untyped-def]
+    """The address of a successor in the form in which it is stored."""
+    return peek(g, f.FORMS if peek(g, p.WIDTH) != 0 else f.RAW) + 8 * peek(g, f.WORDS) * place
+
+
+@njit
+def _number(g, state, form, guessed):  # type: ignore[no-untyped-def]
+    """The number of any state, of which the stored form and a guess are known."""
     words = peek(g, f.SHOWN_WORDS)
     constraint = peek(g, f.CONSTRAINT)
     # A state outside the constraint may have the view of one inside.
     if constraint == 0 or words == peek(g, f.WORDS) or call2(constraint, state, g + 8 * f.TRAP):
-        if guessed < peek(g, f.STATES) and same(state, state_of(g, guessed), words):
+        if guessed < peek(g, f.STATES) and same(form, state_of(g, guessed), words):
             return guessed
-        number = number_of(g, state)
+        number = number_of(g, form)
         if number != f.NOWHERE:
             return number
     return peek(g, f.STATES) + _stuttering(g, state)
@@ -115,6 +93,9 @@ def _look_up(g, count):  # type: ignore[no-untyped-def]
             poke(peek(g, p.RECENT), slot, place)
         poke(peek(g, p.FIRST), place, peek(peek(g, p.FIRST), first) if first < place else place)
         poke(peek(g, p.LATEST), place, 0)
+        if first == place and peek(g, p.WIDTH) != 0:
+            poke(peek(g, p.RENAMED_BY), place, canonical(g, after, _form_at(g, place)))
+            store(targets, place, announce(g, _form_at(g, place)))
     for place in range(count):
         if peek(peek(g, p.FIRST), place) == place:
             poke(targets, place, guess(g, load(targets, place)))
@@ -124,13 +105,24 @@ def _look_up(g, count):  # type: ignore[no-untyped-def]
 def _step(g, state, place, own, tag):  # type: ignore[no-untyped-def]
     """The edge to a successor in RAW. `own` is the label with which the state stutters."""
     after = peek(g, f.RAW) + 8 * peek(g, f.WORDS) * place
-    target = _number(g, after, peek(peek(g, f.TARGETS), place))
+    target = _number(g, after, _form_at(g, place), peek(peek(g, f.TARGETS), place))
     _draft_label(g, own, tag)
-    call5(peek(g, p.ACTIONS), state, after, peek(g, p.KEY) + 8, g + 8 * f.TRAP, 0)
+    if peek(g, p.ACTIONS) != 0:
+        call5(peek(g, p.ACTIONS), state, after, peek(g, p.KEY) + 8, g + 8 * f.TRAP, 0)
     if peek(g, f.TRAP) != 0 and target >= peek(g, f.STATES):
         _excuse(g, state, after)
         target = f.NOWHERE
     return _edge(g, target)
+
+
+@njit
+def _note_renamings(g, edges, count):  # type: ignore[no-untyped-def]
+    """Store the renaming of each new edge. Stuttering has none, nor has a step beyond a bound."""
+    for at in range(count if peek(g, p.WIDTH) != 0 else 0):
+        renaming = p.SAME_NAMES
+        if at > 0 and peek(edges, at) & f.HALF < peek(g, f.STATES):
+            renaming = peek(peek(g, p.RENAMED_BY), peek(peek(g, p.PLACES), at))
+        store_half(peek(g, p.RENAMING_OF), peek(g, p.EDGE_COUNT) + at, renaming)
 
 
 @njit
@@ -186,6 +178,7 @@ def labelled(g, state, number):  # type: ignore[no-untyped-def]
         poke(peek(g, p.PLACES), count, place)
         poke(peek(g, p.LATEST), place, count)
         count += 1
+    _note_renamings(g, edges, count)
     return count
 
 
@@ -211,7 +204,14 @@ def number_starts(g, states, count):  # type: ignore[no-untyped-def]
     """Fill STARTS. A state in which an atom has no value gets NOWHERE."""
     for at in range(count):
         state = states + 8 * peek(g, f.WORDS) * at
-        number = _number(g, state, peek(g, f.STATES))
+        form = state
+        renaming = p.SAME_NAMES
+        if peek(g, p.WIDTH) != 0:
+            form = peek(g, f.FORMS)
+            renaming = canonical(g, state, form)
+        number = _number(g, state, form, peek(g, f.STATES))
+        is_stored = number < peek(g, f.STATES)
+        store_half(peek(g, p.START_RENAMINGS), at, renaming if is_stored else p.SAME_NAMES)
         if peek(g, f.TRAP) != 0:
             _excuse(g, state, state)
             number = f.NOWHERE
@@ -221,11 +221,21 @@ def number_starts(g, states, count):  # type: ignore[no-untyped-def]
 
 
 @njit
-def classify(g, start, end):  # type: ignore[no-untyped-def]
-    """Give the same class to those of some labels that the automaton cannot tell apart."""
-    for label in range(start, end):
+def classify(g, placement, bits):  # type: ignore[no-untyped-def]
+    """Give each label the class of its letter as the automaton reads it, under one placement.
+
+    The table at `bits` has the bit of each of the automaton's atoms.
+    """
+    key = peek(g, p.KEY)
+    classes = peek(g, p.CLASSES)
+    count = peek(g, p.LABEL_COUNT)
+    for label in range(1, count):
         letter = key_at(peek(g, p.LABELS), label) + 8
-        for word in range(peek(g, p.LETTER_WORDS)):
-            poke(peek(g, p.KEY), word, peek(letter, word) & peek(peek(g, p.MASK), word))
-        store_half(peek(g, p.CLASS_OF), label, interned(g, peek(g, p.CLASSES)))
+        for word in range(peek(classes, p.TABLE_WORDS)):
+            poke(key, word, 0)
+        for atom in range(peek(g, p.ATOM_COUNT)):
+            bit = peek(bits, atom)
+            truth = (peek(letter, bit >> 6) >> (bit & 63)) & 1
+            poke(key, atom >> 6, peek(key, atom >> 6) | (truth << (atom & 63)))
+        store_half(peek(g, p.CLASS_OF), placement * count + label, interned(g, classes))
     return 0

@@ -6,18 +6,31 @@ from numba import njit
 
 from ...control import NONE
 from ..graph import fields as f
-from ..graph.edges import obligation_at
 from ..graph.states import stopped
 from ..graph.tarjan import grow, rank_of, set_rank
 from ..intrinsics import load_half, peek, poke, store_half
 from . import fields as p
-from .labelling import key_at, tag_of
+from .labelling import tag_of
+from .renamings import renamed, renaming_at
+from .tables import key_at
 
 
 @njit
 def state_in(g, node):  # type: ignore[no-untyped-def]
     """The graph's state in a node."""
-    return node & ((1 << peek(g, p.SHIFT)) - 1)
+    return node & ((1 << peek(g, p.STATE_BITS)) - 1)
+
+
+@njit
+def _placement_in(g, node):  # type: ignore[no-untyped-def]
+    """The number of the placement in a node."""
+    return (node & ((1 << peek(g, p.SHIFT)) - 1)) >> peek(g, p.STATE_BITS)
+
+
+@njit
+def _placed(g, state, placement, renaming):  # type: ignore[no-untyped-def]
+    """A node without the automaton's state, for a placement as it was before a renaming."""
+    return state | renamed(g, peek(g, p.PLACEMENTS), placement, renaming) << peek(g, p.STATE_BITS)
 
 
 @njit
@@ -37,7 +50,8 @@ def edge_at(g, position):  # type: ignore[no-untyped-def]
 def _index(g, node, label):  # type: ignore[no-untyped-def]
     """The position in TRANSITIONS of those from a node on a label."""
     row = (node >> peek(g, p.SHIFT)) * peek(g, p.CLASS_COUNT)
-    return row + load_half(peek(g, p.CLASS_OF), label)
+    labels = _placement_in(g, node) * peek(g, p.LABEL_COUNT)
+    return row + load_half(peek(g, p.CLASS_OF), labels + label)
 
 
 @njit
@@ -51,9 +65,18 @@ def transitions(g, node, edge):  # type: ignore[no-untyped-def]
 
 
 @njit
-def target_of(g, edge, transition):  # type: ignore[no-untyped-def]
+def arrival_of(g, node, position):  # type: ignore[no-untyped-def]
+    """The node behind a stored edge, without the automaton's state."""
+    state = edge_at(g, position) & f.HALF
+    if peek(g, p.PLACEMENTS) == 0:
+        return state
+    return _placed(g, state, _placement_in(g, node), renaming_at(g, position))
+
+
+@njit
+def target_of(g, arrival, transition):  # type: ignore[no-untyped-def]
     """The node behind an edge and a transition."""
-    return (peek(transition, 0) << peek(g, p.SHIFT)) | (edge & f.HALF)
+    return (peek(transition, 0) << peek(g, p.SHIFT)) | arrival
 
 
 @njit
@@ -84,7 +107,7 @@ def _reach(g, node, before):  # type: ignore[no-untyped-def]
 
 
 @njit
-def _spread(g, node, edge):  # type: ignore[no-untyped-def]
+def _spread(g, node, edge, arrival):  # type: ignore[no-untyped-def]
     """Reach the nodes behind an edge. Returns their count, or NONE if transitions are MISSING."""
     index = _index(g, node, edge >> p.LABEL_SHIFT)
     if edge & f.HALF != f.NOWHERE and peek(peek(g, p.TRANSITIONS), index) == 0:
@@ -93,18 +116,29 @@ def _spread(g, node, edge):  # type: ignore[no-untyped-def]
     count = 0
     transition, end, size = transitions(g, node, edge)
     while transition < end:
-        _reach(g, target_of(g, edge, transition), peek(g, p.SCAN))
+        _reach(g, target_of(g, arrival, transition), peek(g, p.SCAN))
         transition += size
         count += 1
     return count
 
 
 @njit
+def _reach_starts(g):  # type: ignore[no-untyped-def]
+    """Add the initial nodes."""
+    for first in range(peek(g, p.FIRST_PLACEMENT_COUNT)):
+        placement = peek(peek(g, p.FIRST_PLACEMENTS), first)
+        for at in range(peek(g, p.START_COUNT)):
+            state = load_half(peek(g, p.STARTS), at)
+            if state != f.NOWHERE:
+                renaming = load_half(peek(g, p.START_RENAMINGS), at)
+                _reach(g, _placed(g, state, placement, renaming), NONE)
+
+
+@njit
 def spread_nodes(g, most, unused):  # type: ignore[no-untyped-def]
     """Expand up to so many further nodes. Returns 1 if it cannot go on without MISSING."""
-    for at in range(peek(g, p.START_COUNT) if peek(g, p.NODE_COUNT) == 0 else 0):
-        if load_half(peek(g, p.STARTS), at) != f.NOWHERE:
-            _reach(g, load_half(peek(g, p.STARTS), at), NONE)
+    if peek(g, p.NODE_COUNT) == 0:
+        _reach_starts(g)
     for _ in range(most):
         scan = peek(g, p.SCAN)
         if scan == peek(g, p.NODE_COUNT):
@@ -112,7 +146,8 @@ def spread_nodes(g, most, unused):  # type: ignore[no-untyped-def]
         node = peek(peek(g, p.NODES), scan) & f.HALF
         label = state_in(g, node) - peek(g, f.STATES)
         if label >= 0:
-            count = _spread(g, node, state_in(g, node) | (label << p.LABEL_SHIFT))
+            here = node & ((1 << peek(g, p.SHIFT)) - 1)
+            count = _spread(g, node, state_in(g, node) | (label << p.LABEL_SHIFT), here)
             if count < 0:
                 return 1
             set_rank(g, node, p.CUT if count > 0 else f.CLOSED)
@@ -120,25 +155,32 @@ def spread_nodes(g, most, unused):  # type: ignore[no-untyped-def]
         else:
             first, last = edge_range(g, node)
             for position in range(first, last):
-                if _spread(g, node, edge_at(g, position)) < 0:
+                if _spread(g, node, edge_at(g, position), arrival_of(g, node, position)) < 0:
                     return 1
         poke(g, p.SCAN, scan + 1)
     return 0
 
 
 @njit
-def _visit(g, node, before):  # type: ignore[no-untyped-def]
-    """Add a node to the queue of a walk, in FRAMES, unless it has been seen."""
+def _visit(g, node):  # type: ignore[no-untyped-def]
+    """Add a node to the queue in FRAMES, unless it has been seen."""
     if load_half(peek(g, p.SEEN), node) != peek(g, f.STAMP) & f.HALF:
         store_half(peek(g, p.SEEN), node, peek(g, f.STAMP))
-        poke(peek(g, f.FRAMES), grow(g, f.DEPTH, f.MOST_DEPTH), ((before + 1) << 32) | node)
+        poke(peek(g, f.FRAMES), grow(g, f.DEPTH, f.MOST_DEPTH), node)
 
 
 @njit
-def _begin_walk(g):  # type: ignore[no-untyped-def]
-    """Forget the nodes that have been seen."""
-    poke(g, f.STAMP, peek(g, f.STAMP) + 1)
-    poke(g, f.DEPTH, 0)
+def nearest_cut(g, least, unused):  # type: ignore[no-untyped-def]
+    """The position of the first item of NODES that a step has led beyond a bound, or NONE.
+
+    Its state of the automaton has at least some number.
+    """
+    for position in range(peek(g, p.NODE_COUNT)):
+        item = peek(peek(g, p.NODES), position)
+        is_beyond = item >> 32 != 0 and state_in(g, item) >= peek(g, f.STATES)
+        if is_beyond and (item & f.HALF) >> peek(g, p.SHIFT) >= least:
+            return position
+    return NONE
 
 
 @njit
@@ -153,14 +195,15 @@ def nearest_fair(g, unused, other):  # type: ignore[no-untyped-def]
 @njit
 def nearest_goal(g, unused, other):  # type: ignore[no-untyped-def]
     """Like `nearest_fair`, for one that has met the goal, and leads to a fair part or a cut."""
-    _begin_walk(g)
+    poke(g, f.STAMP, peek(g, f.STAMP) + 1)
+    poke(g, f.DEPTH, 0)
     scan = 0
     for position in range(peek(g, p.NODE_COUNT)):
         node = peek(peek(g, p.NODES), position) & f.HALF
         if peek(peek(g, p.HAS_MET_GOAL), node >> peek(g, p.SHIFT)) != 0:
-            _visit(g, node, NONE)
+            _visit(g, node)
         while scan < peek(g, f.DEPTH) and not stopped(g):
-            node = peek(peek(g, f.FRAMES), scan) & f.HALF
+            node = peek(peek(g, f.FRAMES), scan)
             scan += 1
             if p.FAIR <= rank_of(g, node) <= p.CUT:
                 return position
@@ -170,56 +213,6 @@ def nearest_goal(g, unused, other):  # type: ignore[no-untyped-def]
             for at in range(first, last):
                 transition, end, size = transitions(g, node, edge_at(g, at))
                 while transition < end:
-                    _visit(g, target_of(g, edge_at(g, at), transition), NONE)
+                    _visit(g, target_of(g, arrival_of(g, node, at), transition))
                     transition += size
-    return NONE
-
-
-@njit
-def _enables(g, node, obligation):  # type: ignore[no-untyped-def]
-    """True if a node's state enables an obligation."""
-    first, last = edge_range(g, node)
-    for at in range(first, last):
-        if tag_of(g, edge_at(g, at)) >> p.OBLIGATION_SHIFT == obligation:
-            return True
-    return False
-
-
-@njit
-def _is_wanted(g, edge, transition):  # type: ignore[no-untyped-def]
-    """True for a step that the walk looks for."""
-    words = peek(g, p.MASK_WORDS)
-    target = target_of(g, edge, transition)
-    obligation = peek(g, p.WANTED_OBLIGATION)
-    if obligation == 0:
-        grants = meet(peek(g, p.WANTED_GRANTS), transition + 8 * (1 + words), words)
-        return grants or target == peek(g, p.WANTED_NODE)
-    if tag_of(g, edge) >> p.OBLIGATION_SHIFT == obligation:
-        return True
-    role = peek(obligation_at(g, obligation), f.OBLIGATION_ROLE)
-    return peek(role, f.ROLE_STRONG) == 0 and not _enables(g, target, obligation)
-
-
-@njit
-def route(g, start, unused):  # type: ignore[no-untyped-def]
-    """The position in FRAMES of the nearest node of a fair part that has a wanted step in it."""
-    _begin_walk(g)
-    _visit(g, start, NONE)
-    scan = 0
-    while scan < peek(g, f.DEPTH) and not stopped(g):
-        node = peek(peek(g, f.FRAMES), scan) & f.HALF
-        first, last = edge_range(g, node)
-        for at in range(first, last):
-            edge = edge_at(g, at)
-            transition, end, size = transitions(g, node, edge)
-            while transition < end:
-                target = target_of(g, edge, transition)
-                if rank_of(g, target) == rank_of(g, start) and may_repeat(
-                    g, node, edge, transition
-                ):
-                    if _is_wanted(g, edge, transition):
-                        return scan
-                    _visit(g, target, scan)
-                transition += size
-        scan += 1
     return NONE

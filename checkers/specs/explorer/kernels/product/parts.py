@@ -16,8 +16,19 @@ from ..graph.states import stopped
 from ..graph.tarjan import close, current, enter, follow, leave, member, rank_of, set_rank
 from ..intrinsics import load_half, peek, poke, store_half
 from . import fields as p
-from .labelling import interned, key_at, tag_of
-from .nodes import edge_at, edge_range, may_repeat, meet, state_in, target_of, transitions
+from .labelling import tag_of
+from .nodes import (
+    arrival_of,
+    edge_at,
+    edge_range,
+    may_repeat,
+    meet,
+    state_in,
+    target_of,
+    transitions,
+)
+from .renamings import carry_names, renamed, share_in_orbits
+from .tables import interned, key_at
 
 _UNFAIR = 0
 _FAIR = 1
@@ -32,7 +43,7 @@ def _descends(g, node, cursor):  # type: ignore[no-untyped-def]
         edge = edge_at(g, at)
         transition, end, size = transitions(g, node, edge)
         while transition < end:
-            target = target_of(g, edge, transition)
+            target = target_of(g, arrival_of(g, node, at), transition)
             is_open = rank_of(g, target) < p.FAIR and may_repeat(g, node, edge, transition)
             if is_open and follow(g, node, target, at - first):
                 return True
@@ -41,7 +52,7 @@ def _descends(g, node, cursor):  # type: ignore[no-untyped-def]
 
 
 @njit
-def _total(g, node, edge):  # type: ignore[no-untyped-def]
+def _total(g, node, position):  # type: ignore[no-untyped-def]
     """Add the transitions along an edge that stay in the component to TOTALS. 1 if there are any.
 
     The masks have the bits that some request, that some grant, and that all request.
@@ -49,11 +60,14 @@ def _total(g, node, edge):  # type: ignore[no-untyped-def]
     words = peek(g, p.MASK_WORDS)
     totals = peek(g, p.TOTALS)
     found = 0
+    edge = edge_at(g, position)
     transition, end, size = transitions(g, node, edge)
     while transition < end:
-        is_inside = f.OPEN <= rank_of(g, target_of(g, edge, transition)) < p.FAIR
-        if is_inside and may_repeat(g, node, edge, transition):
+        target = target_of(g, arrival_of(g, node, position), transition)
+        if f.OPEN <= rank_of(g, target) < p.FAIR and may_repeat(g, node, edge, transition):
             found = 1
+            if peek(g, p.OBLIGATION_ORBITS) != 0:
+                carry_names(g, node, position, target)
             for word in range(2 * words):
                 poke(totals, word, peek(totals, word) | peek(transition, 1 + word))
             for word in range(words):
@@ -61,6 +75,28 @@ def _total(g, node, edge):  # type: ignore[no-untyped-def]
                 poke(totals, at, peek(totals, at) & peek(transition, 1 + word))
         transition += size
     return found
+
+
+@njit
+def _forget_names(g, start):  # type: ignore[no-untyped-def]
+    """Give only the first node of a component its names.
+
+    Any other was entered from one below it on the stack, so it has got names when its turn comes.
+    """
+    poke(g, p.GENERATOR_COUNT, 0)
+    for position in range(start, peek(g, f.HEIGHT)):
+        names = p.SAME_NAMES if position == start else 0
+        store_half(peek(g, p.NAMES_OF), member(g, position), names)
+
+
+@njit
+def _obligation(g, node, edge):  # type: ignore[no-untyped-def]
+    """The number of an edge's obligation, under the names of the component that is judged, or 0."""
+    number = tag_of(g, edge) >> p.OBLIGATION_SHIFT
+    orbits = peek(g, p.OBLIGATION_ORBITS)
+    if orbits == 0:
+        return number
+    return renamed(g, orbits, number, load_half(peek(g, p.NAMES_OF), node))
 
 
 @njit
@@ -73,14 +109,16 @@ def _judged(g, start):  # type: ignore[no-untyped-def]
     poke(g, f.STAMP, peek(g, f.STAMP) + 1)
     size = peek(g, f.HEIGHT) - start
     obligations = moves = 0
+    if peek(g, p.OBLIGATION_ORBITS) != 0:
+        _forget_names(g, start)
     for position in range(start, start + size):
         node = member(g, position)
         first, last = edge_range(g, node)
         for at in range(first, last):
             edge = edge_at(g, at)
-            taken = _total(g, node, edge) if size > 1 or edge & f.HALF == state_in(g, node) else 0
+            taken = _total(g, node, at) if size > 1 or edge & f.HALF == state_in(g, node) else 0
             moves |= taken
-            obligation = tag_of(g, edge) >> p.OBLIGATION_SHIFT
+            obligation = _obligation(g, node, edge)
             if obligation != 0:
                 obligations = tally(g, obligation_at(g, obligation), node, taken, obligations)
     for word in range(words):
@@ -88,6 +126,7 @@ def _judged(g, start):  # type: ignore[no-untyped-def]
     if moves == 0 or meet(totals, totals + 16 * words, words):
         return _UNFAIR
     verdict = _PARTLY if meet(totals, totals, words) else _FAIR
+    obligations = share_in_orbits(g, obligations, size)
     while obligations != 0:
         if peek(obligations, f.OBLIGATION_TAKEN) == 0:
             if peek(obligations, f.OBLIGATION_ENABLED) == size:
@@ -103,7 +142,7 @@ def _is_avoided(g, node):  # type: ignore[no-untyped-def]
     """True if a node enables a strong obligation that the component judged last never takes."""
     first, last = edge_range(g, node)
     for at in range(first, last):
-        number = tag_of(g, edge_at(g, at)) >> p.OBLIGATION_SHIFT
+        number = _obligation(g, node, edge_at(g, at))
         obligation = obligation_at(g, number)
         is_owed = number != 0 and peek(obligation, f.OBLIGATION_TAKEN) == 0
         if is_owed and peek(peek(obligation, f.OBLIGATION_ROLE), f.ROLE_STRONG) != 0:

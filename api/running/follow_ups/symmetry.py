@@ -1,0 +1,117 @@
+"""Searches a module with as much of its declared `SYMMETRY` as a test shows to be sound."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+
+from quorate.checkers.result import CheckResult, SymmetryObstacle, Violation
+from quorate.language.instance import Instance
+from quorate.language.reduction import SoundReduction
+from quorate.language.translated import TranslatableInstance
+from quorate.language.values.labels import Trap
+from quorate.support.errors import UsageError
+from quorate.support.limits import Deadline
+from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
+from quorate.traces.claims.verification import trapping_property
+
+from ...catalog.settings import CheckSettings
+from ..engines import CheckLimits
+
+Decision = tuple[Instance, CheckResult]
+Decide = Callable[[Instance, CheckSettings, CheckLimits], Decision]
+
+OTHER_ORDER = "errors and assertions that a quantifier meets only in another order of its set"
+
+
+def with_declared_symmetry(
+    decide: Decide,
+    instance: Instance,
+    settings: CheckSettings,
+    limits: CheckLimits,
+    *,
+    as_tlc: bool = False,
+) -> Decision:
+    """The result of a check, and the instance of its traces. Raises UsageError, SpecErrors.
+
+    `as_tlc`, a symmetry that fails the test is trusted all the same, except for claims about runs.
+    """
+    if not (settings.symmetry and isinstance(instance, TranslatableInstance)):
+        return decide(instance, settings, limits)
+    deadline = Deadline(limits.time_limit)
+    asked = settings.properties
+    claims = [claim for claim in instance.ir.properties if asked is None or claim.name in asked]
+    reducer = instance.reducer(symmetry=True, derives=False)
+    tested, *others = reducer([claim.name for claim in claims])
+    if as_tlc and tested.declined:
+        of_safety, *_ = reducer([claim.name for claim in claims if not claim.kind.of_runs])
+        if of_safety.declined:
+            _, result = decide(instance, settings, limits)
+            return instance, _explained(result, instance, of_safety, [])
+    _, result = decide(tested.applied(), searched_with(tested, settings), limits)
+    failures = list(failed_guards(result, instance)) if others else []
+    if failures:
+        for option in limits.given("checkpoint", "resume"):
+            why = f"{obstacle_of(failures[0])}, and {option} is for one search"
+            raise UsageError(f"the symmetry cannot be used: {why}: use --no-symmetry")
+        _, result = decide(instance, replace(settings, symmetry=as_tlc), limits.within(deadline))
+    elif tested.renames and not result.search.symmetry_obstacles:
+        result = result.omitting(unevaluated(OTHER_ORDER, "--no-symmetry"))
+    return instance, _explained(result, instance, tested, failures)
+
+
+def searched_with(reduction: SoundReduction, settings: CheckSettings) -> CheckSettings:
+    """Settings that do not ask for a declared symmetry of which a reduction has left nothing."""
+    return settings if reduction.renames else replace(settings, symmetry=False)
+
+
+def failed_guards(result: CheckResult, written: Instance) -> Iterator[Violation]:
+    """The errors of a guarded search that the spec does not have as it is `written`."""
+    semantics = written.evaluator()
+    claims = [claim for claim in written.ir.properties if claim.name in result.properties]
+    for violation in result.violations:
+        if violation.trace is None or not violation.trap():
+            continue
+        states = violation.trace.states
+        if violation.trace.meta.trap:
+            is_own = any(isinstance(step.target, Trap) for step in semantics.successors(states[-1]))
+        else:
+            ends = dict.fromkeys((states[-1:], states[-2:]))
+            is_own = any(
+                trapping_property(semantics, written.universe, claims, (), *it) for it in ends
+            )
+        if not is_own:
+            yield violation
+
+
+def obstacle_of(failure: Violation) -> SymmetryObstacle:
+    """The reason for which a guard has failed."""
+    trap = failure.trap()
+    assert trap is not None
+    place = failure.place or SourceLine("", 0)
+    return SymmetryObstacle(trap.message, place.file, place.line)
+
+
+def unevaluated(text: str, option: str) -> Omission:
+    """Something that only a search with another option would evaluate."""
+    omission = OmissionKind.OUT_OF_SCOPE.of(text, cause=Cause.CHOSEN)
+    return replace(omission, own_remedy=f"check with {option}")
+
+
+def _explained(
+    result: CheckResult, instance: Instance, reduction: SoundReduction, failures: list[Violation]
+) -> CheckResult:
+    obstacles = (*map(SymmetryObstacle, reduction.declined), *map(obstacle_of, failures))
+    search = replace(
+        result.search, symmetry_obstacles=(*obstacles, *result.search.symmetry_obstacles)
+    )
+    return replace(result, search=search).omitting(*unsoundness(instance, reduction, failures))
+
+
+def unsoundness(
+    instance: Instance, reduction: SoundReduction, failures: list[Violation]
+) -> list[Omission]:
+    """The doubt about a declared symmetry that was given up, if it is shown to be unsound."""
+    if not (isinstance(instance, TranslatableInstance) and (reduction.declined or failures)):
+        return []
+    return instance.asymmetry([failure.trace.states[-1] for failure in failures if failure.trace])
