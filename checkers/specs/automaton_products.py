@@ -23,7 +23,7 @@ CUT = "a bound cuts a run on which the formula is not yet decided; raise the bou
 TOO_LARGE = "the automaton of its formula is too large; split it into several claims"
 ONLY_VIEWS = "a cycle of views refutes it, but no run was found in which the states repeat too"
 
-_MOST_ROUNDS = 24  # of a cycle of views, until the hidden variables repeat too
+_MOST_ROUNDS = 24  # from the same view, until the hidden variables repeat too
 
 
 class Step(NamedTuple):

@@ -46,7 +46,6 @@ class SearchEnding:
         self._module = module
         self._evaluator = evaluator
         self.bound = next(iter(search_bounds(module)), None)
-        self._cut_at: Mapping[Value, Value] | None = None
         self.restart()
 
     def restart(self) -> None:
@@ -54,6 +53,7 @@ class SearchEnding:
         self._period = Deadline(PERIOD_SECONDS)
         self._is_periodic_evaluated = False
         self._states_at_exit: int | None = None
+        self._cut_at: Mapping[Value, Value] | None = None
         self.has_ended = False
         self._excused: EvaluationError | None = None
 

@@ -34,6 +34,7 @@ from .constants import (
 from .core.order import ValueOrder
 from .core.printing import shown
 from .core.specification import ConfiguredModule, Input, Specification
+from .core.symmetry import Symmetry
 from .core.terms import Builtin, Literal
 from .core.uses import Level, UseTable
 from .core.values import ModelValue, State, Value
@@ -261,7 +262,9 @@ class ModuleInstance(TranslatableInstance):
             parts = list(alternatives_of(self.specification, self.module_evaluator))
         names = unique([part.name for part in parts])
         actions = tuple(replace(part, name=name) for part, name in zip(parts, names, strict=True))
-        split = replace(self.specification, actions=actions, view=None, symmetry=(), fairness=())
+        split = replace(
+            self.specification, actions=actions, view=None, symmetry=Symmetry(), fairness=()
+        )
         translator = ModuleTranslator(self, semantics, split, remembers=False)
         return list(semantics.machine.alternatives(parts)), translator
 
@@ -281,12 +284,14 @@ class ModuleInstance(TranslatableInstance):
         machine = semantics.machine
         source = self.specification.module.symmetry
         group = self.specification.symmetry
+        if not (source and group) or self.specification.evaluator_need:
+            return []  # With draws or registers, one state has other steps each time anyway.
         action = ""
         with suppress(Trapped), machine.entered(), machine.hooks.printer.redirected(None):
-            action = asymmetric_action(machine, group, map(exact_state, near)) if group else ""
-        if not (action and source):
+            action = asymmetric_action(machine, group, map(exact_state, near))
+        if not action:
             return []
-        why = f"{action} takes other steps once the values are renamed"
+        why = f"{action} leads to other states once the values are renamed"
         place = SourceLine(source.span.file, source.span.line)
         return [OmissionKind.UNSOUND_SYMMETRY.of(source.name, why, place=place)]
 

@@ -47,7 +47,7 @@ from .formulas.tlc import counts_states, depends_on_order, draws_in
 from .inspection.aliases import is_usable
 from .library.index import FRESH
 from .public import ModuleState, PublicForm, trap_of
-from .symmetry import Orbits
+from .symmetry import key_under
 
 _REMEMBERED_LABELS = 1 << 14  # of each action
 _ALLOCATIONS = 200_000  # between garbage collections, which would scan the stored states in vain
@@ -267,13 +267,13 @@ class ModuleMachine:
         specification = self._specification
         module = specification.module
         assumptions: list[Omission] = []
-        orbits = None
+        class_of = None
         if symmetry and specification.symmetry:
-            orbits = Orbits(specification.symmetry)
-        if orbits and not specification.is_symmetry_tested:
+            class_of = key_under(specification.symmetry)
+        if class_of and not specification.is_symmetry_tested:
             assumptions += _naming(OmissionKind.TRUSTED_SYMMETRY, module.symmetry)
         if specification.view is None:
-            return Reduction(orbits.key, tuple(assumptions), is_symmetric=True) if orbits else None
+            return Reduction(class_of, tuple(assumptions), is_symmetric=True) if class_of else None
         view = self._evaluator.function(specification.view)
         if module.level is not None:
             assumptions.append(OmissionKind.FIRST_LEVEL.of(place=_line_of(module.level.span)))
@@ -283,10 +283,10 @@ class ModuleMachine:
                 seen: Hashable = view(state, None)
             except EvaluationError as error:
                 raise Trapped(trap_of(error)) from None
-            return orbits.key(seen) if orbits else seen
+            return class_of(seen) if class_of else seen
 
         assumptions += _naming(OmissionKind.TRUSTED_VIEW, module.view)
-        return Reduction(key, tuple(assumptions), is_symmetric=orbits is not None)
+        return Reduction(key, tuple(assumptions), is_symmetric=class_of is not None)
 
     def shown(self, state: State) -> ModuleState:
         """See `Machine`."""

@@ -34,7 +34,7 @@ from .symmetry import (
     obstacle_of,
     searched_with,
     unevaluated,
-    unsoundness,
+    with_unsoundness,
 )
 
 Claims = tuple[str, ...]
@@ -77,7 +77,7 @@ class ReducedCheck:
     ) -> Decision:
         """One search. A later one begins anew, and a limit may end it before it is as far."""
         instance, result = self.decide(instance, settings, limits)
-        if result.cut_short:
+        if result.cut_short and settings.properties == self.settings.properties:
             self._furthest = max(self._furthest or result, result, key=_states)
         return instance, result
 
@@ -135,8 +135,7 @@ class ReducedCheck:
                 instance, result = self._with(reduction, settings, limits.within(self._deadline))
             except FieldFails:
                 continue
-            has_guards = self.instance.is_translatable and reduction.renames
-            own = list(failed_guards(result, self.instance)) if has_guards else []
+            own = failed_guards(result, self.instance) if self.instance.is_translatable else []
             failures += own
             if not own:
                 break
@@ -157,8 +156,8 @@ class ReducedCheck:
             partial_order_obstacle=why_not,
         )
         result = replace(result, search=search)
-        doubts = unsoundness(self.instance, reduction, failures)
-        return instance, result.omitting(*_unevaluated(result), *doubts)
+        result = with_unsoundness(result, self.instance, reduction, failures)
+        return instance, result.omitting(*_unevaluated(result))
 
     def _with(
         self, reduction: SoundReduction, settings: CheckSettings, limits: CheckLimits

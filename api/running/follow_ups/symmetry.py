@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import replace
 
 from quorate.checkers.result import CheckResult, SymmetryObstacle, Violation
+from quorate.checkers.specs.translated.printing import MergedLines
 from quorate.language.instance import Instance
+from quorate.language.machine import Printer
+from quorate.language.outline import SpecOutline
 from quorate.language.reduction import SoundReduction
 from quorate.language.translated import TranslatableInstance
 from quorate.language.values.labels import Trap
@@ -14,6 +17,7 @@ from quorate.support.errors import UsageError
 from quorate.support.limits import Deadline
 from quorate.support.omissions import Cause, Omission, OmissionKind, SourceLine
 from quorate.traces.claims.verification import trapping_property
+from quorate.traces.trace import Trace
 
 from ...catalog.settings import CheckSettings
 from ..engines import CheckLimits
@@ -42,22 +46,34 @@ def with_declared_symmetry(
     asked = settings.properties
     claims = [claim for claim in instance.ir.properties if asked is None or claim.name in asked]
     reducer = instance.reducer(symmetry=True, derives=False)
-    tested, *others = reducer([claim.name for claim in claims])
+    reductions = reducer([claim.name for claim in claims])
+    tested = reductions[0]
     if as_tlc and tested.declined:
         of_safety, *_ = reducer([claim.name for claim in claims if not claim.kind.of_runs])
         if of_safety.declined:
             _, result = decide(instance, settings, limits)
             return instance, _explained(result, instance, of_safety, [])
-    _, result = decide(tested.applied(), searched_with(tested, settings), limits)
-    failures = list(failed_guards(result, instance)) if others else []
+    printer = _printer_of(instance)
+    lines = MergedLines(printer.write)
+    with printer.redirected(lines.of_search()):
+        _, result = decide(tested.applied(), searched_with(tested, settings), limits)
+    has_guards = len(reductions) > 1
+    failures = failed_guards(result, instance) if has_guards else []
     if failures:
         for option in limits.given("checkpoint", "resume"):
             why = f"{obstacle_of(failures[0])}, and {option} is for one search"
             raise UsageError(f"the symmetry cannot be used: {why}: use --no-symmetry")
-        _, result = decide(instance, replace(settings, symmetry=as_tlc), limits.within(deadline))
+        settings = replace(settings, symmetry=as_tlc)
+        with printer.redirected(lines.of_search()):
+            _, result = decide(instance, settings, limits.within(deadline))
     elif tested.renames and not result.search.symmetry_obstacles:
         result = result.omitting(unevaluated(OTHER_ORDER, "--no-symmetry"))
     return instance, _explained(result, instance, tested, failures)
+
+
+def _printer_of(instance: Instance) -> Printer:
+    assert isinstance(instance.ir, SpecOutline)
+    return instance.ir.semantics.machine.hooks.printer
 
 
 def searched_with(reduction: SoundReduction, settings: CheckSettings) -> CheckSettings:
@@ -65,23 +81,21 @@ def searched_with(reduction: SoundReduction, settings: CheckSettings) -> CheckSe
     return settings if reduction.renames else replace(settings, symmetry=False)
 
 
-def failed_guards(result: CheckResult, written: Instance) -> Iterator[Violation]:
+def failed_guards(result: CheckResult, written: Instance) -> list[Violation]:
     """The errors of a guarded search that the spec does not have as it is `written`."""
     semantics = written.evaluator()
     claims = [claim for claim in written.ir.properties if claim.name in result.properties]
-    for violation in result.violations:
-        if violation.trace is None or not violation.trap():
-            continue
-        states = violation.trace.states
-        if violation.trace.meta.trap:
-            is_own = any(isinstance(step.target, Trap) for step in semantics.successors(states[-1]))
-        else:
-            ends = dict.fromkeys((states[-1:], states[-2:]))
-            is_own = any(
-                trapping_property(semantics, written.universe, claims, (), *it) for it in ends
-            )
-        if not is_own:
-            yield violation
+
+    def has_error(trace: Trace) -> bool:
+        if trace.meta.trap:
+            steps = semantics.successors(trace.states[-1])
+            return any(isinstance(step.target, Trap) for step in steps)
+        ends = trace.states[-1:], trace.states[-2:]
+        return any(trapping_property(semantics, written.universe, claims, (), *end) for end in ends)
+
+    with _printer_of(written).redirected(None):
+        errors = (violation for violation in result.violations if violation.trap())
+        return [error for error in errors if error.trace and not has_error(error.trace)]
 
 
 def obstacle_of(failure: Violation) -> SymmetryObstacle:
@@ -105,13 +119,15 @@ def _explained(
     search = replace(
         result.search, symmetry_obstacles=(*obstacles, *result.search.symmetry_obstacles)
     )
-    return replace(result, search=search).omitting(*unsoundness(instance, reduction, failures))
+    return with_unsoundness(replace(result, search=search), instance, reduction, failures)
 
 
-def unsoundness(
-    instance: Instance, reduction: SoundReduction, failures: list[Violation]
-) -> list[Omission]:
-    """The doubt about a declared symmetry that was given up, if it is shown to be unsound."""
-    if not (isinstance(instance, TranslatableInstance) and (reduction.declined or failures)):
-        return []
-    return instance.asymmetry([failure.trace.states[-1] for failure in failures if failure.trace])
+def with_unsoundness(
+    result: CheckResult, instance: Instance, reduction: SoundReduction, failures: list[Violation]
+) -> CheckResult:
+    """A result that does not pass if a declared symmetry that was given up is shown unsound."""
+    may_pass = not (result.violations or result.cut_short)
+    if may_pass and isinstance(instance, TranslatableInstance) and (reduction.declined or failures):
+        near = [failure.trace.states[-1] for failure in failures if failure.trace]
+        return result.omitting(*instance.asymmetry(near))
+    return result

@@ -136,7 +136,8 @@ class ModuleRunner:
             )
         if OmissionKind.TRUSTED_SYMMETRY in {omission.kind for omission in result.omissions}:
             for obstacle in result.unreduced:
-                notify(f"note: the SYMMETRY is trusted, as under TLC, although {obstacle}")
+                trust = "the SYMMETRY is trusted for all but liveness, as under TLC"
+                notify(f"note: {trust}, although {obstacle}")
         return result
 
     def _own_search(self) -> CPythonStateSearch:

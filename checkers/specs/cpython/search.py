@@ -163,6 +163,8 @@ class CPythonStateSearch:
                     self._expand(number)
                     self.expanded += 1
                     self.on_expanded(number)
+                    if self.machine.hooks.expanded:
+                        self.machine.hooks.expanded(self.figures())
                     self.require_limits()
         except STOPS as stop:
             self.levels += filter(None, [len(self.states) - sum(self.levels)])

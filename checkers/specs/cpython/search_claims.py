@@ -28,13 +28,12 @@ class SearchClaims:
         self._false_in: dict[UncheckedClaim, int] = {}
         self._undecided: dict[UncheckedClaim, str] = {}
         self._is_complete = False
-        if self._claims or search.machine.hooks.expanded:
+        if self._claims:
             search.on_expanded = self._expanded
 
     def _expanded(self, number: int) -> None:
         search = self._search
-        count = len(search.states)
-        figures = SearchFigures(len(search.levels), count, search.generated, count - number - 1)
+        figures = search.figures()
         for claim in self._claims:
             assert claim.of_search is not None
             if claim.of_search.when is not None:
@@ -42,8 +41,6 @@ class SearchClaims:
             elif not figures.waiting:  # Whatever is evaluated later may change a register.
                 self._at_end[claim] = verdict_at_end(claim, figures)
         self._is_complete = not figures.waiting
-        if search.machine.hooks.expanded:
-            search.machine.hooks.expanded(figures)
 
     def _judge(self, claim: UncheckedClaim, figures: SearchFigures, number: int) -> None:
         rule = claim.of_search

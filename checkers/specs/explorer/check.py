@@ -105,7 +105,7 @@ class _Attempts:
             try:
                 outcome = self._attempt(compiled, goes_on=goes_on).run()
             except SymmetryUnsound as doubt:
-                self._doubted.append(doubt.loop)
+                self._doubted.append(doubt.doubted)
                 compiled = self._first_code()
                 goes_on = False
                 continue

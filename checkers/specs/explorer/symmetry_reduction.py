@@ -94,9 +94,9 @@ class SymmetryRules(IntEnum):
 class SymmetryUnsound(Exception):
     """Nodes must be told apart: in a loop or a unit, or to judge a claim of progress."""
 
-    def __init__(self, loop: Doubted) -> None:
+    def __init__(self, doubted: Doubted) -> None:
         super().__init__()
-        self.loop = loop
+        self.doubted = doubted
 
 
 @dataclass(frozen=True)

@@ -248,7 +248,7 @@ class LivenessBugFinder(ViolationFinder):
         try:
             return self._judged(frozenset(claims), effort, mutant)
         except SymmetryUnsound as doubt:
-            self._doubted.append(doubt.loop)
+            self._doubted.append(doubt.doubted)
             self._code = self._compiled([one.name for one in self._code.properties])
             vars(self).pop("_batches", None)
             vars(self).pop("_unbounded", None)

@@ -16,7 +16,6 @@ from typing import Any
 from ...base.kinds import SourceSpan
 from ..core.specification import Specification
 from ..core.values import Function
-from ..symmetry import moved_sets
 from .samples import state_text
 
 _SOURCES = "tlaplus/**/*.py", "ir/*.py", "ltl/*.py", "symmetry/*.py", "values/*.py", "base/kinds.py"
@@ -27,7 +26,6 @@ def translation_key(specification: Specification) -> str:
     module = specification.module
     own = module.name, module.variables, module.order.names, module.assumptions, module.effects
     parts = {**vars(specification), "module": own}
-    parts["symmetry"] = len(specification.symmetry), moved_sets(specification.symmetry)
     text = "\0".join((_own_digest(), *_words(tuple(parts.values()))))
     return hashlib.sha256(text.encode(errors="surrogatepass")).hexdigest()
 

@@ -16,6 +16,7 @@ from quorate.support.cache import cache_directory, read_sealed, write_sealed
 from ...base.diagnostics import Code, SpecErrors
 from ...base.kinds import PropertyKind
 from ..core.specification import Claim, Specification
+from ..core.symmetry import Symmetry
 from ..core.terms import Call, Definition, Term, reached
 from ..core.values import State
 from ..semantics import ModuleSemantics
@@ -165,7 +166,7 @@ def restricted(
     return _with_claims(
         replace(
             specification,
-            symmetry=specification.symmetry if symmetry else (),
+            symmetry=specification.symmetry if symmetry else Symmetry(),
             view=specification.view if view else None,
         ),
         claims,

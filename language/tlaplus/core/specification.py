@@ -12,8 +12,9 @@ from ...ltl.formulas import Formula
 from ...roles.table import SpecRoles
 from ..library.index import EFFECTS, PRINTS
 from .order import ValueOrder
+from .symmetry import Symmetry
 from .terms import Builtin, Call, Definition, Name, Term, Variable
-from .values import ModelValue, Value
+from .values import Value
 
 
 @dataclass(frozen=True)
@@ -231,8 +232,7 @@ class EvaluatorNeed:
 class Specification:
     """A transition system with its claims. Terms have no free names but those of their cases.
 
-    `symmetry` is the whole group of permutations, without the identity. `init` is None if the
-    configuration names no behaviour, so that only the assumptions are checked.
+    `init` is None if the configuration names no behaviour: only the assumptions are checked.
     If `is_symmetry_tested`, no constant breaks the symmetry, and the terms fail if an order does.
     """
 
@@ -247,7 +247,7 @@ class Specification:
     view: Term | None = None
     inputs: tuple[Input, ...] = ()
     evaluator_need: EvaluatorNeed | None = None
-    symmetry: tuple[Mapping[ModelValue, ModelValue], ...] = ()
+    symmetry: Symmetry = field(default_factory=Symmetry)
     assumed: tuple[AssumedFormula, ...] = ()
     is_symmetry_tested: bool = False
 

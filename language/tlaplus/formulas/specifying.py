@@ -113,8 +113,7 @@ class _Reader:
             assumed=tuple(self._assumed),
         )
         if module.symmetry is not None:
-            generators = self._value(call_of(module.symmetry))
-            found = replace(found, symmetry=group_of(generators, module.symmetry, module.order))
+            found = replace(found, symmetry=group_of(module.symmetry, self._value, module.order))
         for conjunct in self._confining:
             found = _confined(found, conjunct.for_all_cases())
         return found

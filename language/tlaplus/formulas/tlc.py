@@ -184,7 +184,7 @@ def _needs(specification: Specification, evaluator: Evaluator) -> Iterator[Evalu
     uses = UseTable()
     for use, _ in primitives_in(specification.module.formulas):
         if use.name in ("TLCGet", "TLCSet") and not is_constant_read(use, specification.module):
-            yield EvaluatorNeed("registers depend on the order of the search", use.span)
+            yield EvaluatorNeed(f"{use.name} depends on the order of the search", use.span)
         elif use.name in RANDOM and (uses.of(use).level or uses.of(use).names):
             yield EvaluatorNeed(f"{use.name} is not drawn once and for all", use.span)
     for use in _stray_prints(specification):

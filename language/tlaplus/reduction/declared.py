@@ -3,63 +3,59 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import islice
+from collections.abc import Iterable, Iterator
+from functools import cache
+from itertools import chain, islice
 from random import Random
 
 from ...machine import Machine
 from ...values.labels import Trap
-from ..core.order import ValueOrder
-from ..core.values import Function, ModelValue, State, Value
-from ..symmetry import Orbits, moved_sets
+from ..core.symmetry import Renaming, Symmetry
+from ..core.values import Function, State, Value
+from ..symmetry import Orbits
 from .interchangeable import interchangeable
-
-Renaming = Mapping[ModelValue, ModelValue]
 
 # A proof is only looked for once the symmetry has been given up, so no verdict rests on these.
 _STATES = 200
 _RENAMINGS = 8
+_STEPS = 20_000
 
 
-def moved_by(group: Iterable[Renaming]) -> set[Value]:
-    """The values that some permutations change."""
-    return set().union(*moved_sets(group))
+def keeping(constants: set[Value], symmetry: Symmetry) -> Symmetry:
+    """The part of a symmetry that leaves some constants as they are.
+
+    Of whole sets, that is the members which can be swapped. A listed group is kept or dropped.
+    """
+    if symmetry.listed:
+        each = (Orbits([renaming]) for renaming in symmetry.listed)
+        return symmetry if all(all(map(it.is_fixed, constants)) for it in each) else Symmetry()
+    classes = (alike for members in symmetry.sets for alike in interchangeable(members, constants))
+    return Symmetry(tuple(map(tuple, classes)))
 
 
-def keeping(
-    constants: set[Value], group: Sequence[Renaming], order: ValueOrder
-) -> tuple[Renaming, ...]:
-    """All of a group if that leaves some constants as they are, or else a subgroup that does."""
-    sets = moved_sets(group)
-    moved = order.sorted(set().union(*sets))
-    classes = map(frozenset, interchangeable(moved, constants))
-    alike = {member: members for members in classes for member in members}
-    if all(members <= alike.get(next(iter(members)), frozenset()) for members in sets):
-        return tuple(group)
-    # The rotations of a ring keep it, although no swap does.
-    if all(all(map(Orbits([renaming]).is_fixed, constants)) for renaming in group):
-        return tuple(group)
-    return tuple(
-        renaming
-        for renaming in group
-        if all(image in alike.get(value, (value,)) for value, image in renaming.items())
-    )
-
-
-def asymmetric_action(machine: Machine, group: Sequence[Renaming], near: Iterable[State]) -> str:
-    """An action that takes other steps from a state than from a renaming of it, if one is found.
+def asymmetric_action(machine: Machine, symmetry: Symmetry, near: Iterable[State]) -> str:
+    """An action that leads a state to a class which no step of its renaming reaches, if any does.
 
     The states are those that follow soon after the start, or after the ones to look `near`.
     """
-    renamings = Random(0).sample(group, min(len(group), _RENAMINGS))
+    chance = Random(0)
+    renamings = [symmetry.drawn(chance) for _ in range(_RENAMINGS)]
+    reduction = machine.reduction(symmetry=True)
+    assert reduction is not None
+    class_of = cache(reduction.key)
     starts = (state for state in machine.initial_states() if not isinstance(state, Trap))
-    for state in (*_around(machine, near), *_around(machine, islice(starts, _STATES))):
+    steps = 0
+    for state in chain(_around(machine, near), _around(machine, islice(starts, _STATES))):
         own = _steps(machine, state)
         for renaming in renamings:
-            images = set(_steps(machine, _renamed(state, renaming)))
+            theirs = _steps(machine, _renamed(state, renaming))
             for after, action in own.items():
-                if _renamed(after, renaming) not in images:
+                is_matched = _renamed(after, renaming) in theirs
+                if not (is_matched or class_of(after) in map(class_of, theirs)):
                     return action
+            steps += len(theirs)
+        if steps > _STEPS:
+            break
     return ""
 
 

@@ -31,6 +31,16 @@ def _may_tell_apart(term: Term) -> TypeGuard[Builtin]:
     return isinstance(term, Builtin) and term.name not in SYMMETRIC and figure_of(term) is None
 
 
+def _deciding(roots: Iterable[Term], skips: Callable[[Term], bool]) -> Iterator[Term]:
+    """See `reached`. The messages of `Assert` and `Print` are left out."""
+    messages: set[Term] = set()
+    for term in reached(roots, skips=lambda term: term in messages or skips(term)):
+        match term:
+            case Builtin("Assert", (_, message)) | Builtin("Print" | "PrintT", (message, *_)):
+                messages.add(message)
+        yield term
+
+
 def constants_in(roots: Iterable[Term], value_of: ValueOf) -> set[Value] | None:
     """The largest constants in some terms, or None if one of their operators is not symmetric."""
     found: set[Value] = set()
@@ -39,7 +49,7 @@ def constants_in(roots: Iterable[Term], value_of: ValueOf) -> set[Value] | None:
         found.add(value := value_of(term))
         return value is not None
 
-    for term in reached(roots, skips=is_constant):
+    for term in _deciding(roots, is_constant):
         if _may_tell_apart(term):
             return None
         if isinstance(term, terms.Record):
@@ -49,7 +59,7 @@ def constants_in(roots: Iterable[Term], value_of: ValueOf) -> set[Value] | None:
 
 def obstacles_in(roots: Collection[Term], value_of: ValueOf) -> Iterator[str]:
     """The operators that are not symmetric, and each constant `CHOOSE` that singles out a name."""
-    for term in reached(roots, skips=lambda term: value_of(term) is not None):
+    for term in _deciding(roots, lambda term: value_of(term) is not None):
         if _may_tell_apart(term):
             yield f"{term.name} ({_place_of(term)}) rules out symmetry"
     for term in reached(roots):

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
-from itertools import chain, islice, permutations, product
+from itertools import islice
 from math import factorial, inf
 
 from quorate.support.limits import LimitReached, interrupting_after
@@ -17,6 +17,7 @@ from ..compiled.samples import ExtremeStates, RandomRuns
 from ..core.parts import EACH, OUTLINE, WHOLE, Paths, below, projected
 from ..core.printing import shown
 from ..core.specification import Specification
+from ..core.symmetry import Symmetry
 from ..core.terms import Builtin, Call, Literal, Record, Term
 from ..core.uses import Level, UseTable
 from ..core.values import State, Value, nested_values, pairs_of
@@ -25,14 +26,14 @@ from ..formulas.rewriting import applied
 from ..formulas.tlc import draws_in
 from ..library.index import PROJECTED
 from ..syntax.errors import deep_stack
-from .declared import Renaming, keeping, moved_by
+from .declared import keeping
 from .influence import Influence
 from .interchangeable import Guarding, constants_in, interchangeable, obstacles_in
 from .judged import JudgedParts
 
 _LARGEST_CONSTANT = 500  # elements; a larger set is judged by the terms that it is made of
 _SECONDS = 0.5  # for a constant, after which it is judged by its terms too
-_MOST_PERMUTATIONS = 5040
+_MOST_PERMUTATIONS = factorial(9)  # Compiled code tries all for a state whose nodes look alike.
 _SAMPLE = 4000  # successors
 
 
@@ -71,13 +72,13 @@ class ModuleReducer:
                 view, left_out = self._view(judged.terms())
                 judged = replace(judged, whole=replace(whole, view=view)) if view else judged
             written = replace(judged, whole=whole)
-            sets = self._symmetric_sets(written, len(declared))
+            sets = [] if declared.listed else self._symmetric_sets(written, declared.size)
             roots = [whole.init, *self._actions, *written.terms()] if self._symmetry else []
             obstacles = tuple(dict.fromkeys(obstacles_in(roots, self._value_of)))
         singles = [[members] for members in sets] if len(sets) > 1 else []
         choices = [(choice, declared) for choice in ([sets, *singles, []] if sets else [sets])]
-        if declared and self._guarding(judged, moved_by(declared))[1]:
-            choices.append(([], ()))
+        if declared and self._guarding(judged, declared)[1]:
+            choices.append(([], Symmetry()))
         order = whole.module.order
         return [
             SoundReduction(
@@ -140,23 +141,21 @@ class ModuleReducer:
         found = constants_in([*self._actions, *judged.terms()], self._value_of)
         return None if found is None else found | judged.domains()
 
-    def _declared(self, judged: JudgedParts) -> tuple[tuple[Renaming, ...], tuple[str, ...]]:
+    def _declared(self, judged: JudgedParts) -> tuple[Symmetry, tuple[str, ...]]:
         """The part of the declared symmetry that no constant breaks, and why that is not all."""
         whole = self._whole
         if not (self._symmetry and whole.symmetry):
-            return (), ()
+            return Symmetry(), ()
         constants = self._constants(judged)
         if constants is None:
             roots = [*self._actions, *judged.terms()]
-            return (), tuple(islice(obstacles_in(roots, self._value_of), 1))
-        order = whole.module.order
-        group = keeping(constants, whole.symmetry, order)
-        if len(group) == len(whole.symmetry):
-            return group, ()
-        lost = order.sorted(moved_by(whole.symmetry) - moved_by(group) or moved_by(group))
-        names = ", ".join(shown(value, order) for value in lost)
-        rest = "; the rest of the SYMMETRY is used" if group else ""
-        return group, (f"the spec or a claim tells {names} from other values{rest}",)
+            return Symmetry(), tuple(islice(obstacles_in(roots, self._value_of), 1))
+        kept = keeping(constants, whole.symmetry)
+        if kept == whole.symmetry:
+            return kept, ()
+        sets = " and ".join(shown(frozenset(members), whole.module.order) for members in kept.sets)
+        rest = f", except within {sets}" if kept else ""
+        return kept, (f"constants of the spec or of a claim tell its values apart{rest}",)
 
     def _symmetric_sets(self, judged: JudgedParts, declared: int) -> list[list[Value]]:
         """The sets that no constant tells apart, the largest first, as far as there is room."""
@@ -166,38 +165,34 @@ class ModuleReducer:
         of_claims = self._constants(judged)
         if not self._symmetry or of_steps is None or of_claims is None:
             return []
-        candidates = set(nested_values(of_steps)) - moved_by(whole.symmetry)
+        candidates = set(nested_values(of_steps)) - set(whole.symmetry.members)
         classes = interchangeable(whole.module.order.sorted(candidates), of_steps | of_claims)
-        room = _MOST_PERMUTATIONS // (declared + 1)
+        room = _MOST_PERMUTATIONS // declared
         sets = []
         for members in sorted(classes, key=len, reverse=True):
-            size = max(n for n in range(min(len(members), 8) + 1) if factorial(n) <= max(room, 1))
+            size = max(n for n in range(min(len(members), 9) + 1) if factorial(n) <= max(room, 1))
             room //= factorial(size)
             sets += [members[:size]] if size > 1 else []
         return sets
 
-    def _guarding(self, judged: JudgedParts, members: set[Value]) -> tuple[Specification, bool]:
-        """The specification with guards for the symmetry of some values, and if it needs any.
+    def _guarding(self, judged: JudgedParts, symmetry: Symmetry) -> tuple[Specification, bool]:
+        """The specification with guards for a symmetry, and if it needs any.
 
         The start gets none: where a run begins does not decide if two states are alike.
         """
-        guarding = Guarding(members, self._value_of)
+        guarding = Guarding(symmetry.members, self._value_of)
         guarded = judged.changed(guarding.term)
         return (guarded, True) if guarding.has_guards else (judged.whole, False)
 
     @deep_stack()
     def _applied(
-        self, judged: JudgedParts, sets: Sequence[Sequence[Value]], declared: Sequence[Renaming]
+        self, judged: JudgedParts, sets: Sequence[Sequence[Value]], declared: Symmetry
     ) -> Instance:
-        members = list(chain.from_iterable(sets))
-        if not (members or declared):
-            return self._instance_of(replace(judged.whole, symmetry=()))
-        guarded, _ = self._guarding(judged, {*members, *moved_by(declared)})
-        images = (chain(*rows) for rows in product(*map(permutations, sets)))
-        found = [dict(zip(members, image, strict=True)) for image in images]
-        mixed = ({**theirs, **ours} for theirs in declared for ours in found)
-        group = (*found[1:], *mixed)
-        return self._instance_of(replace(guarded, symmetry=group, is_symmetry_tested=True))
+        symmetry = replace(declared, sets=(*declared.sets, *map(tuple, sets)))
+        if not symmetry:
+            return self._instance_of(replace(judged.whole, symmetry=symmetry))
+        guarded, _ = self._guarding(judged, symmetry)
+        return self._instance_of(replace(guarded, symmetry=symmetry, is_symmetry_tested=True))
 
 
 def _unread(value: Value, paths: Paths) -> Iterator[str]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -28,7 +27,6 @@ from ..core.values import TRUE, State, Value, function_of
 from ..core.warnings import SpecWarning
 from ..evaluation.errors import EvaluationError
 from ..evaluation.evaluator import Evaluator
-from ..symmetry import moved_sets
 from ..syntax.errors import deep_stack
 from .building import loops
 from .building.builder import Builder, NotTranslatable, TooLarge, Undefined
@@ -487,14 +485,13 @@ def _table_of(code: Context, column: Sequence[Value], case: Symbolic) -> tuple[S
 
 def _symmetric_sets(specification: Specification) -> list[Nodes]:
     """The orbits of the symmetry, which has to permute each of them freely."""
-    group = specification.symmetry
-    orbits = moved_sets(group)
-    if math.prod(math.factorial(len(orbit)) for orbit in orbits) != len(group) + 1:
+    if specification.symmetry.listed:
         definition = specification.module.symmetry
         raise _refused(
             "the symmetry is not that of whole sets", definition.span if definition else None
         )
     order = specification.module.order
+    orbits = map(frozenset, specification.symmetry.sets)
     return [Nodes(tuple(order.sorted(orbit))) for orbit in BY_NAME.sorted(orbits)]
 
 

@@ -65,5 +65,10 @@ class SpecEntryPoints:
         abstract = tuple(move(one, "abstract", "expand", "initial") for one in self.refinements)
         own = ("expand", "initial", "predicates", "steps", "constraint", "canonical", "unbounded")
         return replace(
-            move(self, *own), refinements=abstract, expand_only={}, conditions={}, atoms={}
+            move(self, *own),
+            refinements=abstract,
+            expand_only={},
+            conditions={},
+            atoms={},
+            renaming=0,
         )

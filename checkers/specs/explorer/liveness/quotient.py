@@ -166,7 +166,7 @@ class QuotientGraph(CompiledGraph):
         """The bit of an atom about other nodes."""
         image = renamed(self._atoms[atom], self._names(placement))
         if image not in self._bits:
-            raise self._refusal(image, "has a formula about some nodes that others lack")
+            raise self._refusal(image, "has a formula with too many renamings to compile")
         return self._bits[image]
 
     def _placed(self, automata: Automata) -> Placements:

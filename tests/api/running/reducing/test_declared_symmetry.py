@@ -20,6 +20,9 @@ Picks == Spec(up # {} /\ Lead(CHOOSE n \in up : TRUE))
 Favours == Spec(Lead(First))
 Harmless == Spec(up # {} /\ (CHOOSE n \in up : TRUE) \in up /\ UNCHANGED vars)
 Asserts == Spec(Assert(Cardinality(up) < 2, "full") /\ up = {} /\ \E n \in Node : Lead(CHOOSE m \in {n} : TRUE))
+Fresh == Spec(up # Node /\ Join(CHOOSE n \in Node : n \notin up))
+Tells == Spec(\E n \in Node : Assert(n \in Node, ToString(n)) /\ Join(n))
+Noisy == Spec(PrintT(up) /\ up # {} /\ Lead(CHOOSE n \in up : TRUE))
 AllJoin == \A n \in Node : <>(n \in up)
 FirstJoins == <>(First \in up)
 SomeoneStays == \E n \in Node : <>[](n \in up)
@@ -61,7 +64,7 @@ def test_a_sound_symmetry_is_no_assumption(module):
 def test_a_claim_that_singles_out_a_node_keeps_the_symmetry_of_the_others(module):
     status, result, _ = checked(module("Plain PROPERTY FirstJoins SYMMETRY Same"))
     assert (status, result.distinct_states) == (0, 2 * 3)
-    assert "tells a from other values" in result.unreduced[0]
+    assert "except within {b, c}" in result.unreduced[0]
 
 
 @pytest.mark.parametrize("spec", ["Picks", "Favours"])
@@ -90,6 +93,21 @@ def test_a_choice_whose_order_may_matter_costs_only_the_reduction(module):
     status, result, _ = checked(module("Harmless PROPERTY AllJoin SYMMETRY Same"))
     assert (status, result.distinct_states) == (0, 8)
     assert "M.tla:13" in result.unreduced[0]
+
+
+def test_a_choice_among_fresh_values_is_not_called_unsound(module):
+    assert checked(module("Fresh PROPERTY AllJoin SYMMETRY Same"))[0] == 0
+
+
+def test_the_message_of_an_assertion_tells_no_values_apart(module):
+    _, result, _ = checked(module("Tells PROPERTY AllJoin SYMMETRY Same"))
+    assert (result.distinct_states, result.unreduced) == (4, ())
+
+
+def test_a_second_search_repeats_no_printed_line(module):
+    lines = []
+    api.run_module(module("Noisy SYMMETRY Same"), on_print=lines.append)
+    assert lines.count("{}") == 1
 
 
 def test_an_error_of_the_spec_is_no_failed_guard(module):

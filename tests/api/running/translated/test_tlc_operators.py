@@ -620,3 +620,12 @@ def test_a_figure_of_the_search_may_bound_it(tmp_path, monkeypatch, statement, f
     passed = api.check("Budget.tla", properties=["Far"])
     assert passed.status == 0
     assert "search_bound" in {omission.kind.name.lower() for omission in passed.omissions}
+
+
+def test_a_figure_bounds_the_search_without_a_symmetry_too(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    more = 'CONSTANT S Same == Permutations(S) Small == TLCGet("distinct") < 30 P == <>(sent < 0)'
+    (tmp_path / "Budget.tla").write_text(f"{BUDGET}{more}\n====")
+    cfg = "INIT Init NEXT Next CONSTANT S = {a, b} SYMMETRY Same CONSTRAINT Small PROPERTY P"
+    (tmp_path / "Budget.cfg").write_text(cfg)
+    assert api.check("Budget.tla", max_states=1000).status == 1

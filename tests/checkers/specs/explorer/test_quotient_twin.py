@@ -57,7 +57,7 @@ def test_a_module_keeps_its_verdicts(seed, tmp_path, monkeypatch):
     )
     result = reduced.evidence.result
     assert result.engine == "explore"
-    assert all("tells b from" in obstacle for obstacle in result.unreduced)
+    assert all("tell its values apart" in obstacle for obstacle in result.unreduced)
     assert answers(result) == answers(whole.evidence.result)
     for trace in reduced.evidence.saved.values():
         assert api.replay(trace).status == 0

@@ -45,7 +45,7 @@ def test_the_smallest_instance_reads_back(name, tmp_path):
         count = entry.distinct
         sizes = [sort.size for sort in original.ir.sorts if not sort.ordered]
         permutations = math.prod(map(math.factorial, sizes))
-        if symmetry and len(instance.specification.symmetry) + 1 < permutations:
+        if symmetry and instance.specification.symmetry.size < permutations:
             symmetry = False  # An export does not permute the nodes that it has to put in order.
             count = explored(original, None).distinct_states
         result = search_under_cpython(instance, deadlock=settings.deadlock, symmetry=symmetry)

@@ -7,8 +7,9 @@ import pytest
 
 from quorate.api.spec_errors import failures_of
 from quorate.language.base.diagnostics import SpecErrors
+from quorate.language.tlaplus.core.symmetry import Symmetry
 from quorate.language.tlaplus.core.values import Function, ModelValue, function_of
-from quorate.language.tlaplus.symmetry import Orbits
+from quorate.language.tlaplus.symmetry import Orbits, SortedOrbits
 from quorate.support.omissions import OmissionKind
 
 COUNTER = r"""
@@ -81,12 +82,34 @@ def test_progress_is_judged_with_a_view_but_without_a_symmetry(search, claim, ve
 def test_a_symmetry_is_the_group_that_it_generates(read):
     text = TOKEN + r"CONSTANT T  Both == Sym \cup Permutations(T)"
     instance = read(text, OF_THREE + "T = {d, e} SYMMETRY Both")
-    assert len(instance.specification.symmetry) == 6 * 2 - 1
+    assert instance.specification.symmetry.size == 6 * 2
 
 
-def test_keys_are_equal_exactly_within_an_orbit():
-    nodes = [ModelValue(name) for name in "abc"]
-    group = [dict(zip(nodes, image, strict=True)) for image in itertools.permutations(nodes)]
+@pytest.mark.parametrize(
+    ("text", "size", "is_listed"),
+    [
+        (r"{p \in Permutations(S) : \A s \in S : p[s] # s}", 3, True),
+        (r"UNION {Permutations(S)}", 6, False),
+        ("Permutations({})", 1, False),
+    ],
+)
+def test_only_a_group_that_is_not_that_of_whole_sets_is_listed(read, text, size, is_listed):
+    symmetry = read(f"{TOKEN}Own == {text}", OF_THREE + "SYMMETRY Own").specification.symmetry
+    assert (symmetry.size, bool(symmetry.listed)) == (size, is_listed)
+
+
+def test_a_large_set_is_permuted_without_a_list_of_its_orders(search):
+    members = ", ".join(f"n{number}" for number in range(14))
+    result = search(TOKEN, f"SPECIFICATION Spec CONSTANT S = {{{members}}} SYMMETRY Sym")
+    assert result.distinct_states == 2
+
+
+@pytest.mark.parametrize("sets", [["abc"], ["abcd"], ["abc", "de"]])
+@pytest.mark.parametrize("keys_of", [lambda it: Orbits(it.renamings()), SortedOrbits])
+def test_keys_are_equal_exactly_within_an_orbit(sets, keys_of):
+    symmetry = Symmetry(tuple(tuple(map(ModelValue, names)) for names in sets))
+    nodes = symmetry.members
+    group = [{}, *symmetry.renamings()]
     chance = random.Random(0)
 
     def drawn(depth):
@@ -104,9 +127,13 @@ def test_keys_are_equal_exactly_within_an_orbit():
             return type(value)(image(part, renaming) for part in value)
         return renaming.get(value, value)
 
-    values = [drawn(3) for _ in range(500)]
+    def graph():
+        return frozenset(pair for pair in itertools.product(nodes, nodes) if chance.random() < 0.25)
+
+    rings = [frozenset(zip(nodes, (it.get(x, x) for x in nodes), strict=True)) for it in group]
+    values = [*(drawn(3) for _ in range(200)), *(graph() for _ in range(50)), *rings]
     expected = {frozenset(image(value, renaming) for renaming in group) for value in values}
-    orbits = Orbits(group[1:])
+    orbits = keys_of(symmetry)
     keys = [set(map(orbits.key, orbit)) for orbit in expected]
     assert all(len(own) == 1 for own in keys)
     assert len(set().union(*keys)) == len(expected)
