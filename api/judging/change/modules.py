@@ -14,6 +14,7 @@ from quorate.language.base.diagnostics import SpecErrors
 from quorate.language.base.kinds import ASSERTIONS, SourceSpan
 from quorate.language.tlaplus.core.specification import Specification
 from quorate.language.tlaplus.core.structure import attached, detached, digest_of, parts_of
+from quorate.language.tlaplus.core.symmetry import Symmetry
 from quorate.language.tlaplus.core.terms import Builtin, Call, Definition, Term
 from quorate.language.tlaplus.modules.finding import printable_text_of
 from quorate.language.tlaplus.syntax.errors import deep_stack
@@ -269,5 +270,5 @@ def _with_old(claim: str, before: _Reading, specification: Specification) -> Spe
         constraint=constraint,
         action_constraint=action_constraint,
         view=specification.view if has_old_bounds else None,
-        symmetry=(),
+        symmetry=Symmetry(),
     )

@@ -57,8 +57,8 @@ def test_a_cycle_of_views_that_never_closes_is_unconfirmed(check):
     assert (document["verdict"], document["unrefuted"]) == ("inconclusive", [])
     assert [found["property"] for found in document["unconfirmed"]] == ["P"]
     (cycle,) = ran.evidence.result.claims.possible_violations
-    first, last = cycle.trace.states[cycle.trace.loop], cycle.trace.states[-1]
-    assert (first[0], first[1] + 1) == tuple(last)
+    x, laps = cycle.trace.states[cycle.trace.loop]
+    assert tuple(cycle.trace.states[-1]) == (x, laps + 1)
     assert ran.doubts == ()
     report = api.run_module("Ring.tla")
     assert len(report.evidence.failures[0].run.states) >= 3
