@@ -46,6 +46,7 @@ class Measurement(NamedTuple):
     again: Run | None
     alone: Run | None
     is_named: bool = False
+    is_reduced: bool = False
 
     @property
     def speedup(self) -> float:
@@ -62,6 +63,8 @@ class Measurement(NamedTuple):
             return ours in (Outcome.INCONCLUSIVE, Outcome.SUCCESS)
         if self.tlc.answer.outcome is Outcome.TIMEOUT:
             return ours not in (Outcome.REFUSED, Outcome.CRASHED)
+        if self.is_reduced:
+            return ours is self.tlc.answer.outcome
         runs = filter(None, (self.first, self.again))
         return all(compared(run.answer, self.tlc.answer) is Agreement.EQUAL for run in runs)
 
@@ -111,8 +114,10 @@ def print_summary(measurements: Sequence[Measurement]) -> None:
 
 def _measured(model: Model, command: Sequence[str], given: argparse.Namespace) -> Measurement:
     tlc = run_tlc(model, command, given.workers, given.seconds)
+    if given.reduce:  # A reduced search is not cut to TLC's depth, which makes a lower bound.
+        tlc = replace(tlc, levels=0)
     depth = ["--max-depth", str(tlc.levels)] if tlc.levels else []
-    options = ["--workers", str(given.workers), *depth]
+    options = ["--workers", str(given.workers), *depth, *(["--reduce"] if given.reduce else [])]
     with scratch_folder() as cache:
         first = run_quorate(model, options, cache, given.seconds)
         again = run_quorate(model, options, cache, given.seconds) if given.cached else None
@@ -120,7 +125,7 @@ def _measured(model: Model, command: Sequence[str], given: argparse.Namespace) -
     if given.evaluator:
         with scratch_folder() as cache:  # A later end would not change the comparison.
             alone = run_quorate(model, ["--engine", "python", *depth], cache, first.time.clock)
-    return Measurement(model.name, tlc, first, again, alone, model.is_named)
+    return Measurement(model.name, tlc, first, again, alone, model.is_named, given.reduce)
 
 
 def _compare_searches(
@@ -153,6 +158,9 @@ def _parser() -> argparse.ArgumentParser:
     add("--group", nargs="+", choices=inputs.GROUPS, help="take only these groups of the list")
     add("--seconds", type=float, default=300.0, help="limit of each search")
     add("--workers", type=int, default=1)
+    add(
+        "--reduce", action="store_true", help="let Quorate reduce, so that only verdicts must agree"
+    )
     add("--cached", action="store_true", help="check once more, from the cache")
     add("--evaluator", action="store_true", help="time the evaluator alone too")
     add("--simulate", action="store_true", help="time -simulate on every model")
