@@ -125,9 +125,9 @@ def _explained(
 def with_unsoundness(
     result: CheckResult, instance: Instance, reduction: SoundReduction, failures: list[Violation]
 ) -> CheckResult:
-    """A result that does not pass if a declared symmetry that was given up is shown unsound."""
-    may_pass = not (result.violations or result.cut_short)
-    if may_pass and isinstance(instance, TranslatableInstance) and (reduction.declined or failures):
+    """A finished result, with a doubt if a symmetry that was given up is shown to be unsound."""
+    is_given_up = bool(reduction.declined or failures) and not result.cut_short
+    if is_given_up and isinstance(instance, TranslatableInstance):
         near = [failure.trace.states[-1] for failure in failures if failure.trace]
         return result.omitting(*instance.asymmetry(near))
     return result

@@ -154,7 +154,7 @@ class ModuleReducer:
         if kept == whole.symmetry:
             return kept, ()
         sets = " and ".join(shown(frozenset(members), whole.module.order) for members in kept.sets)
-        rest = f", except within {sets}" if kept else ""
+        rest = f"; only {sets} are permuted" if kept else ""
         return kept, (f"constants of the spec or of a claim tell its values apart{rest}",)
 
     def _symmetric_sets(self, judged: JudgedParts, declared: int) -> list[list[Value]]:

@@ -26,6 +26,7 @@ Noisy == Spec(PrintT(up) /\ up # {} /\ Lead(CHOOSE n \in up : TRUE))
 AllJoin == \A n \in Node : <>(n \in up)
 FirstJoins == <>(First \in up)
 SomeoneStays == \E n \in Node : <>[](n \in up)
+NobodyJoins == <>[](up = {})
 NotAll == Cardinality(lead) < 3
 """  # noqa: E501
 
@@ -64,7 +65,7 @@ def test_a_sound_symmetry_is_no_assumption(module):
 def test_a_claim_that_singles_out_a_node_keeps_the_symmetry_of_the_others(module):
     status, result, _ = checked(module("Plain PROPERTY FirstJoins SYMMETRY Same"))
     assert (status, result.distinct_states) == (0, 2 * 3)
-    assert "except within {b, c}" in result.unreduced[0]
+    assert "only {b, c} are permuted" in result.unreduced[0]
 
 
 @pytest.mark.parametrize("spec", ["Picks", "Favours"])
@@ -80,6 +81,12 @@ def test_an_unsound_symmetry_does_not_pass(module, spec):
 def test_a_violation_that_an_unsound_symmetry_hides_is_found(module):
     path = module("Picks INVARIANT NotAll SYMMETRY Same")
     assert checked(path)[0] == checked(path, symmetry=False)[0] == 1
+
+
+def test_the_stand_in_for_tlc_warns_beside_a_violation_too(module):
+    ran = api.run_module(module("Favours PROPERTY NobodyJoins SYMMETRY Same"))
+    assert ran.evidence.failures
+    assert "unsound_symmetry" in {omission.kind.name.lower() for omission in ran.omissions}
 
 
 def test_the_stand_in_for_tlc_trusts_it_and_warns(module):
