@@ -15,11 +15,15 @@ from ..evaluation.evaluator import Evaluator
 from ..library.index import PRINTS
 from .building.context import Context
 from .building.symbolic import Known, Symbolic
-from .inference.shapes import MOST_ELEMENTS, count, values_in
+from .inference.shapes import MOST_ELEMENTS, Atoms, Booleans, Integers, Shape, count, values_in
 from .operations.functions import applied
 from .strictness import Strictness
 
 MOST_ROWS = 256  # of a table of results
+MOST_CHOICE_ROWS = 32
+"""The limit for a table that replaces a `CHOOSE`. Each call has its own copy of the table, so a
+longer one could make an action too large that compiles with the loop.
+"""
 SPACES = "SUBSET", "->", r"\X", "Seq", "Nat", "Int", "STRING"
 """The operators whose result is better tested than listed."""
 
@@ -85,6 +89,24 @@ class Constants:
         table = function_of((key, result) for key, result in rows if result is not None)
         return applied(code, code.known(table), code.record(dict(enumerate(varying.values(), 1))))
 
+    def choices_of(self, definition: terms.Definition) -> Value | None:
+        """The constant set from which an operator chooses, if its body is a simple `CHOOSE`."""
+        match definition.body:
+            case terms.Binding(terms.Binder.CHOOSE, (bound,), test) if bound.domain is not None:
+                if self._is_simple(test) and not self.uses.of(test).effects:
+                    return self.of(bound.domain)
+        return None
+
+    def _is_simple(self, term: Term) -> bool:
+        """True if a term only applies primitives to names and constants.
+
+        A table has rows that no run needs. A loop or a recursion might take very long for those,
+        and an `EXCEPT` might give a warning.
+        """
+        if isinstance(term, terms.Builtin | terms.Reference):
+            return all(map(self._is_simple, term.arguments))
+        return self.of(term) is not None
+
     def is_space(self, term: Term) -> bool:
         """True if a term is plainly a set of records, of functions or the like."""
         if term not in self._spaces:
@@ -106,3 +128,10 @@ class Constants:
             case terms.Builtin(name):
                 return name in SPACES
         return False
+
+
+def suits_table(arguments: Sequence[Shape], result: Shape) -> bool:
+    """True if a `CHOOSE` is better looked up. A table must not name interchangeable nodes."""
+    if not all(isinstance(shape, Integers | Atoms | Booleans) for shape in (*arguments, result)):
+        return False
+    return math.prod(map(count, arguments)) <= MOST_CHOICE_ROWS

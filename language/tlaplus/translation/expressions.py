@@ -21,7 +21,7 @@ from .building import loops
 from .building.builder import YES, NotTranslatable, TooLarge, Undefined
 from .building.context import Context, identity
 from .building.symbolic import Generated, Known, Space, Symbolic, Tabulated
-from .constants import SPACES, Constants
+from .constants import SPACES, Constants, suits_table
 from .inference.shapes import BOOLEANS, Extent, Kind, Sets, bits, kinds_of, sets_of
 from .inlining import (
     Environment,
@@ -224,15 +224,17 @@ class ExpressionTranslator(ABC):
         return replaced(self, "_levels_left", before | {key: left - 1})
 
     def _from_table(self, term: terms.Call, environment: Environment) -> Symbolic | None:
-        """The result of a recursive operator that reads no variable, for few arguments."""
+        """The result of a recursion or a `CHOOSE` that reads no variable, for few arguments."""
         definition = term.definition
         uses = self.constants.uses.of_definition(definition)
-        if not definition.is_recursive or uses.level > Level.CONSTANT or uses.names:
+        if uses.level > Level.CONSTANT or uses.names:
             return None
         is_entered = definition in self._levels_left
         takes_operator = any(parameter.arity for parameter in definition.parameters)
         if is_entered or takes_operator or self.constants.prints(term):
             return None
+        if not definition.is_recursive:
+            return self._chosen_from_table(term, environment)
 
         def look_up() -> Symbolic | None:
             arguments = [self.value(argument, environment) for argument in term.arguments]
@@ -242,6 +244,29 @@ class ExpressionTranslator(ABC):
         if result is not None:
             self.code.include(block)
         return result
+
+    def _chosen_from_table(self, term: terms.Call, environment: Environment) -> Symbolic | None:
+        r"""The result of an operator like `Rank(s) == CHOOSE i \in DOMAIN order : order[i] = s`.
+
+        `CHOOSE` is how TLA+ inverts a function, and its loop would run at each call. The evaluator
+        fills a table instead. An argument for which it fails has no row, and so still traps.
+        A `CHOOSE` that is not the whole body of an operator stays a loop.
+        """
+        code = self.code
+        choices = self.constants.choices_of(term.definition)
+        if not isinstance(choices, frozenset):
+            return None
+        block, arguments = code.nested(
+            lambda: [self.value(argument, environment) for argument in term.arguments]
+        )
+        # An argument that may fail has to wait until the body needs it.
+        if arguments is None or loops.checks_in(block.statements):
+            return None
+        result = sets.shape_of(code.known(choices)).element
+        if not suits_table([value.shape for value in arguments], result):
+            return None
+        code.include(block)
+        return self.constants.looked_up(code, term, arguments)
 
     def _operator(
         self, term: Term, environment: Environment, translate: Callable[[Term, Environment], T]
