@@ -35,7 +35,7 @@ from quorate.support.errors import UsageError
 from .measure import StateCounts, timed
 
 HOW = "TLC is not here: set QUORATE_TLC to tla2tools.jar, or have a command `tlc`"
-HOW_RECENT = "set QUORATE_TLC to a jar that knows _POSSIBLE, as docs/testing.md describes"
+HOW_RECENT = "set QUORATE_TLC to a jar that knows _POSSIBLE, as tests/README.md describes"
 RECOMMENDED_COLLECTOR = "-XX:+UseParallelGC"  # TLC warns of any other
 _GRACE = 300  # seconds in which TLC has to start, and to end when it is told to
 

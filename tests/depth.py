@@ -1,4 +1,4 @@
-"""Chooses the cases of a test for each tier: see `docs/testing.md`.
+"""Chooses the cases of a test for each tier: see `tests/README.md`.
 
 `pytest --deep` gives the same test functions more and larger cases. A test says what it takes at
 either depth, and never asks which one it is.

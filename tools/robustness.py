@@ -1,4 +1,4 @@
-"""Generates the tables of third-party defects in `docs/public-defects.md`.
+"""Generates the tables of third-party defects in `integrations/README.md`.
 
 `python -m quorate.tools.robustness` records the manifests' `[[runs]]` and tabulates their
 `[[defects]]`. It installs nothing: `quorate bisect` finds the versions, and `pytest --deep`
@@ -23,7 +23,7 @@ from quorate.support.results import Status
 from quorate.traces import itf
 from quorate.traces.itf.document import read_document
 
-DOCUMENT = ROOT / "docs" / "public-defects.md"
+DOCUMENT = ROOT / "integrations" / "README.md"
 RUNS = CORPUS.parent / "runs"
 
 _PLACE = re.compile(r"(<!-- defects: (?P<model>[\w-]+) -->\n).*?(<!-- end -->)", re.DOTALL)

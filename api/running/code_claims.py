@@ -27,7 +27,7 @@ from ..catalog.model import Model
 
 _WAY_ON = (
     "if the difference is by design, attach the code as free nodes, which need only keep the "
-    'claims: see "Test your own Raft" in the manual'
+    "claims: see `quorate manual own-raft`"
 )
 
 

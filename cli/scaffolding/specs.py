@@ -117,7 +117,7 @@ def _for_class(path: Path, code: str) -> tuple[str, AdapterSkeleton]:
     if instance.processes:
         raise UsageError(
             f"nothing was written: {path} has a `@process`, so its adapter needs a session; "
-            "see `quorate manual reference/adapters`"
+            "see `quorate manual reference/system`"
         )
     pairs = ", ".join(f"{name} = {quoted(value)}" for name, value in values.items())
     manifest = filled(

@@ -252,7 +252,7 @@ def session_of(adapter: Adapter) -> type[CoreSession[Any]]:
         raise UsageError(
             "a simulation needs sans-IO cores: an adapter that is `InProcess(...)` of a session "
             "class (quorate.harness.sessions). To run other code under faults, attach it as free "
-            'nodes and use `quorate conform`: see "Test your own Raft" in the manual'
+            "nodes and use `quorate conform`: see `quorate manual own-raft`"
         )
     return session
 

@@ -2,7 +2,7 @@
 
 Each takes apart one level of an item, which is JSON or Python's own data. It returns None, or no
 readings, for an item that is not of its kind. Readings come in order of precedence.
-`docs/reference/values.md` has the same table for users.
+`docs/reference/formats.md` has the usual ones for users.
 """
 
 from __future__ import annotations

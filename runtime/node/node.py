@@ -230,7 +230,7 @@ class NodeRuntime:
         """See `MessageReceiver`."""
         return (
             f"Check --data and --peer. If the latest folder of {self.name} is lost, "
-            f"{self.remedy()}. See 'Bring a node back' in the manual"
+            f"{self.remedy()}. See 'Bring a node back' in `quorate manual runtime`"
         )
 
     def problem(self) -> str:

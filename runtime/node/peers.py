@@ -605,8 +605,8 @@ def _advice(node: str, claimant: str) -> str:
     return (
         f"{claimant} takes {node} for a member of another cluster. If {node} belongs there, it "
         "lacks that cluster's data: stop it, and check its --data, join and cluster, or see "
-        f"'Bring a node back' in the manual. If not, check the folder and the peers of "
-        f"{claimant}"
+        "'Bring a node back' in `quorate manual runtime`. If not, check the folder and the "
+        f"peers of {claimant}"
     )
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 EXAMPLE = tuple(
-    ROOT / "docs" / page for page in ("language.md", "attach-your-code.md", "reference/adapters.md")
+    ROOT / "docs" / page for page in ("language.md", "attach-your-code.md", "reference/system.md")
 )
 """The pages with the files of the lease. A file on a later page replaces an earlier one."""
 OUTPUTS = ROOT / "tests/docs/transcripts/outputs.txt"

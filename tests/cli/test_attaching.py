@@ -1,4 +1,4 @@
-"""The example of docs/implementations.md and a server in a process, run as a user would."""
+"""The example of implementations/README.md and a server in a process, run as a user would."""
 
 from __future__ import annotations
 
@@ -16,8 +16,7 @@ from quorate.tests.docs.long_examples import project_files
 
 pytestmark = pytest.mark.slow
 
-DOCS = Path(__file__).parents[2] / "docs"
-PAGE = (DOCS / "implementations.md").read_text()
+PAGE = (Path(__file__).parents[2] / "implementations/README.md").read_text()
 MIRROR = ("mirror.py:Mirror", "--set", "servers=2")
 TURNS = ("turns.py:Turns", "--set", "clients=3", "--against", "turns_adapter.py:Adapter")
 

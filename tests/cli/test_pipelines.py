@@ -1,4 +1,4 @@
-"""`docs/ci.md`, `docs/library.md` and the workflows are executed as they stand there."""
+"""`docs/ci.md` and the workflows are executed as they stand there."""
 
 from __future__ import annotations
 
@@ -22,7 +22,6 @@ pytestmark = pytest.mark.slow
 pytest_plugins = "pytester"
 
 CI = ROOT / "docs/ci.md"
-PYTEST = ROOT / "docs/library.md"
 
 
 def put_project(folder: Path) -> None:
@@ -111,7 +110,7 @@ def test_the_workflow_for_gitlab(project: Quorate) -> None:
 
 def test_the_tests_in_the_document(pytester: pytest.Pytester) -> None:
     put_project(pytester.path)
-    write(pytester.path, *block("file", "test_specs.py", PYTEST))
+    write(pytester.path, *block("file", "test_specs.py", CI))
     name, output = block("output", document=OUTPUTS)
     patience = "def test_patience(check_spec):\n    check_spec('specs/lease.py:Lease', "
     write(pytester.path, name, f"{patience}parameters={{'clients': 3}}, flaws=['impatient'])\n")
@@ -125,7 +124,7 @@ def test_the_difference_in_the_document(pytester: pytest.Pytester) -> None:
     server = pytester.path / "specs/lock_server.py"
     server.write_text(server.read_text().replace("if self.owner == client:", "if False:"))
     name, output = block("output", "test_code.py", OUTPUTS)
-    tests = block("file", "test_specs.py", PYTEST)[1]
+    tests = block("file", "test_specs.py", CI)[1]
     write(pytester.path, name, tests[tests.index("def test_the_code_does") :])
     result = pytester.runpytest_inprocess("--import-mode=importlib")
     result.assert_outcomes(failed=1)

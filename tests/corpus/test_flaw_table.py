@@ -1,4 +1,4 @@
-"""`docs/flaws.md` is what `python -m quorate.tools.flaw_table` would write now.
+"""The manual's table of flaws has every flaw, with what the manifests say of it.
 
 Nothing is replayed here: `test_corpus.py` replays everything, and holds the manifests' outcomes and
 `parting.txt` against what comes of it. The table is made from those two.
@@ -21,48 +21,29 @@ from quorate.api.catalog.registry import from_manifest, manifests
 from quorate.api.catalog.settings import resolve_settings
 from quorate.api.running.check import run
 from quorate.api.running.engines import CheckLimits
+from quorate.cli.manual import flaws
+from quorate.cli.manual.flaws import clean_instances, flawed_instances, recorded, render
 from quorate.support.results import Status
-from quorate.tools import corpus, flaw_table
-from quorate.tools.flaw_table import (
-    TABLE,
-    FlawReplayOutcomes,
-    clean_instances,
-    flawed_instances,
-    render,
-    replayed,
-)
+from quorate.tests.corpus.flaw_replays import replayed
+from quorate.tools import corpus
 from quorate.traces.itf.document import read_document
 from quorate.traces.trace import Outcome
 
-# A new protocol joins the table when it is next generated; from then on it must be current.
-LISTED = set(re.findall(r"`quorate check (\S+)", TABLE.read_text(encoding="utf-8")))
-FOLDERS = {one.path.parent for one in manifests().values() if one.name in LISTED}
-MANIFESTS = [one for one in manifests().values() if one.path.parent in FOLDERS]
+MANIFESTS = list(manifests().values())
 MODELS = [from_manifest(manifest) for manifest in MANIFESTS]
-AGAIN = "run `python -m quorate.tools.flaw_table` after the corpus and parting.txt are renewed"
 
 
 @pytest.fixture(autouse=True, scope="module")
 def traces_read_once() -> Iterator[None]:
     """Each table reads the whole corpus."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(flaw_table, "read_document", functools.cache(read_document))
+        patch.setattr(flaws, "read_document", functools.cache(read_document))
         yield
-
-
-def told(entry: InstanceEntry, name: Path) -> FlawReplayOutcomes:
-    """Read the outcome of a replay from the manifest and `parting.txt`."""
-    line = rf"^{re.escape(name.as_posix())}: (\w+)(?: (\d+) (\w+))?(?::.*)?$"
-    parting = corpus.CORPUS / name.with_name("parting.txt")
-    found = re.search(line, parting.read_text(encoding="utf-8"), re.MULTILINE)
-    assert found is not None, f"parting.txt has no line for {name}"
-    correct, step, action = found.groups()
-    return FlawReplayOutcomes(entry.replay or "", Outcome(correct), int(step or 0), action or "")
 
 
 def table(described: Iterable[Manifest]) -> str:
     """Render the table for these manifests."""
-    return render(described, told)
+    return render(described, recorded)
 
 
 @functools.cache
@@ -71,18 +52,11 @@ def as_it_is() -> str:
     return table(MANIFESTS)
 
 
-@pytest.mark.slow
-def test_the_table_is_what_the_command_would_write() -> None:
-    assert TABLE.read_text(encoding="utf-8") == as_it_is(), AGAIN
-
-
 def test_every_flaw_has_a_row() -> None:
-    text = TABLE.read_text(encoding="utf-8")
-    rows = [line for line in text.splitlines() if "`quorate check " in line]
+    rows = [line for line in as_it_is().splitlines() if "`quorate check " in line]
     flawed = list(flawed_instances(MODELS))
     clean = list(clean_instances(MODELS))
     assert len(flawed) > 60
-    assert len(FOLDERS) >= 6
     assert len(rows) == len(flawed) + len(clean)
     for model, entry in (*flawed, *clean):
         command = f"`quorate check {model.name} --instance {entry.name}`"
@@ -100,7 +74,7 @@ def test_every_numbered_flaw_is_found_or_named_with_a_reason(letter: str, last: 
     missing = {o.name.split()[0] for m in MANIFESTS for o in m.out_of_reach}
     assert not known & missing
     assert {f"{letter}{n:02}" for n in range(1, last + 1)} <= known | missing
-    rows = TABLE.read_text(encoding="utf-8").splitlines()
+    rows = as_it_is().splitlines()
     for name in missing:
         assert sum(row.startswith(f"| {name} ") for row in rows) == 1
 
@@ -113,9 +87,7 @@ def every_flaw() -> Iterator[tuple[Model, InstanceEntry, list[str]]]:
 
 
 def test_every_flaw_is_shown_on_code_or_is_about_none() -> None:
-    new = [one for one in manifests().values() if one.path.parent not in FOLDERS]
-    page = as_it_is() + table(new)
-    bare = re.findall(r"\.itf\.json\).* \| - \| - \| `quorate check (.*)`", page)
+    bare = re.findall(r"\.itf\.json\).* \| - \| - \| `quorate check (.*)`", as_it_is())
     assert not bare, "name an `implementation` or a lift, or give a reason under [no_code]"
 
 
@@ -167,7 +139,7 @@ def test_the_states_that_a_recording_notes_are_in_the_table(
     entry = model.instance("C02-abort-after-yes")
     only = [(model, entry, corpus_file(model, entry))]
     monkeypatch.setattr(corpus, "expected_traces", lambda: iter(only))
-    monkeypatch.setattr(flaw_table, "CORPUS", tmp_path)
+    monkeypatch.setattr(flaws, "CORPUS", tmp_path)
     assert corpus.record(tmp_path) is Status.HOLDS
     header = read_document(tmp_path / only[0][2]).required_header()
     limits = CheckLimits()
@@ -195,7 +167,7 @@ def test_a_replay_says_what_the_table_is_tested_against() -> None:
     for model, entry in flawed_instances(MODELS):
         if entry.implementation and entry.name in kinds - {one for one, _ in found}:
             result = replayed(entry, corpus_file(model, entry))
-            assert result == told(entry, corpus_file(model, entry))
+            assert result == recorded(entry, corpus_file(model, entry))
             found.add((entry.name, result.correct))
     assert {outcome for _, outcome in found} == {
         Outcome.STATE_MISMATCH,

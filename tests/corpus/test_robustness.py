@@ -13,9 +13,9 @@ from quorate.api.catalog.registry import from_manifest, manifests
 from quorate.api.judging.scripted_runs import follow
 from quorate.api.running.replay import load as load_trace
 from quorate.api.running.replay import run
+from quorate.cli.manual.flaws import RELEASES
 from quorate.tests.depth import by_depth, quick_cases, sample
 from quorate.tools import robustness
-from quorate.tools.flaw_table import RELEASES
 from quorate.tools.robustness import DOCUMENT, RUNS, render, trace_file
 from quorate.traces.trace import Outcome, TraceError
 

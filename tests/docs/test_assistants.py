@@ -10,6 +10,7 @@ import pytest
 from ruamel.yaml import YAML
 
 from quorate.cli.commands.table import load_command
+from quorate.cli.manual import expanded
 from quorate.cli.scaffolding.project import TEMPLATE
 from quorate.tests.cli.conftest import Quorate, own_imports, quorate
 from quorate.tests.docs import test_pages
@@ -67,12 +68,11 @@ def test_the_skill_is_short_and_has_the_front_matter_of_its_format() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("page", [SOURCE, DOCS / "assistants.md"], ids=["skill", "guide"])
 @pytest.mark.usefixtures("shared_interception")
-def test_the_examples_are_true(page: Path, quorate: Quorate, monkeypatch, request) -> None:
+def test_the_examples_are_true(quorate: Quorate, monkeypatch, request) -> None:
     test_pages.write("shop.py", SHOP)
-    monkeypatch.setitem(test_pages.PAGES, str(page), ())
-    test_pages.test_a_page_is_true(str(page), quorate, monkeypatch, request)
+    monkeypatch.setitem(test_pages.PAGES, str(SOURCE), ())
+    test_pages.test_a_page_is_true(str(SOURCE), quorate, monkeypatch, request)
 
 
 @pytest.mark.slow
@@ -105,7 +105,7 @@ def test_the_prose_names_commands_and_pages_that_exist(quorate: Quorate) -> None
     for name, words in commands:
         load_command(name).make_context(name, words.split())
     pages = re.findall(r"`(reference/[\w-]+)`", TEXT)
-    guides = "language from-tla own-raft databases attach-your-code other-languages evidence"
+    guides = "language from-tla own-raft databases attach-your-code other-languages concepts"
     for page in [*pages, *guides.split()]:
         assert f"`{page}`" in TEXT
         assert quorate("manual", page).status == 0
@@ -153,11 +153,12 @@ def test_the_skill_takes_no_other_option(words: str, quorate: Quorate) -> None:
         ("../CHANGELOG.md", "../CHANGELOG.md"),
         ("../models/raft/README.md", "../models/raft/README.md"),
         ("examples/tickets", "../examples/tickets/README.md"),
+        ("runtime", "../runtime/README.md"),
     ],
 )
 def test_a_page_is_printed_by_any_of_its_names(name: str, file: str, quorate: Quorate) -> None:
     ran = quorate("manual", name)
-    assert (ran.status, ran.out) == (0, (DOCS / file).read_text(encoding="utf-8"))
+    assert (ran.status, ran.out) == (0, expanded((DOCS / file).read_text(encoding="utf-8")))
 
 
 @pytest.mark.slow
@@ -165,7 +166,6 @@ def test_the_index_names_its_folder_and_only_pages_that_can_be_printed(quorate: 
     index = quorate("manual").out
     links = re.findall(r"\]\((\S+\.md)[#)]", index)
     assert str(DOCS.resolve()) in index
-    assert "toctree" not in index
     assert links
     assert [link for link in links if quorate("manual", link).status] == []
 

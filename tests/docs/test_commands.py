@@ -15,11 +15,12 @@ from quorate.api.running.engines import ENGINES
 from quorate.api.running.instances import build
 from quorate.api.running.lifts import lift_of
 from quorate.checkers.code.histories.models import MODELS
+from quorate.cli import manual
 from quorate.cli.commands.table import load_command
 from quorate.tests.docs import test_pages
 
 ROOT = Path(__file__).parents[2]
-PAGES = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]
+PAGES = sorted({page for pattern in manual.PAGES for page in ROOT.glob(pattern)})
 
 
 def commands() -> list[str]:

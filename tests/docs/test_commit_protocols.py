@@ -17,7 +17,7 @@ PROGRESS = {
 
 
 def tables() -> list[list[list[str]]]:
-    page = (ROOT / "docs" / "commit-protocols.md").read_text()
+    page = (ROOT / "models/atomic_commit/compared.md").read_text()
     found = re.findall(r"(?m)(?:^\|.*\n)+", page)
     return [[row.strip("| ").split(" | ") for row in table.splitlines()] for table in found]
 

@@ -119,47 +119,35 @@ def run(command: str, quorate: Quorate) -> tuple[int, str]:
     return 0, printed.getvalue()
 
 
-LEASE = ("language.md", "attach-your-code.md", "reference/adapters.md")
+LEASE = ("language.md", "attach-your-code.md", "reference/system.md")
+WAYS_IN = ("start.md", "from-tla.md", "other-languages.md", "own-raft.md", "databases.md")
+
+
+def transcript(name: str) -> str:
+    """Name a file of further examples in the same form, which the manual does not show."""
+    return f"../tests/docs/transcripts/{name}.txt"
+
+
 PAGES = {  # each with the pages whose files it continues
-    "../README.md": (),
-    "start.md": (),
-    **dict.fromkeys(["library.md", "evidence.md", "guards.md", *when_deep("report.md")], LEASE),
-    "other-languages.md": (),
-    "own-raft.md": (),
-    "own-spec.md": (),
-    "databases.md": (),
-    "kafka.md": (),
-    "from-tla.md": (),
-    "tlc.md": (),
-    "tla-code.md": ("from-tla.md",),
-    "language.md": (),
-    "interleaving.md": (),
-    "attach-your-code.md": ("language.md",),
-    "reference/adapters.md": LEASE,
-    "counterexamples.md": ("start.md",),
-    "sockets-and-timers.md": (),
-    "reference/api.md": ("language.md",),
-    "processes.md": (),
-    "progress.md": (),
-    "proofs.md": ("language.md",),
-    "engines.md": ("language.md",),
-    "implementations.md": (),
-    "reference/cores.md": (),
-    "histories.md": (),
-    "measure.md": (),
-    "review.md": (),
-    # Further examples in the same form, which the manual does not show.
-    "../tests/docs/transcripts/classes.txt": ("language.md", "start.md", "processes.md"),
-    "../tests/docs/transcripts/modules.txt": ("from-tla.md", "tla-code.md"),
-    "../tests/docs/transcripts/code.txt": LEASE,
-    **{
-        f"../tests/docs/transcripts/{name}.txt": ()
-        for name in ("election", "journal", "kafka", *when_deep("races", "tickets"))
-    },
+    **dict.fromkeys(
+        ["../README.md", *WAYS_IN, "language.md", "interleaving.md", "histories.md"], ()
+    ),
+    **dict.fromkeys(["attach-your-code.md", "engines.md"], ("language.md",)),
+    **dict.fromkeys(["ci.md", "reference/system.md"], LEASE),
+    "../checkers/specs/measure/README.md": (),
+    "../examples/kafka/guide.md": (),
+    "../implementations/README.md": (),
+    transcript("classes"): ("language.md", "start.md"),
+    **dict.fromkeys(map(transcript, ["modules", "module_logs"]), ("from-tla.md",)),
+    **dict.fromkeys(map(transcript, ["code", "lease", *when_deep("report")]), LEASE),
+    **dict.fromkeys(map(transcript, ["discovery", "election", "formulas", "journal", "kafka"]), ()),
+    **dict.fromkeys(map(transcript, ["leader", "pool", "tlc"]), ()),
+    **dict.fromkeys(map(transcript, when_deep("races", "sweeper", "tickets")), ()),
 }
 SERVERS = {
     "databases.md": ("postgres", "redis_server"),
-    "../tests/docs/transcripts/tickets.txt": ("postgres",),
+    transcript("sweeper"): ("postgres",),
+    transcript("tickets"): ("postgres",),
 }
 TOOLS = {"other-languages.md": ("go",)}  # which only slow commands need
 
@@ -201,25 +189,26 @@ def test_a_page_is_true(page: str, quorate: Quorate, monkeypatch, request) -> No
     assert executed > 0
 
 
-def routes() -> list[list[str]]:
-    """The pages of each way in, from the first table of the index."""
-    introduction = (DOCS / "index.md").read_text(encoding="utf-8").partition("\n## ")[0]
-    rows = [line for line in introduction.splitlines() if line.startswith("|") and "](" in line]
-    return [LINK.findall(row) for row in rows]
+@pytest.mark.parametrize("page", WAYS_IN)
+def test_each_way_in_leads_from_nothing_to_a_green_ci(page: str) -> None:
+    assert PAGES[page] == ()
+    assert "$ quorate ci\n" in (DOCS / page).read_text(encoding="utf-8")
 
 
-def test_each_way_in_has_at_most_four_pages_that_lead_to_each_other() -> None:
-    assert len(routes()) == 5
-    for route in routes():
-        assert len(route) <= 4, route
-        assert route[-1] == "ci.md", route
-        texts = [(DOCS / page).read_text(encoding="utf-8") for page in route]
-        for text, following in zip(texts, route[1:], strict=False):
-            last_line = text.splitlines()[-1]
-            assert last_line.startswith("Next: "), last_line
-            assert following in LINK.findall(last_line), last_line
-        assert route[0] in PAGES, route
-        assert "$ quorate ci\n" in texts[0], route
+def test_the_manual_is_short() -> None:
+    def words(*patterns: str) -> int:
+        pages = (page for pattern in patterns for page in DOCS.parent.glob(pattern))
+        return sum(len(page.read_text(encoding="utf-8").split()) for page in pages)
+
+    assert words("README.md") < 900
+    assert words("ARCHITECTURE.md", "CONTRIBUTING.md") < 3000
+    assert words("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/**/*.md") <= 35_000
+
+
+def test_readme_lists_every_page() -> None:
+    table = (DOCS.parent / "README.md").read_text(encoding="utf-8").partition("## The manual")[2]
+    pages = {page.relative_to(DOCS.parent).as_posix() for page in DOCS.rglob("*.md")}
+    assert pages - {*LINK.findall(table)} == {"docs/index.md"}  # which only builds the site
 
 
 def test_what_is_compared() -> None:

@@ -5,9 +5,9 @@ import re
 
 import pytest
 
+from quorate.cli.manual import PAGES
+from quorate.cli.manual.public import PUBLIC, public_names
 from quorate.support.installation import ROOT
-from quorate.tools.public_modules import PUBLIC
-from quorate.tools.reference_pages import public_names
 
 NAMES = {
     f"quorate.{module.path}": public_names(module) for group in PUBLIC.values() for module in group
@@ -33,13 +33,7 @@ def internal(text):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "pattern",
-    [
-        "README.md",
-        "docs/**/*.md",
-        "models/**/*.md",
-        "examples/**/*",
-        "cli/scaffolding/template/**/*",
-    ],
+    [*PAGES, "examples/**/*", "tests/docs/projects/**/*", "cli/scaffolding/template/**/*"],
 )
 def test_readers_are_shown_only_public_imports(pattern):
     files = [file for file in ROOT.glob(pattern) if file.suffix in (".md", ".py")]

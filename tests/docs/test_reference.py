@@ -6,45 +6,37 @@ import dataclasses
 import re
 from pathlib import Path
 
-import pytest
-
 import quorate.language
 from quorate.api.catalog import manifest
+from quorate.cli.manual import expanded
 from quorate.harness import adapter
 from quorate.harness.nodes.options import NodeOptions
 from quorate.language import steering
+from quorate.models import environment
 from quorate.support.omissions import OmissionKind, omission_keys
-from quorate.tools.reference_pages import PAGES, renewed
 
 REFERENCE = Path(__file__).parents[2] / "docs" / "reference"
 
 
 def text_of(page: str) -> str:
-    return (REFERENCE / page).read_text(encoding="utf-8")
+    return expanded((REFERENCE / page).read_text(encoding="utf-8"))
 
 
 def entries(page: str) -> list[str]:
     return re.findall(r"^### `(\w+)`$", text_of(page), re.MULTILINE)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("page", [page.name for page in PAGES])
-def test_a_page_is_current(page: str) -> None:
-    assert renewed(text_of(page)) == text_of(page), "run `python -m quorate.tools.reference_pages`"
-
-
-def test_an_outdated_region_is_replaced_and_the_rest_is_kept() -> None:
-    marker = "<!-- reference: quorate.language require -->"
-    new = renewed(f"before\n{marker}\noutdated\n<!-- end -->\nafter\n")
-    assert new.startswith(f"before\n{marker}\n")
-    assert new.endswith("<!-- end -->\nafter\n")
-    assert "outdated" not in new
-    assert "`require(condition: object, reason: str" in new
+def test_a_mark_is_replaced_and_the_rest_is_kept() -> None:
+    page = expanded("before\n<!-- reference: quorate.language require -->\nafter\n")
+    assert page.startswith("before\nIn `quorate.language`:\n\n### `require`\n")
+    assert page.endswith("\nafter\n")
+    assert "`require(condition: object, reason: str" in page
 
 
 def test_every_name_of_the_language_is_there_once() -> None:
     listed = entries("language.md")
-    modules = {name: module for module in (quorate.language, steering) for name in module.__all__}
+    exporting = quorate.language, steering, environment
+    modules = {name: module for module in exporting for name in module.__all__}
     assert sorted(listed) == sorted(modules)
     assert all(getattr(modules[name], name).__doc__ for name in listed)
 
@@ -62,7 +54,7 @@ def test_every_optional_method_of_an_adapter_is_there() -> None:
         name for name, one in vars(adapter).items() if getattr(one, "_is_runtime_protocol", False)
     }
     assert "ForkableSession" in optional
-    assert optional <= {*entries("adapters.md")}
+    assert optional <= {*entries("system.md")}
 
 
 def test_every_kind_of_omission_is_there_by_its_name_in_json() -> None:

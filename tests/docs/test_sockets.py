@@ -1,4 +1,4 @@
-"""The adapter of docs/sockets-and-timers.md finds a mistake in nodes with their own sockets."""
+"""The manual's adapter with `intercept` finds a mistake in nodes with their own sockets."""
 
 import pytest
 

@@ -15,10 +15,9 @@ from pathlib import Path
 
 import pytest
 
+from quorate.cli.manual.public import PUBLIC, public_names
 from quorate.support.installation import PACKAGES, ROOT
 from quorate.tests.depth import when_deep
-from quorate.tools.public_modules import PUBLIC
-from quorate.tools.reference_pages import public_names
 
 # The build's own setuptools is not in this environment, so the tests pack the files in its place.
 BUILD = """
@@ -72,7 +71,7 @@ def test_a_wheel_has_the_product_and_nothing_for_maintainers():
     assert folders == {*PACKAGES, "benchmarks", "docs", "examples", "tests"}
     assert "tools" not in folders
     assert {file.suffix for file in files if file.parts[0] == "benchmarks"} == {".md"}
-    assert {file.parts[1:3] for file in files if file.parts[0] == "tests"} == {("docs", "projects")}
+    assert [file for file in files if file.parts[0] == "tests" and file.match("test_*.py")] == []
     assert {file for file in files if file.suffix == ".pyi"} == {Path("__init__.pyi")}
 
     patterns = "py.typed", "*.md", "checkers/**/*.bc", "traces/corpus/*/*.json"
@@ -103,14 +102,17 @@ def test_a_wheel_has_the_manual_and_the_projects_that_it_shows(tmp_path):
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, encoding="utf-8")
     assert f"Markdown files in {package.resolve() / 'docs'}\n" in done.stdout, done.stderr
 
+    for page, entry in ("api", "### `check`"), ("flaws", "`quorate check raft --instance "):
+        done = subprocess.run([*command, page], cwd=tmp_path, capture_output=True, encoding="utf-8")
+        assert entry in done.stdout, done.stderr
+
     linked = set()
     for page in ROOT.glob("docs/**/*.md"):
         links = re.findall(r"\]\(([\w./-]+)[#)]", page.read_text(encoding="utf-8"))
         linked.update((page.parent / link).resolve() for link in [page.name, *links])
     names = [file.relative_to(ROOT) for file in linked if file.is_file()]
-    shown = [x for x in names if x.suffix == ".md" or {"docs", "examples"} & {*x.parts}]
-    assert len(shown) > 80
-    assert [name for name in shown if not (package / name).exists()] == []
+    assert len(names) > 50
+    assert [name for name in names if not (package / name).exists()] == []
 
 
 def imports():

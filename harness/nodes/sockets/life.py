@@ -280,7 +280,7 @@ class NodeLife:
             UsageError(
                 f"{self._name} uses gRPC ({caller()}), whose sockets, threads and timers are in "
                 "native code that Quorate cannot control\n"
-                "replace the transport in the test, as docs/sockets-and-timers.md shows"
+                "replace the transport in the test, as `quorate manual own-raft` shows"
             )
         )
         raise HostDied

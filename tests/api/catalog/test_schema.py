@@ -16,6 +16,7 @@ from quorate.api.catalog.built_in import manifests_in
 from quorate.api.catalog.schema import schema
 from quorate.api.running.measure import read_rates
 from quorate.checkers.specs.measure import dependencies
+from quorate.cli.manual import PAGES
 from quorate.support.errors import UsageError
 from quorate.support.installation import ROOT
 
@@ -58,7 +59,7 @@ def is_target_of_stress(table):
 
 
 def test_every_manifest_and_part_of_one_in_the_documents_is_valid():
-    pages = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("models/*/*.md")]
+    pages = {page for pattern in PAGES for page in ROOT.glob(pattern)}
     text = "".join(page.read_text(encoding="utf-8") for page in pages)
     tables = map(tomllib.loads, re.findall(r"^```toml\n(.*?)^```", text, re.DOTALL | re.MULTILINE))
     ours = [one for one in tables if one.keys() & SCHEMA["properties"].keys()]

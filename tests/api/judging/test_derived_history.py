@@ -167,7 +167,7 @@ def on_own_raft(quorate):
 
 
 ONE_TERM = "conform raft --instance one-term --set max_crashes=0 --stages transitions"
-GUIDE = "Test your own Raft"
+GUIDE = "quorate manual own-raft"
 
 
 def test_two_leaders_in_a_term_show_in_roles_and_terms(on_own_raft):

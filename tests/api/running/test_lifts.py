@@ -16,9 +16,10 @@ from quorate.api.judging.scripted_runs import follow
 from quorate.api.running import replay
 from quorate.checkers.code.lifting.search import LiftingSearch
 from quorate.checkers.errors import InternalDisagreement
+from quorate.cli.manual.flaws import render
 from quorate.tests.cli.specs import write
+from quorate.tests.corpus.flaw_replays import replayed
 from quorate.tests.depth import when_deep
-from quorate.tools import flaw_table
 from quorate.traces import itf
 
 FILES = {
@@ -351,7 +352,7 @@ def test_the_table_shows_why_a_flaw_is_about_no_code():
     manifest = find("transaction-commit").manifest
     bare = tuple(replace(one, implementation=None) for one in manifest.instances)
     manifest = replace(manifest, instances=bare, no_code={"abort_after_yes": "a thought"})
-    *_, explained, other = flaw_table.render([manifest], flaw_table.replayed).splitlines()
+    *_, explained, other = render([manifest], replayed).splitlines()
     assert "| about no code: a thought | none |" in explained
     assert "| - | - |" in other
 
@@ -397,7 +398,7 @@ def test_the_manual_shows_what_the_command_prints(quorate, monkeypatch):
     trace = CORPUS / "transaction-commit" / "C03-heuristic-commit.itf.json"
     printed = quorate("replay", trace, "--against", "two-phase-commit").out.partition("\n\n")[0]
     assert "lifted to" in printed
-    page = (CORPUS.parents[1] / "docs/reference/replay.md").read_text(encoding="utf-8")
+    page = (CORPUS.parents[1] / "docs/reference/campaign.md").read_text(encoding="utf-8")
     quoted = page.partition("--against two-phase-commit\n...\n")[2].partition("...")[0]
     assert quoted
     assert quoted in f"{printed}\n"

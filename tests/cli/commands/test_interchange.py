@@ -1,4 +1,4 @@
-"""`quorate export` and `quorate import`: the examples of docs/tla-in-python.md, and wrong use."""
+"""`quorate export` and `quorate import`: the manual's lease in both directions, and wrong use."""
 
 from __future__ import annotations
 

@@ -53,7 +53,7 @@ def test_a_missing_extra_is_named(quorate, monkeypatch):
 
 
 def test_the_manuals_service_runs_until_it_is_told_to_stop(tmp_path):
-    name, text = block("file", "tickets.py", ROOT / "docs/serving.md")
+    name, text = block("file", "tickets.py", ROOT / "runtime/README.md")
     (tmp_path / name).write_text(text)
     command = [*QUORATE, "serve", "tickets.py:Counter", *NODE]
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as process:
@@ -75,7 +75,7 @@ def test_a_cluster_reports_a_node_that_cannot_start(quorate):
 
 @pytest.mark.slow
 def test_a_cluster_shows_where_a_users_core_has_raised(quorate, tmp_path):
-    _, text = block("file", "tickets.py", ROOT / "docs/serving.md")
+    _, text = block("file", "tickets.py", ROOT / "runtime/README.md")
     (file := tmp_path / "typo.py").write_text(text.replace("len(records)", "records.size"))
     ran = quorate("cluster", f"{file}:Counter", "--nodes", 1)
     assert ran.status == 4

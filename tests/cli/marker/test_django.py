@@ -8,7 +8,7 @@ from importlib.util import find_spec
 import pytest
 
 from quorate.tests.cli.marker.test_marker import run_suite
-from quorate.tests.docs.test_pages import files
+from quorate.tests.docs.test_pages import files, transcript
 from quorate.tests.harness.servers.fixtures import postgres
 
 __all__ = ["postgres"]
@@ -45,8 +45,7 @@ def project(tmp_path, postgres, monkeypatch):
     monkeypatch.setenv("QUORATE_POSTGRES", postgres)
     (tmp_path / "shop/migrations").mkdir(parents=True)
     texts = {
-        **dict(files("databases.md")),
-        **dict(files("reference/servers.md")),
+        **dict(files(transcript("django"))),
         "shop/__init__.py": "",
         "shop/models.py": MODELS,
         "shop/migrations/__init__.py": "",

@@ -4,7 +4,7 @@ import pytest
 
 from quorate.harness.nodes import SocketNode
 from quorate.support.errors import UsageError
-from quorate.tests.docs.test_pages import files
+from quorate.tests.docs.long_examples import project_files
 from quorate.tests.harness.nodes.by_hand import driven
 
 grpc = pytest.importorskip("grpc")
@@ -69,7 +69,7 @@ def test_a_blocking_channel_that_is_never_used_does_no_harm(tmp_path):
 
 def assert_refused(use):
     node_class = type("Native", (Shouter,), {"start": use})
-    message = r"a uses gRPC \(.*test_grpc.py:\d+\).*\n.*sockets-and-timers"
+    message = r"a uses gRPC \(.*test_grpc.py:\d+\).*\n.*quorate manual own-raft"
     with pytest.raises(UsageError, match=message), driven(node_class):
         pass
 
@@ -77,7 +77,7 @@ def assert_refused(use):
 def test_the_manuals_transport_carries_calls_and_their_failures(monkeypatch):
     for name in ("server", "insecure_channel"):  # The transport replaces them for good.
         monkeypatch.setattr(grpc.aio, name, getattr(grpc.aio, name))
-    exec(dict(files("sockets-and-timers.md"))["transport.py"], {})
+    exec(dict(project_files("grpc_transport"))["transport.py"], {})
     with driven(Shouter) as cluster:
         cluster.ask("a")
         answers = [answer for reaction in cluster.flush() for answer in reaction.answers]

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-PAGE = Path(__file__).parents[3] / "docs" / "implementations.md"
+PAGE = Path(__file__).parents[3] / "implementations" / "README.md"
 EXAMPLE = Path(__file__).with_name("example.md")  # replaces the page's core and adapter
 CORE = "mirror_core.py"
 ADAPTER = "mirror_adapter.py"

@@ -151,7 +151,7 @@ def test_a_client_hears_that_its_command_is_done() -> None:
 
 @pytest.mark.slow
 def test_part_of_a_snapshot_commits_a_command_that_the_leader_does_not_have() -> None:
-    """As docs/public-defects.md says of the newest version."""
+    """As integrations/README.md says of the newest version."""
     one = leader()
     one.handle(Command())  # nobody else ever hears of it
     part = {

@@ -60,7 +60,7 @@ def exactly(node: LocalNode, method: str, path: str, body: str = "") -> tuple[in
 
 
 def certify(folder: Path, names: Iterable[str]) -> None:
-    """Write ca.pem, and NAME.pem and NAME.key for each name, as docs/serving.md does."""
+    """Write ca.pem, and NAME.pem and NAME.key for each name, as runtime/README.md does."""
     folder.mkdir(parents=True, exist_ok=True)
     for name in ("ca", *names):
         command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"

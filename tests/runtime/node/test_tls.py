@@ -161,7 +161,7 @@ def test_many_callers_fill_neither_memory_nor_the_output():
 
 
 def test_the_recipe_of_the_manual_passes_strict_verification(tmp_path):
-    page = (ROOT / "docs/serving.md").read_text()
+    page = (ROOT / "runtime/README.md").read_text()
     recipe = re.search(r'^new="openssl.*?(?=^quorate serve)', page, re.MULTILINE | re.DOTALL)[0]
     subprocess.run(["sh", "-ec", recipe], cwd=tmp_path, check=True, capture_output=True)
     verify = "openssl verify -x509_strict -CAfile ca.pem n1.pem client.pem"

@@ -13,5 +13,5 @@ __all__ = ["own_imports", "quorate"]
 
 @pytest.fixture
 def guide(quorate) -> None:
-    for name, text in (*files("stress.md"), *project_files("sentinel")):
+    for name, text in (*files("stress.md"), *project_files("store"), *project_files("sentinel")):
         write(name, text)
