@@ -3,5 +3,5 @@
 It stands here and not in the metadata of the installed distribution: a checkout has none.
 """
 
-VERSION = "0.4.0"
+VERSION = "0.5.0"
 """The version of Quorate."""
