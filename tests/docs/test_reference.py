@@ -45,7 +45,8 @@ def test_every_key_of_a_manifest_is_there() -> None:
     tables = [one for name, one in vars(manifest.entries).items() if re.fullmatch(r".+Entry", name)]
     tables += [NodeOptions, manifest.entries.AcceptedDoubt]
     keys = [field.name for table in tables for field in dataclasses.fields(table)]
-    listed = re.findall(r"^\| `(\w+)` \|", text_of("manifest.md"), re.MULTILINE)
+    row = r"^\| `(\w+)` \| (?:string|integer|boolean|list|number|table) \|"
+    listed = re.findall(row, text_of("manifest.md"), re.MULTILINE)
     assert sorted(listed) == sorted(keys) != []
 
 
